@@ -21,8 +21,8 @@ if [[ " $* " == *" peers "* ]] && ! command -v etcd >/dev/null; then
 fi
 ./trefoil --version >/dev/null # builds it as it is shipped, if need be
 export TREFOIL_PROGRAM=$PWD/artifacts/launcher/current/trefoil
-dotnet build tests/Cluster --verbosity quiet --nologo -p:Optimize=true -p:RunAnalyzers=false
+dotnet build tests/Cluster --configuration Release --verbosity quiet --nologo -p:RunAnalyzers=false
 code=0
-artifacts/bin/Cluster/debug/Trefoil.Cluster -noLogo -noColor -explicit only -parallel none "${filter[@]}" || code=$?
+artifacts/bin/Cluster/release/Trefoil.Cluster -noLogo -noColor -explicit only -parallel none "${filter[@]}" || code=$?
 cat "$table"
 exit "$code"

@@ -70,11 +70,14 @@ def time_query(text: str, servers: dict[str, Server], rounds: int) -> Runs:
 
 
 def rate(server: Server) -> float:
-    address = f"http://127.0.0.1:{server.port}/query?db=bench&epoch=ns&q={urllib.parse.quote(NEWEST)}"
+    return requests_per_second(f"http://127.0.0.1:{server.port}/query?db=bench&epoch=ns&q={urllib.parse.quote(NEWEST)}")
+
+
+def requests_per_second(address: str) -> float:
     report = subprocess.run(["wrk", "-t1", f"-c{RATE_CLIENTS}", f"-d{RATE_SECONDS}s", address],
                             capture_output=True, text=True, check=True).stdout
     if "Non-2xx" in report or "errors" in report:
-        sys.exit(f"{server.name}: {report}")
+        sys.exit(f"{address}: {report}")
     return float(re.findall(r"Requests/sec:\s*(\S+)", report)[0])
 
 

@@ -62,10 +62,7 @@ if [[ -d clients/typescript ]]; then
     clients/typescript/node_modules/.bin/tsc --project clients/typescript/tsconfig.check.json || status=1
 fi
 if [[ -f ui/tsconfig.json ]]; then
-    # A needless new bundle would make the launcher build again.
-    if [[ -n $(find ui -name node_modules -prune -o -newer artifacts/ui.built -print -quit 2>&1) ]]; then
-        build/ui.sh || status=1
-    fi
+    build/ui.sh --if-changed || status=1
     npm run --silent --prefix ui check || status=1
 fi
 exit "$status"

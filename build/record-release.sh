@@ -1,9 +1,16 @@
 #!/usr/bin/env bash
 # Writes the data that later builds must open: three nodes' directories and a backup repository, by a release's own build.
-# Usage: build/record-release.sh PROGRAM VERSION. Needs redis-cli and curl. ReleasedDataTests lists what is in it.
+# Usage: build/record-release.sh PROGRAM VERSION [shards]. With 'shards' the cluster runs with --shards auto.
+# Needs redis-cli and curl. ReleasedDataTests lists what is in it.
 set -euo pipefail
 program=$(readlink -f "${1:?the executable of the release}")
-archive=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../tests/Cluster/Compatibility/data-${2:?its version}.tar.gz
+kind=${3:-data}
+case $kind in
+    data) flags=() ports=(6379) ;;
+    shards) flags=(--shards auto) ports=(6379 16379 26379) ;;
+    *) echo "record-release.sh: the third argument can only be 'shards'." >&2 && exit 2 ;;
+esac
+archive=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../tests/Cluster/Compatibility/$kind-${2:?its version}.tar.gz
 if [[ -e $archive ]]; then
     echo "record-release.sh: $2 is recorded already, and a recording never changes." >&2
     exit 2
@@ -19,7 +26,7 @@ seeds=$net.1:6379,$net.2:6379,$net.3:6379
 node=(--node "$net.1:6379")
 api=(--url "http://$net.1:18180")
 
-keys() { redis-cli -e -h "$net.1" "$@" >/dev/null; }
+keys() { redis-cli -c -e -h "$net.1" "$@" >/dev/null; }
 query() { curl -fsS --noproxy '*' "http://$net.1:8086/query?db=d" --data-urlencode "q=$1" | grep -v error; }
 is_well() { "$program" cluster check "${node[@]}" 2>&1 | grep 'all is well'; }
 
@@ -27,11 +34,11 @@ start() {
     local n tries
     pids=()
     for n in 1 2 3; do
-        "$program" start --data-dir "node-$n" --bind "$net.$n" --seeds "$seeds" >>"$n.log" 2>&1 &
+        "$program" start --data-dir "node-$n" --bind "$net.$n" --seeds "$seeds" "${flags[@]}" >>"$n.log" 2>&1 &
         pids+=($!)
     done
     for ((tries = 0; tries < 60; tries++)); do
-        if is_well; then return; fi
+        if is_well && "$program" cluster manage "${node[@]}"; then return; fi
         kill -0 "${pids[@]}" || break
         sleep 2
     done
@@ -40,7 +47,7 @@ start() {
 }
 
 write() {
-    local age=$1 time=$2 agent
+    local age=$1 time=$2 agent library
     keys set "$age:string" text pxat 4102444800000
     keys hset "$age:hash" f 1 g two
     keys hpexpireat "$age:hash" 4102444800000 fields 1 g
@@ -51,8 +58,13 @@ write() {
     keys xadd "$age:stream" 1-1 f v
     keys xgroup create "$age:stream" group 0
     keys xreadgroup group group reader streams "$age:stream" '>'
-    keys -n 3 set "$age:elsewhere" three
-    keys function load "#!lua name=$age"$'\n'"redis.register_function('$age', function() return '$age' end)"
+    library="#!lua name=$age"$'\n'"redis.register_function('$age', function() return '$age' end)"
+    if [[ $kind == shards ]]; then
+        redis-cli --cluster call "$net.1:6379" function load "$library" --cluster-only-masters
+    else
+        keys function load "$library"
+        keys -n 3 set "$age:elsewhere" three
+    fi
     keys acl setuser "$age" on '>secret-of-the-fixture' "~$age:*" +get
     for agent in 1 2 3; do
         printf '{"subject":"%s/photo","predicate":"shows","object":{"Text":"%s"},"confidence":1}\n' \
@@ -71,7 +83,9 @@ query 'CREATE DATABASE d'
 
 # What is old is in snapshots, tables and the base backup; what is new only in the logs and the archive.
 write old 1000000000
-for n in 1 2 3; do "$program" kv --local --node "$net.$n:6379" save; done
+for n in 1 2 3; do
+    for port in "${ports[@]}"; do "$program" kv --local --node "$net.$n:$port" save; done
+done
 kill "${pids[@]}"
 wait
 start

@@ -10,6 +10,12 @@ fail() {
     exit 1
 }
 
+# With --if-changed a current bundle stays, because a new one would make the next build compile again.
+if [[ ${1:-} == --if-changed && -e ../artifacts/ui/index.html &&
+    -z $(find . -name node_modules -prune -o -newer ../artifacts/ui.built -print -quit 2>&1) ]]; then
+    exit
+fi
+
 command -v npm >/dev/null || fail "the dashboard needs Node.js 20 or newer and npm (Debian: apt-get install nodejs npm)."
 if [[ ! node_modules/.installed -nt package-lock.json ]]; then
     npm ci --include=dev --prefer-offline --fetch-retries 1 --fetch-retry-mintimeout 1000 --loglevel error >&2 &

@@ -60,6 +60,8 @@ jobs:
       - *checkout
       - uses: ./.github/actions/setup
       - run: ./build.sh soak --part ${{ matrix.part }}
+        env:
+          TREFOIL_TEST_SEED: ${{ github.run_number }}00
       - *logs
 
   new-seeds:
@@ -77,7 +79,7 @@ jobs:
   downloads:
     if: startsWith(github.ref, 'refs/tags/v')
     needs: test
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-22.04 # The native executable can need a C library as new as the one that it is linked against.
     timeout-minutes: 60
     permissions:
       contents: write

@@ -1,9 +1,13 @@
 # From the root of a checkout: docker build -f deploy/docker/Dockerfile -t trefoil:local .
 
-# Ubuntu packages the .NET 10 SDK, and Debian does not. This stage cross-compiles, so it never runs emulated.
-FROM --platform=$BUILDPLATFORM ubuntu:26.04 AS build
+# Ubuntu packages the .NET 10 SDK, and Debian does not. The native executable is linked against the C library of this
+# stage, so both stages have the same base and platform.
+ARG BASE=ubuntu:26.04
+
+FROM $BASE AS build
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates dotnet-sdk-10.0 nodejs npm
+    && apt-get install -y --no-install-recommends ca-certificates dotnet-sdk-10.0 dotnet-sdk-aot-10.0 \
+        gcc libc6-dev nodejs npm
 WORKDIR /src
 COPY . .
 ARG TARGETARCH
@@ -11,9 +15,9 @@ RUN ./build.sh dist "linux-$(echo "$TARGETARCH" | sed s/amd64/x64/)" \
     && mkdir /opt/trefoil \
     && tar -xzf artifacts/dist/*.tar.gz -C /opt/trefoil --strip-components 1
 
-FROM debian:12-slim
+FROM $BASE
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates libssl3 libstdc++6 \
+    && apt-get install -y --no-install-recommends ca-certificates openssl libstdc++6 \
     && rm -rf /var/lib/apt/lists/* \
     && groupadd --gid 10001 trefoil \
     && useradd --uid 10001 --gid 10001 --home-dir /var/lib/trefoil --shell /usr/sbin/nologin trefoil \

@@ -1,5 +1,3 @@
-using System.Reflection;
-
 namespace Trefoil.Sharding;
 
 /// <summary>Which build of Trefoil this is. The version is set in Directory.Build.props.</summary>
@@ -14,6 +12,5 @@ internal static class Build
 
     /// <summary>Abbreviated; "unknown" for a build outside a git checkout.</summary>
     public static string Commit { get; } =
-        typeof(Build).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion
-            .Split('+') is [_, { Length: >= CommitDigits } commit] ? commit[..CommitDigits] : "unknown";
+        Checkout.Commit.Length >= CommitDigits ? Checkout.Commit[..CommitDigits] : "unknown";
 }

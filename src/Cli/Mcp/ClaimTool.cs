@@ -47,7 +47,7 @@ internal sealed record ClaimTool(
             IdempotentHint = true,
             OpenWorldHint = false,
         },
-        InputSchema = JsonSerializer.SerializeToElement(new JsonObject
+        InputSchema = McpJson.ToElement(new JsonObject
         {
             ["type"] = "object",
             ["properties"] =
@@ -69,7 +69,7 @@ internal sealed record ClaimTool(
                 return Error(problem);
             }
 
-            var text = TextOf(await Run(JsonSerializer.SerializeToElement(given), ended));
+            var text = TextOf(await Run(McpJson.ToElement(given), ended));
             TextContentBlock content = new() { Text = text };
             return new() { StructuredContent = JsonElement.Parse(text), Content = [content] };
         }

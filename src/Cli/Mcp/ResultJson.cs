@@ -48,7 +48,7 @@ internal static class ResultJson
         var claim = Value(Pick(made, "id", "confidence", "agent"), made.Member("object"));
         claim["source"] = made.Text("sourceUri") is { } source ? Cut(source, MaxText) : null;
         claim["source_class"] = json.Said("tier");
-        claim["votes"] = JsonSerializer.SerializeToNode(json.Member("votes").Find("sum"));
+        claim["votes"] = McpJson.ToNode(json.Member("votes").Find("sum"));
         return claim;
     }
 
@@ -61,7 +61,7 @@ internal static class ResultJson
         {
             string text => Cut(text, MaxText),
             long and (> 1L << 53 or < -(1L << 53)) => value.ToString(),
-            _ => JsonSerializer.SerializeToNode(json.Member("value")),
+            _ => McpJson.ToNode(json.Member("value")),
         };
         if (value.Value is string { Length: > MaxText })
         {
@@ -74,7 +74,7 @@ internal static class ResultJson
     private static JsonObject Pick(JsonElement json, params string[] names) => new(
         from name in names
         where json.Find(name) is not null
-        select KeyValuePair.Create(name, JsonSerializer.SerializeToNode(json.Member(name))));
+        select KeyValuePair.Create(name, McpJson.ToNode(json.Member(name))));
 
     private static void AddList(
         JsonObject into, string name, IEnumerable<JsonElement> items, int most, Func<JsonElement, JsonNode?> convert)

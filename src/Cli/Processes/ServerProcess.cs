@@ -69,6 +69,7 @@ internal static class ServerProcess
     private static string[] Self()
     {
         var host = Environment.ProcessPath!;
-        return Path.GetFileNameWithoutExtension(host) == "dotnet" ? [host, typeof(ServerProcess).Assembly.Location] : [host];
+        var assembly = Path.Combine(AppContext.BaseDirectory, "trefoil.dll");
+        return Path.GetFileNameWithoutExtension(host) == "dotnet" ? [host, assembly] : [host];
     }
 }

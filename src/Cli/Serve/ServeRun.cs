@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Trefoil.Cli.Output;
@@ -88,7 +89,7 @@ internal static class ServeRun
             console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
             console.ColorBehavior = LoggerColorBehavior.Disabled;
         })
-        .AddConsoleFormatter<JsonLog, ConsoleFormatterOptions>()
         .AddConsole(console => console.FormatterName =
-            config.LogFormat == JsonLog.Format ? JsonLog.FormatterName : ConsoleFormatterNames.Simple));
+            config.LogFormat == JsonLog.Format ? JsonLog.FormatterName : ConsoleFormatterNames.Simple)
+        .Services.AddSingleton<ConsoleFormatter, JsonLog>());
 }

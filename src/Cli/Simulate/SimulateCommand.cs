@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Reflection;
 using Trefoil.Cli.Output;
 using Trefoil.Simulator;
 using Trefoil.Simulator.Planting;
@@ -58,7 +57,7 @@ internal static class SimulateCommand
 
     private static readonly Option<string?> Plant = new("--plant")
     {
-        Description = "Inject a known bug to verify that the simulator detects it. See docs/testing.md.",
+        Description = "Inject a known bug to verify that the simulator detects it. See docs/reference/planted-bugs.md.",
         HelpName = "BUG",
     };
 
@@ -70,7 +69,7 @@ internal static class SimulateCommand
     };
 
     /// <summary>The version with the commit it was built from.</summary>
-    public static string Version => typeof(SimulateCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
+    public static string Version => $"{Sharding.Build.Version}+{Sharding.Build.Commit}";
 
     public static Command Build()
     {

@@ -1,4 +1,5 @@
-using System.Text.Json;
+using System.Text;
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Http;
 
@@ -59,7 +60,14 @@ internal sealed record Problem(int Status, string Code, string Title)
             context.Response.Headers.RetryAfter = "1";
         }
 
-        var body = JsonSerializer.SerializeToUtf8Bytes(new { type = "urn:trefoil:problem:" + Code, title = Title, status = Status, code = Code, detail });
+        var body = Encoding.UTF8.GetBytes(new JsonObject
+        {
+            ["type"] = "urn:trefoil:problem:" + Code,
+            ["title"] = Title,
+            ["status"] = Status,
+            ["code"] = Code,
+            ["detail"] = detail,
+        }.ToJsonString());
         context.Response.ContentLength = body.Length;
         await context.Response.Body.WriteAsync(body, context.RequestAborted);
     }

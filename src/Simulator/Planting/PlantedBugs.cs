@@ -1,6 +1,6 @@
 namespace Trefoil.Simulator.Planting;
 
-/// <summary>The table of planted bugs, as in docs/testing.md. Each is switched on alone, and must be found.</summary>
+/// <summary>The table of planted bugs, as in docs/reference/planted-bugs.md. Each is switched on alone, and must be found.</summary>
 public static class PlantedBugs
 {
     /// <summary>All of them.</summary>

@@ -8,56 +8,50 @@ using Trefoil.TimeSeries.InfluxQl;
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>A question as a JSON object, for programs that would rather not put a text together. It means the InfluxQL that it is translated to.</summary>
+/// <remarks>The properties have setters because the generated reader discards the defaults of init-only ones.</remarks>
 internal sealed record JsonQuery
 {
-    private static readonly JsonSerializerOptions Strict = new(JsonSerializerDefaults.General)
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
-        RespectNullableAnnotations = true,
-        Converters = { new WholeNumbers() },
-    };
+    public string? Measurement { get; set; }
 
-    public string? Measurement { get; init; }
-
-    public Range? TimeRange { get; init; }
+    public Range? TimeRange { get; set; }
 
     /// <summary>Tags that a series has.</summary>
-    public Dictionary<string, string> Tags { get; init; } = [];
+    public Dictionary<string, string> Tags { get; set; } = [];
 
     /// <summary>A condition in InfluxQL: <c>value &gt; 5 AND host =~ /^a/</c>.</summary>
-    public string? Filter { get; init; }
+    public string? Filter { get; set; }
 
     /// <summary>Empty for all.</summary>
-    public IReadOnlyList<string> Fields { get; init; } = [];
+    public IReadOnlyList<string> Fields { get; set; } = [];
 
-    public Aggregation? Aggregate { get; init; }
+    public Aggregation? Aggregate { get; set; }
 
-    public IReadOnlyList<string> GroupBy { get; init; } = [];
+    public IReadOnlyList<string> GroupBy { get; set; } = [];
 
     /// <summary>Nanoseconds, or a duration as InfluxQL writes it.</summary>
-    public JsonElement? GroupByTime { get; init; }
+    public JsonElement? GroupByTime { get; set; }
 
-    public long? Limit { get; init; }
+    public long? Limit { get; set; }
 
-    public long? Offset { get; init; }
+    public long? Offset { get; set; }
 
     /// <summary>A misspelt member would change the question in silence.</summary>
     [JsonExtensionData]
-    public Dictionary<string, JsonElement>? Unknown { get; init; }
+    public Dictionary<string, JsonElement>? Unknown { get; set; }
 
     /// <summary>Nanoseconds since 1970; the start is in it, the end is not.</summary>
     internal sealed record Range(long? Start = null, long? End = null);
 
     internal sealed record Aggregation
     {
-        public string Field { get; init; } = "";
+        public string Field { get; set; } = "";
 
         /// <summary>A function of InfluxQL that takes one field: mean, max, count.</summary>
-        public string Function { get; init; } = "";
+        public string Function { get; set; } = "";
     }
 
     /// <summary>Takes a whole number in any spelling, such as 5.0 or 1.7e18.</summary>
-    private sealed class WholeNumbers : JsonConverter<long>
+    internal sealed class WholeNumbers : JsonConverter<long>
     {
         public static bool TryRead(ReadOnlySpan<byte> number, out long value) =>
             long.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out value);
@@ -74,7 +68,7 @@ internal sealed record JsonQuery
         text = "";
         try
         {
-            var query = JsonSerializer.Deserialize<JsonQuery>(json.Span, Strict);
+            var query = JsonSerializer.Deserialize(json.Span, JsonQueryContext.Default.JsonQuery);
             return query is null ? "the body is null" : query.TryWrite(out text);
         }
         catch (JsonException error)
@@ -158,3 +152,9 @@ internal sealed record JsonQuery
     private static void Append(StringBuilder query, string before, string between, List<string> parts) =>
         query.Append(parts.Count == 0 ? "" : before).AppendJoin(between, parts);
 }
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, RespectNullableAnnotations = true,
+    Converters = [typeof(JsonQuery.WholeNumbers)], GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(JsonQuery))]
+internal sealed partial class JsonQueryContext : JsonSerializerContext;

@@ -10,7 +10,7 @@ namespace Trefoil.Cluster.Assertions;
 internal sealed class ClaimLoad
 {
     private const int Clients = 4;
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(Soak.Times(100, 1));
+    private static TimeSpan Pace => TimeSpan.FromMilliseconds(Soak.Times(100, 1));
     private readonly ConcurrentQueue<PostedClaim> _acknowledged = new();
     private readonly ClaimCluster _cluster;
     private readonly Task[] _work;

@@ -110,7 +110,7 @@ public sealed class DamageTests : IDisposable
             var (status, reasons) = await Lifecycle.NodeCalls.GetAsync($"http://127.0.0.1:{_node.ApiPort}/readyz");
             Assert.True(!isFound || (status == 503 && reasons.Contains("is damaged")), $"{when}: /readyz {reasons}");
             await _node.KillAsync();
-            Assert.True(!isFound || (await _node.RestOfLogAsync()).Contains(Path.GetFileName(file), StringComparison.Ordinal), $"{when}: the log does not name the file");
+            Assert.True(!isFound || _node.RestOfLog.Contains(Path.GetFileName(file), StringComparison.Ordinal), $"{when}: the log does not name the file");
             if (isFound && !_hasRestarted)
             {
                 _hasRestarted = true;

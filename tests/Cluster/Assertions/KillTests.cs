@@ -8,7 +8,7 @@ public sealed class KillTests
 {
     private const int Writers = 4;
     private const int Sample = 100;
-    private static readonly int MostInRound = Soak.Times(300, 1000);
+    private static int MostInRound => Soak.Times(300, 1000);
 
     /// <summary>A test run kills three times, soak a hundred; every third kill is followed by one during the recovery.</summary>
     [Fact]

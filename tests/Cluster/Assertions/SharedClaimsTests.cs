@@ -13,6 +13,7 @@ public sealed class SharedClaimsTests
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public async Task Any_node_takes_and_answers_everything_and_one_of_three_may_be_killed()
     {
         await using var cluster = await ClaimCluster.UpAsync(3, "--set", "assertion_shards=2");

@@ -113,7 +113,7 @@ public sealed class SignedActTests : IDisposable
         Assert.StartsWith("stdin:1: signature_required", import.Error, StringComparison.Ordinal);
 
         // Another node that requires signatures takes the export without any key, and a reader there verifies it.
-        var exported = (await Tool.InProcessAsync("assert", "export", "--url", Api)).Ok().Output;
+        var exported = (await Tool.QuickVerbAsync("assert", "export", "--url", Api)).Ok().Output;
         using var elsewhere = new SeededNodes("serve", 1, 0, "--assertions", "true", "--require-signatures", "true");
         await SeededNodes.StartAsync(elsewhere.All);
         var moved =

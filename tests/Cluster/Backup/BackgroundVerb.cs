@@ -1,45 +1,24 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
 namespace Trefoil.Cluster.Backup;
 
 /// <summary>A command that runs while the test goes on.</summary>
-internal sealed class BackgroundVerb : IDisposable
+/// <param name="arguments">Those of <c>env</c>, which becomes the command.</param>
+internal sealed class BackgroundVerb(string[] arguments) : IDisposable
 {
-    private readonly Process _process;
-    private readonly string _command;
-    private readonly Task<string> _output;
-    private readonly ConcurrentQueue<string?> _errors = [];
+    private readonly ChildProcess _process = ChildProcess.Start("env", arguments);
 
-    /// <param name="arguments">Those of <c>env</c>, which becomes the command.</param>
-    public BackgroundVerb(string[] arguments)
-    {
-        (_process, _command) = (Tool.Start("env", arguments), string.Join(' ', arguments));
-        _output = _process.StandardOutput.ReadToEndAsync();
-        _process.ErrorDataReceived += (_, line) => _errors.Enqueue(line.Data);
-        _process.BeginErrorReadLine();
-    }
-
-    public string Errors => string.Join('\n', _errors);
+    public string Errors => _process.Errors;
 
     /// <summary>Waits until stderr has the text.</summary>
     public async Task SaysAsync(string text)
     {
-        await Eventually.See(_command, text, () => Task.FromResult(Errors),
-            said => said.Contains(text, StringComparison.Ordinal) || _process.HasExited, Site.Deadline);
-        if (_process.HasExited)
-        {
-            Assert.Contains(text, (await EndAsync()).Error, StringComparison.Ordinal);
-        }
+        await _process.LogsAsync(text);
+        Assert.Contains(text, Errors, StringComparison.Ordinal);
     }
 
-    public Task<ToolResult> TerminateAsync()
-    {
-        Cli.Processes.Signals.Terminate(_process.Id);
-        return EndAsync();
-    }
+    public Task<ToolResult> TerminateAsync() => _process.TerminateAsync(2 * Site.Deadline);
 
     public Task<ToolResult> KillAsync()
     {
@@ -47,17 +26,11 @@ internal sealed class BackgroundVerb : IDisposable
         return EndAsync();
     }
 
-    public async Task<ToolResult> EndAsync()
-    {
-        await _process.WaitForExitAsync().WaitAsync(2 * Site.Deadline);
-        return new(_command, _process.ExitCode, await _output, Errors);
-    }
+    public Task<ToolResult> EndAsync() => _process.EndAsync(2 * Site.Deadline);
 
     public void Dispose()
     {
-        _process.Kill();
-        _process.WaitForExit();
         _process.Dispose();
-        TestContext.Current.TestOutputHelper?.WriteLine($"--- {_command}\n{Errors}");
+        TestContext.Current.TestOutputHelper?.WriteLine($"--- {string.Join(' ', arguments)}\n{Errors}");
     }
 }

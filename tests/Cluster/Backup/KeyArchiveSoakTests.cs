@@ -40,7 +40,7 @@ public sealed class KeyArchiveSoakTests
     public async Task Redis_cli_reshards_and_a_primary_dies()
     {
         await using var cluster = await TrefoilCluster.UpAsync("quorum");
-        await cluster.ReplicasSyncedAsync();
+        await cluster.SettledAsync();
         var (from, to, port) = (cluster.OwnersAt(1)(0), cluster.OwnersAt(1)(HashSlot.Count - 1), cluster.Local.Resp(1));
         await RunAsync(port, $"http://127.0.0.1:{port + 100}", async onceArchived =>
         {
@@ -49,7 +49,7 @@ public sealed class KeyArchiveSoakTests
                 "--cluster-to", cluster.Id(to), "--cluster-slots", "600", "--cluster-yes")).Ok();
             await onceArchived(() => cluster.KillAsync(to));
             await cluster.StartAsync(to);
-            await cluster.ReplicasSyncedAsync();
+            await cluster.SettledAsync();
         });
     }
 

@@ -21,7 +21,7 @@ public sealed class KeyBackupTests
         using var target = StaticNode();
         var started = target.StartAsync();
         await using var cluster = await TrefoilCluster.UpAsync("asynchronous", nodes: 4, more: LocalCluster.Steady);
-        await cluster.ReplicasSyncedAsync();
+        await cluster.SettledAsync();
         using var link = ModelHarness.Link($"http://127.0.0.1:{cluster.Local.Resp(1) + 100}");
         using var backup = new ModelHarness();
         var model = new KeyBackup(link, TimeProvider.System);

@@ -66,7 +66,7 @@ public sealed class SettingsBackupTests
         }
 
         await target.StopAsync();
-        var log = await target.RestOfLogAsync();
+        var log = target.RestOfLog;
         Assert.InRange(log.Split('\n').Count(line => line.Contains("{path} cluster/topology", StringComparison.Ordinal)), 1, 3);
     }
 

@@ -1,12 +1,10 @@
 using System.Net.Sockets;
-using System.Text.RegularExpressions;
 using Trefoil.Client;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
 using Trefoil.Cluster.Security;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Xunit;
 
 namespace Trefoil.Cluster.Backup;
 
@@ -155,48 +153,19 @@ internal sealed class Site : IAsyncDisposable
             "--slots-per-job", "4096", .. Options])).Ok();
     }
 
-    /// <summary>Waits until all nodes are members and ready, and every shard has all its copies.</summary>
-    public async Task SettleAsync()
-    {
-        var (count, copies) = (Running.Count(), Math.Min(3, _size));
-        await Eventually.See("placement", $"{count} nodes and {copies} copies", TopologyAsync, topology =>
-            topology.Machines.Count == count
-            && (!topology.PlacesByMachine()
-                || topology.Machines.All(node => topology.SlotsOn(node.Id) >= HashSlot.Count / count))
-            && topology.Shards.Where(shard => shard.ReplicaSet.Count == copies)
-                .Sum(shard => topology.SlotCountOf(shard.Primary)) == HashSlot.Count
-            && topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges).All(range => range.Serving >= copies), Deadline);
-        await Eventually.See("Raft", $"{copies} voters", () => CallAsync(Running.First(), "INFO", "raft"),
-            info => Regex.Match(info, "raft_voters:.+").Value.Split(',').Length >= copies, Deadline);
-        foreach (var node in Running)
-        {
-            await Eventually.See("readiness", "200", () => ReadinessAsync(node), status => status == 200, Deadline);
-        }
-    }
+    public Task SettleAsync() => _nodes.AwaitCopiesAsync();
 
     /// <summary>SIGKILL for all nodes, and their disks are deleted.</summary>
     public void Destroy() => Running.ToList().ForEach(node => node.Destroy());
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var node in _nodes.All.Where(node => node.Log.Length > 0))
-        {
-            TestContext.Current.TestOutputHelper?.WriteLine(
-                $"--- {node.Address}\n{string.Join('\n', node.Log.Split('\n').TakeLast(30))}");
-        }
-
         await Keys.DisposeAsync();
         _http.Dispose();
         _nodes.Dispose();
     }
 
     private Uri Secured(string url) => new(_certs is null ? url : url.Insert("http".Length, "s"));
-
-    private async Task<int> ReadinessAsync(SeededNode node)
-    {
-        using var response = await _http.GetAsync(Secured(node.Api + "/readyz"));
-        return (int)response.StatusCode;
-    }
 
     private async Task<Topology> TopologyAsync()
     {

@@ -28,10 +28,12 @@ public sealed class ClientTests(PackedClients clients) : IClassFixture<PackedCli
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public async Task Each_client_goes_on_and_reads_its_writes_while_its_node_is_killed()
     {
         using var nodes = new SeededNodes("start", 3, 3);
         await SeededNodes.StartAsync(nodes.All);
+        await nodes.SettledAsync();
         string[] urls = [.. nodes.All.Select(node => node.Api)];
         await LoadCatalogueAsync(urls);
         await File.WriteAllTextAsync($"{clients.Folder}/shop.key", SigningKey.Generate().ToPem(), Token);
@@ -66,16 +68,11 @@ public sealed class ClientTests(PackedClients clients) : IClassFixture<PackedCli
 
     private static async Task LoadCatalogueAsync(string[] urls)
     {
-        foreach (var url in urls)
-        {
-            await Eventually.Equals("readiness", "200", () => SeededNode.StatusAsync($"{url}/readyz"), Deadline);
-        }
-
         using var client = new ClaimClient(urls, new() { Ack = "all", Timeout = Deadline });
         await client.PutAllAsync(
             from colour in (string[])["green", "green", "grey"]
             select SigningKey.Generate().Sign(new("catalogue/rug", "colour", colour, 0.9)), Token);
-        (await Tool.InProcessAsync("assert", "learn", "--prefix", "catalogue", "--url", urls[0])).Ok();
+        (await Tool.QuickVerbAsync("assert", "learn", "--prefix", "catalogue", "--url", urls[0])).Ok();
     }
 
     /// <summary>The program always has input waiting, so the kill meets a request. Counts its lines.</summary>

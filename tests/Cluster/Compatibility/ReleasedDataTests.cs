@@ -1,5 +1,3 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
@@ -12,6 +10,7 @@ namespace Trefoil.Cluster.Compatibility;
 public sealed class ReleasedDataTests : IDisposable
 {
     private const string Expiry = "4102444800000";
+    private const int KeyCount = 14;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
 
@@ -19,10 +18,29 @@ public sealed class ReleasedDataTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Release.ManagedVersions), MemberType = typeof(Release))]
-    public async Task A_cluster_that_was_killed_comes_back_at_its_level_and_can_be_upgraded(string version)
+    public Task A_cluster_that_was_killed_comes_back_at_its_level_and_can_be_upgraded(string version) =>
+        ComeBackAsync(version, isSharded: false);
+
+    [Theory]
+    [MemberData(nameof(Release.VersionsFromLevel3), MemberType = typeof(Release))]
+    public Task A_cluster_with_a_shard_on_every_node_comes_back(string version) =>
+        ComeBackAsync(version, isSharded: true);
+
+    [Theory]
+    [MemberData(nameof(Release.ManagedVersions), MemberType = typeof(Release))]
+    public Task A_backup_and_its_archive_are_restored(string version) => RestoreAsync(version, isSharded: false);
+
+    [Theory]
+    [MemberData(nameof(Release.VersionsFromLevel3), MemberType = typeof(Release))]
+    public Task A_backup_of_several_shards_is_restored(string version) => RestoreAsync(version, isSharded: true);
+
+    private void Extract(string version, bool isSharded) =>
+        Release.Extract(isSharded ? $"shards-{version}" : $"data-{version}", _folder);
+
+    private async Task ComeBackAsync(string version, bool isSharded)
     {
-        Extract(version);
-        using var nodes = new SeededNodes("start", 3, seeds: 3);
+        Extract(version, isSharded);
+        using var nodes = new SeededNodes("start", 3, seeds: 3, isSharded ? ["--shards", "auto"] : []);
         foreach (var (index, node) in nodes.All.Index())
         {
             Directory.CreateDirectory(Path.GetDirectoryName(node.Data)!);
@@ -31,32 +49,36 @@ public sealed class ReleasedDataTests : IDisposable
 
         await StartAsync(nodes.All);
 
-        await Task.WhenAll(nodes.All.Select(AwaitWholeAsync));
+        await nodes.SettledAsync();
+        await Task.WhenAll(nodes.All.Select(node => AwaitWholeAsync(node, isSharded)));
+        var sizes = await Task.WhenAll(nodes.All.Select(CountKeysAsync));
+        Assert.All(sizes, size => Assert.Equal(KeyCount, size));
         Assert.All(nodes.All, node => Assert.DoesNotContain("damaged", node.Log, StringComparison.Ordinal));
         Assert.Equal($"{Release.Of(version).Level}", await nodes[0].InfoAsync("cluster", "cluster_feature_level"));
         await Eventually.See(
             "upgrade", "success", () => nodes[0].ClusterAsync("upgrade"), result => result.ExitCode == 0, Deadline);
-        await AwaitWholeAsync(nodes[0]);
+        await AwaitWholeAsync(nodes[0], isSharded);
+        Assert.Equal(KeyCount, await CountKeysAsync(nodes[0]));
+        await SeeAsync(() => NodeCalls.GetAsync($"{nodes[0].Api}/v1/contested"), "old/photo", "new/photo");
     }
 
-    [Theory]
-    [MemberData(nameof(Release.ManagedVersions), MemberType = typeof(Release))]
-    public async Task A_backup_and_its_archive_are_restored(string version)
+    private async Task RestoreAsync(string version, bool isSharded)
     {
-        Extract(version);
+        Extract(version, isSharded);
         using var nodes = new SeededNodes("start", 1, seeds: 0);
         await StartAsync(nodes.All);
-        await Machines.Health.AwaitReadinessAsync(nodes[0], 200);
+        await nodes.SettledAsync();
         var repository = Path.Combine(_folder, "backups");
 
         (await Tool.TrefoilAsync("backup", "verify", "--from", repository)).Ok();
         (await Tool.TrefoilAsync("backup", "restore", "--from", repository, "--node", nodes[0].Address)).Ok();
 
-        await AwaitWholeAsync(nodes[0]);
+        await AwaitWholeAsync(nodes[0], isSharded);
+        Assert.Equal(KeyCount, await CountKeysAsync(nodes[0]));
     }
 
     /// <summary>Old data is in snapshots, tables and the base backup; new data only in logs and the archive.</summary>
-    private static async Task AwaitWholeAsync(SeededNode node)
+    private static async Task AwaitWholeAsync(SeededNode node, bool isSharded)
     {
         foreach (var (age, second) in new[] { ("old", 1), ("new", 2) })
         {
@@ -66,8 +88,12 @@ public sealed class ReleasedDataTests : IDisposable
             }
 
             await using var connection = await node.ConnectAsync();
-            Assert.Equal("OK", (await connection.SendAsync("SELECT", "3")).Text);
-            Assert.Equal("three", (await connection.SendAsync("GET", $"{age}:elsewhere")).Text);
+            if (!isSharded)
+            {
+                Assert.Equal("OK", (await connection.SendAsync("SELECT", "3")).Text);
+                Assert.Equal("three", (await connection.SendAsync("GET", $"{age}:elsewhere")).Text);
+            }
+
             Assert.Equal("OK", (await connection.SendAsync("AUTH", age, "secret-of-the-fixture")).Text);
             Assert.StartsWith("NOPERM", (await connection.SendAsync("GET", "other")).Text, StringComparison.Ordinal);
 
@@ -81,8 +107,15 @@ public sealed class ReleasedDataTests : IDisposable
                 $"""[["1970-01-01T00:00:0{second}Z",1.5,2,"x",true]]""");
             await SeeAsync(() => node.QueryAsync("SHOW CONTINUOUS QUERIES"), $"CREATE CONTINUOUS QUERY {age} ON d");
         }
+    }
 
-        Assert.Equal("14", await node.CallAsync("DBSIZE"));
+    /// <summary>The keys of database 0, in all shards.</summary>
+    private static async Task<int> CountKeysAsync(SeededNode node)
+    {
+        var topology = await node.TopologyAsync();
+        var primaries = topology.Nodes.Where(member => topology.SlotCountOf(member.Id) > 0);
+        var sizes = await Task.WhenAll(primaries.Select(each => RespCall.RunAsync(each.Endpoints.RespPort, "DBSIZE")));
+        return sizes.Sum(int.Parse);
     }
 
     private static (string Command, string Reply)[] Keys(string age) =>
@@ -97,17 +130,10 @@ public sealed class ReleasedDataTests : IDisposable
         ($"PFCOUNT {age}:hll", "3"),
         ($"EVAL return(redis.call('XRANGE',KEYS[1],'-','+')[1][2]) 1 {age}:stream", "f v"),
         ($"EVAL return(redis.call('XPENDING',KEYS[1],'group')[4][1]) 1 {age}:stream", "reader 1"),
-        ($"FCALL {age} 0", age),
+        ($"FCALL {age} 1 {age}:string", age),
     ];
 
     private static Task<(int Status, string Body)> SeeAsync(
         Func<Task<(int Status, string Body)>> ask, params string[] parts) => Eventually.See(
         "the answer", string.Join(" and ", parts), ask, answer => parts.All(answer.Body.Contains), Deadline);
-
-    private void Extract(string version)
-    {
-        using var archive = File.OpenRead(Release.PathOf($"data-{version}.tar.gz"));
-        using var tar = new GZipStream(archive, CompressionMode.Decompress);
-        TarFile.ExtractToDirectory(tar, _folder, overwriteFiles: false);
-    }
 }

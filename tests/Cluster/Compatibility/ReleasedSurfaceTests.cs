@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.IO.Compression;
 using System.Net;
+using System.Reflection;
 using System.Runtime.Loader;
 using System.Text.Json;
 using Trefoil.Cluster.Harness;
@@ -10,6 +11,7 @@ namespace Trefoil.Cluster.Compatibility;
 
 /// <summary>Everything that a release offered to programs is still there. Each release has a gzipped list of it.</summary>
 /// <remarks>To record a release, run this test on its build with <c>TREFOIL_RECORD_RELEASE=version</c>.</remarks>
+[Interop]
 public sealed class ReleasedSurfaceTests
 {
     private static readonly string[] OtherPaths =
@@ -22,30 +24,32 @@ public sealed class ReleasedSurfaceTests
     public async Task No_type_member_flag_setting_command_route_or_metric_of_a_release_is_gone()
     {
         SortedSet<string> surface = new([.. OfAssemblies(), .. await OfNodeAsync(), .. Metrics()], StringComparer.Ordinal);
-        if (Environment.GetEnvironmentVariable("TREFOIL_RECORD_RELEASE") is { } version)
+        surface.UnionWith(await ClientSurface.ReadAsync());
+        if (Release.Recording is { } version)
         {
-            await using var file = File.Create(SurfaceOf(version));
-            await using var writer = new StreamWriter(new GZipStream(file, CompressionLevel.SmallestSize));
+            await using var writer = new StreamWriter(Release.Record(SurfaceOf(version)));
             await writer.WriteAsync(string.Join('\n', surface));
         }
 
         var released = Release.All.SelectMany(release => Lines(SurfaceOf(release.Version))).ToList();
         Assert.Equal(
-            ["api", "command", "config", "flag", "key", "metric", "route"], released.Select(Kind).Distinct().Order());
+            ["api", "command", "config", "flag", "key", "mcp", "metric", "python", "route", "typescript"],
+            released.Select(Kind).Distinct().Order());
         var missing = released.Except(surface).ToList();
         Assert.True(missing.Count == 0, $"released, and now missing:\n{string.Join('\n', missing.Take(100))}");
 
         static string Kind(string line) => line.Split(' ')[0];
     }
 
-    /// <summary>Reads the assemblies beside the program under test, which need not be those of this process.</summary>
+    /// <summary>Reads the assembly of every project in src, from the build that these tests are part of.</summary>
     private static List<string> OfAssemblies()
     {
-        var (context, folder) = (new AssemblyLoadContext("program"), Path.GetDirectoryName(Tool.Trefoil)!);
-        var libraries = Directory.GetFiles(folder, "Trefoil.*.dll")
-            .Where(path => Path.GetFileName(path) is not ("Trefoil.Cluster.dll" or "Trefoil.EmbeddedNode.dll"))
-            .Select(context.LoadFromAssemblyPath).ToList();
-        var program = context.LoadFromAssemblyPath(Path.Combine(folder, "trefoil.dll"));
+        var context = new AssemblyLoadContext("program");
+        context.Resolving += (_, name) => Load("Aspire.Hosting", name.Name!); // These tests have all other packages.
+        var libraries = new DirectoryInfo(Path.Combine(PackedSamples.Root, "src")).GetDirectories()
+            .Where(project => project.Name != "Cli")
+            .Select(project => Load(project.Name, $"Trefoil.{project.Name}")).ToList();
+        var program = Load("Cli", "trefoil");
         var root = (Command)program.GetType("Trefoil.Cli.CommandLine")!.GetMethod("Root")!.Invoke(null, null)!;
         var keys = (IEnumerable<object>)libraries.Single(library => library.GetName().Name == "Trefoil.Node")
             .GetType("Trefoil.Node.Configuration.ConfigKeys")!.GetProperty("All")!.GetValue(null)!;
@@ -55,6 +59,9 @@ public sealed class ReleasedSurfaceTests
             .. Flags(root, "flag trefoil"),
             .. keys.Select(key => $"key {key.GetType().GetProperty("Name")!.GetValue(key)}"),
         ];
+
+        Assembly Load(string project, string name) =>
+            context.LoadFromAssemblyPath($"{PackedSamples.Root}/artifacts/bin/{project}/release/{name}.dll");
     }
 
     private static IEnumerable<string> Flags(Command command, string path) =>

@@ -1,5 +1,4 @@
 using Trefoil.Cluster.Harness;
-using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
 using Xunit;
 using static Trefoil.Cluster.Managed.SeededNodes;
@@ -24,7 +23,7 @@ public sealed class RollingUpgradeTests
         string[] addresses = [.. nodes.All.Select(node => $"127.0.0.1:{node.Port}")];
         if (isManaged)
         {
-            await RestartTests.AwaitCopiesAsync(nodes);
+            await nodes.AwaitCopiesAsync();
         }
         else
         {
@@ -42,7 +41,8 @@ public sealed class RollingUpgradeTests
             {
                 await ReplaceAsync(node, program);
                 var isUpgraded = nodes.All.TrueForAll(each => each.Program == Tool.Trefoil);
-                Assert.Equal(isUpgraded ? 0 : 1, (await UpgradeAsync("--dry-run")).ExitCode);
+                var isAtNewestLevel = Release.Of(version).Level == Sharding.FeatureLevel.Newest;
+                Assert.Equal(isUpgraded || isAtNewestLevel ? 0 : 1, (await UpgradeAsync("--dry-run")).ExitCode);
             }
         }
 

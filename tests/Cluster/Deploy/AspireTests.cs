@@ -17,7 +17,8 @@ public sealed class AspireTests : IDisposable
     public async Task The_sample_gives_its_client_a_node_that_keeps_its_data()
     {
         var project = DeployFiles.PathOf("../docs/samples/Aspire/AppHost");
-        (await Tool.RunLongAsync("dotnet", "build", project, "--verbosity", "quiet", "--disable-build-servers")).Ok();
+        (await Tool.RunLongAsync(
+            "dotnet", "build", project, "-c", "Release", "-p:RunAnalyzers=false", "--verbosity", "quiet", "--disable-build-servers")).Ok();
         var dotnet = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
 
         foreach (var run in new[] { 1, 2 })
@@ -30,7 +31,7 @@ public sealed class AspireTests : IDisposable
                 "ASPIRE_VERSION_CHECK_DISABLED=true", $"PATH={dotnet}",
                 "ASPIRE_ALLOW_UNSECURED_TRANSPORT=true", $"ASPNETCORE_URLS=http://127.0.0.1:{Ports.Take()}",
                 $"ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL=http://127.0.0.1:{Ports.Take()}",
-                DeployFiles.PathOf("../artifacts/bin/AppHost/debug/Trefoil.AppHost"),
+                DeployFiles.PathOf("../artifacts/bin/AppHost/release/Trefoil.AppHost"),
                 "--program", Tool.Trefoil, "--data", _directory, "--port", $"{port}", "--Parameters:db-password", "s3cret");
             var output = host.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
             try

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -10,9 +8,9 @@ internal sealed class DeployedServer : IDisposable
 {
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
 
-    private readonly ConcurrentQueue<string?> _log = [];
+    private readonly IDisposable _grant = NodeLimitAttribute.Take(1);
     private readonly string[] _prefix;
-    private readonly Process _process;
+    private readonly ChildProcess _process;
 
     /// <param name="enter">The command that runs another in the server's namespaces; empty for none.</param>
     /// <param name="directory">The working directory.</param>
@@ -22,14 +20,10 @@ internal sealed class DeployedServer : IDisposable
     {
         Directory.CreateDirectory(directory);
         _prefix = [.. enter, "env", "-C", directory, .. environment, Tool.Trefoil];
-        _process = Tool.Start(_prefix[0], [.. _prefix[1..], .. arguments]);
-        _process.OutputDataReceived += (_, line) => _log.Enqueue(line.Data);
-        _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = ChildProcess.Start(_prefix[0], [.. _prefix[1..], .. arguments]);
     }
 
-    public string Log => string.Join('\n', _log);
+    public string Log => _process.Log;
 
     /// <summary>Runs trefoil in the server's environment, as <c>docker exec</c> would, until it ends like this.</summary>
     public Task ExitsAsync(int code, string output, params string[] arguments) => Eventually.See(
@@ -38,27 +32,17 @@ internal sealed class DeployedServer : IDisposable
         result => result.ExitCode == code && (result.Output + result.Error).Contains(output, StringComparison.Ordinal),
         Deadline);
 
-    public Task LogsAsync(string text) => Eventually.See(
-        "the log", text, () => Task.FromResult(Log), log => log.Contains(text, StringComparison.Ordinal), Deadline);
+    public Task LogsAsync(string text) => _process.LogsAsync(text);
 
     /// <summary>SIGTERM must end it with exit code 0.</summary>
-    public async Task StopAsync()
-    {
-        await Tool.SignalAsync(_process.Id, "-TERM");
-        await _process.WaitForExitAsync().WaitAsync(Deadline);
-        Assert.True(_process.ExitCode == 0, $"exit code {_process.ExitCode}\n{Log}");
-    }
+    public async Task StopAsync() => (await _process.TerminateAsync()).Ok();
 
-    public void Kill()
-    {
-        _process.Kill();
-        _process.WaitForExit();
-    }
+    public void Kill() => _process.Kill();
 
     public void Dispose()
     {
-        Kill();
         _process.Dispose();
+        _grant.Dispose();
         TestContext.Current.TestOutputHelper?.WriteLine(Log);
     }
 }

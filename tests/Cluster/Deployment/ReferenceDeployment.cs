@@ -87,12 +87,10 @@ internal sealed class ReferenceDeployment(PeerCerts certs) : IDisposable
             process.Kill(entireProcessTree: true);
             process.WaitForExit();
             process.Dispose();
-            Directory.CreateDirectory(Path.Combine(_directory, $"node-{name}"));
-            File.AppendAllLines(Path.Combine(_directory, $"node-{name}", "log"), log.OfType<string>());
+            TestContext.Current.TestOutputHelper?.WriteLine($"--- {name}\n{string.Join('\n', log)}");
         }
 
         Nodes.Dispose();
-        KeptLogs.Keep(_directory);
         Directory.Delete(_directory, recursive: true);
     }
 

@@ -42,7 +42,7 @@ public sealed class ReplicaConversationTests
     {
         await using var redis = await RedisCluster.UpAsync(program: "valkey-server");
         await using var ours = await TrefoilCluster.UpAsync("asynchronous", more: LocalCluster.Steady);
-        await ours.ReplicasSyncedAsync();
+        await ours.SettledAsync();
         await RoleAndInfoHaveTheShapeOfRedisAsync(redis, ours);
         var differences = new List<string>();
         foreach (var (toReplica, words) in new[] { (false, ToThePrimary), (true, ToTheReplica) })

@@ -9,7 +9,7 @@ namespace Trefoil.Cluster.Differential;
 [Interop]
 public sealed class StandaloneTests
 {
-    private static readonly int Commands = Soak.Times(5000, 100_000);
+    private static int Commands => Soak.Times(5000, 100_000);
 
     /// <summary><c>s l e z</c> are keys of each type, <c>k</c> is any key, <c>n</c> a number.</summary>
     private static readonly string[] Samples =

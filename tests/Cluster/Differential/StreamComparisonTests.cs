@@ -17,7 +17,7 @@ public sealed partial class StreamComparisonTests
 {
     private const int Clients = 4;
 
-    private static readonly int Commands = Setting("TREFOIL_DIFFERENTIAL_COMMANDS", Soak.Times(4_000, 100_000));
+    private static int Commands => Setting("TREFOIL_DIFFERENTIAL_COMMANDS", Soak.Times(4_000, 100_000));
     private static readonly int Seed = Setting("TREFOIL_DIFFERENTIAL_SEED", 20240607);
 
     [Theory]

@@ -13,6 +13,7 @@ internal sealed partial class ExampleShell : IDisposable
     /// <summary>Describes the first example that failed or printed something else; null if there is none.</summary>
     public async Task<string?> FirstFailureAsync(IReadOnlyList<Example> examples)
     {
+        using var nodes = NodeLimitAttribute.Take(3);
         WriteWrappers();
         var steps = examples.Select((example, i) => $"{{ {MapPorts(example.Command)}\n}} >{i}.out 2>{i}.err || exit\n: >{i}.ok");
         await File.WriteAllTextAsync(PathOf("examples.sh"), $"""

@@ -62,7 +62,7 @@ public sealed class FailoverBench
             await timer.WaitForNextTickAsync();
         });
         await cluster.Lab.HealAsync();
-        await cluster.ReplicasSyncedAsync(perPrimary: null);
+        await cluster.SettledAsync();
         await load.StopAsync();
         await side.StopAsync();
         var found = side.Verify();

@@ -44,7 +44,7 @@ internal sealed class KillRounds(IFailoverCluster cluster, FailoverLoad load)
             var shard = load.Shards[round % load.Shards.Count];
             var figure = await MeasureAsync(shard, cluster.KillAsync);
             await cluster.StartAsync(figure.Node);
-            await cluster.ReplicasSyncedAsync();
+            await cluster.SettledAsync();
             figures.Add(figure);
             print($"round {round + 1}: {figure}");
         }
@@ -69,7 +69,7 @@ internal sealed class KillRounds(IFailoverCluster cluster, FailoverLoad load)
                     TimeSpan.FromSeconds(20));
             }));
             print(figures[^1].ToString());
-            await cluster.ReplicasSyncedAsync();
+            await cluster.SettledAsync();
 
             // Redis learns of the new replica by gossip, which can be later than its sync.
             var (former, current) = (figures[^1].Node, cluster.NodeAt(shard.LastAcknowledger!.Value));
@@ -113,7 +113,7 @@ internal sealed class KillRounds(IFailoverCluster cluster, FailoverLoad load)
         {
             print($"refused: {answer}");
             Assert.True(attempt < 3 && answer == "ERR another epoch began first", answer);
-            await cluster.ReplicasSyncedAsync();
+            await cluster.SettledAsync();
         }
     }
 }

@@ -51,7 +51,7 @@ public sealed class KillTests
         await cluster.StartAsync(survivor);
         await KillRounds.BackAsync(shard);
         Assert.Equal(survivor, cluster.NodeAt(shard.LastAcknowledger!.Value));
-        await cluster.ReplicasSyncedAsync();
+        await cluster.SettledAsync();
         await NothingIsLostAsync(load);
     }
 
@@ -70,7 +70,7 @@ public sealed class KillTests
         await cluster.StartAsync(replica);
 
         await KillRounds.BackAsync(load.Shards[1]);
-        await cluster.ReplicasSyncedAsync();
+        await cluster.SettledAsync();
         await NothingIsLostAsync(load);
     }
 

@@ -28,7 +28,7 @@ public sealed class PauseTests
 
         Print($"{cluster.Name}, SIGSTOP of a primary: {figure}");
         Assert.NotEqual(figure.Node, cluster.NodeAt(load.Shards[0].LastAcknowledger!.Value));
-        await cluster.ReplicasSyncedAsync();
+        await cluster.SettledAsync();
         await registers.WritesAsync(50, TimeSpan.FromSeconds(30));
         await IsLinearizableAsync(registers);
         await NothingIsLostAsync(load);
@@ -48,7 +48,7 @@ public sealed class PauseTests
 
         Print($"{cluster.Name}, SIGSTOP of the leader, node {leader}: {figure}");
         Assert.Equal("", figure.OthersFailures);
-        await cluster.ReplicasSyncedAsync();
+        await cluster.SettledAsync();
         await NothingIsLostAsync(load);
     }
 

@@ -53,8 +53,8 @@ public sealed class ReplicaEqualityTests
             }
         }
 
-        await cluster.ReplicasSyncedAsync();
-        await SettledAsync(cluster);
+        await cluster.SettledAsync();
+        await CaughtUpAsync(cluster);
         using var replica = new RawConnection(cluster.At(2).Port);
         Assert.Equal("+OK\r\n", Text(replica.Call("READONLY")));
 
@@ -89,7 +89,7 @@ public sealed class ReplicaEqualityTests
     }
 
     /// <summary>Returns once what expires soon is gone and the replica holds the last record of its primary.</summary>
-    private static async Task SettledAsync(TrefoilCluster cluster)
+    private static async Task CaughtUpAsync(TrefoilCluster cluster)
     {
         using var asking = new RawConnection(cluster.At(1).Port);
         await Eventually.See(

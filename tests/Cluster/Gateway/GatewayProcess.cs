@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -7,14 +6,10 @@ namespace Trefoil.Cluster.Gateway;
 /// <summary>One <c>trefoil gateway</c> before a local cluster.</summary>
 internal sealed class GatewayProcess : IDisposable
 {
-    private readonly Process _process;
-    private readonly Task<string> _log;
+    private readonly ChildProcess _process;
 
-    private GatewayProcess(Process process, int port, int httpPort)
-    {
+    private GatewayProcess(ChildProcess process, int port, int httpPort) =>
         (_process, Port, HttpPort) = (process, port, httpPort);
-        _log = process.StandardOutput.ReadToEndAsync();
-    }
 
     /// <summary>Where Redis clients connect.</summary>
     public int Port { get; }
@@ -29,13 +24,9 @@ internal sealed class GatewayProcess : IDisposable
     {
         var (port, httpPort) = (Ports.Take(), Ports.Take());
         var seeds = string.Join(',', seedPorts.Select(seed => $"127.0.0.1:{seed}"));
-        var process = Tool.Start(
+        var process = ChildProcess.Start(
             Tool.Trefoil, ["gateway", "--seeds", seeds, "--resp-port", $"{port}", "--gateway-port", $"{httpPort}", .. flags]);
-        if (await process.StandardOutput.ReadLineAsync() is null)
-        {
-            Assert.Fail($"the gateway did not start: {await process.StandardError.ReadToEndAsync()}");
-        }
-
+        await process.LogsAsync("Redis clients at");
         return new GatewayProcess(process, port, httpPort);
     }
 
@@ -44,9 +35,7 @@ internal sealed class GatewayProcess : IDisposable
 
     public void Dispose()
     {
-        _process.Kill();
-        _process.WaitForExit();
-        TestContext.Current.TestOutputHelper?.WriteLine(_log.Result);
         _process.Dispose();
+        TestContext.Current.TestOutputHelper?.WriteLine(_process.Log);
     }
 }

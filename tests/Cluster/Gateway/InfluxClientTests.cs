@@ -14,7 +14,7 @@ public sealed class InfluxClientTests
     private const int Clients = 4;
     private const int LargeBatch = 5000; // lines: more than a gateway holds of other requests
     private const int ShortBatch = 10;
-    private static readonly int Rounds = Soak.Times(80, 400);
+    private static int Rounds => Soak.Times(80, 400);
     private int _requests;
 
     [Fact]

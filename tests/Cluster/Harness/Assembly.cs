@@ -2,8 +2,9 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Versioning;
 using Xunit;
 
-// Four classes run at once, except those in the Exclusive collection.
-[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+// The node limit decides how many tests run at once. The limit on classes is for those that start no cluster.
+[assembly: Trefoil.Cluster.Harness.NodeLimit]
+[assembly: CollectionBehavior(MaxParallelThreads = 6)]
 [assembly: TestCollectionOrderer(typeof(Trefoil.Cluster.Harness.LongestFirst))]
 
 // Signals, /proc and the tools that the scenarios drive.

@@ -3,7 +3,7 @@ using Xunit.v3;
 
 namespace Trefoil.Cluster.Harness;
 
-/// <summary>Needs outside programs or network namespaces: run by <c>./build.sh interop</c>, not by <c>test</c>.</summary>
+/// <summary>Needs outside programs or network namespaces, so <c>./build.sh test Cluster</c> leaves it out.</summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 internal sealed class InteropAttribute : Attribute, ITraitAttribute
 {

@@ -4,20 +4,15 @@ using Xunit;
 namespace Trefoil.Cluster.Harness;
 
 /// <summary>A cluster made by <c>trefoil local up</c> in a directory of its own; gone, processes and files, when disposed.</summary>
-internal sealed class LocalCluster : IAsyncDisposable
+internal sealed class LocalCluster : TestCluster, IAsyncDisposable
 {
-    private const int LogLinesOnFailure = 60;
-    private static readonly TimeSpan KillDeadline = TimeSpan.FromSeconds(60);
     private readonly int _nodes;
 
-    private LocalCluster(string directory, int nodes, int basePort)
+    private LocalCluster(int nodes) : base(nodes)
     {
-        Directory = directory;
         _nodes = nodes;
-        BasePort = basePort;
+        BasePort = Ports.TakeBase(nodes);
     }
-
-    public string Directory { get; }
 
     public int BasePort { get; }
 
@@ -26,35 +21,28 @@ internal sealed class LocalCluster : IAsyncDisposable
     /// <summary>For tests without failover: a busy machine must not cause elections or lapsed leases.</summary>
     public static string[] Steady { get; } = ["--set", "lease_ms=15000", "--set", "election_timeout_ms=2000"];
 
+    protected override IEnumerable<NodeProbe> Probes =>
+        Indexes.Where(IsRunning).Select(node => new NodeProbe(new("127.0.0.1", Resp(node))));
+
     /// <summary>Nodes that serve only keys, which halves their start-up. Soak and benchmarks run all models.</summary>
     public static Task<LocalCluster> UpAsync(int nodes, params string[] more) =>
         Soak.IsOn || TestContext.Current.TestCase is { Explicit: true }
             ? WithAllModelsAsync(nodes, more)
             : WithAllModelsAsync(nodes, ["--set", "assertions=false", "--set", "timeseries=false", .. more]);
 
-    /// <summary>Runs <c>local up</c> and returns when it does.</summary>
-    public static async Task<LocalCluster> WithAllModelsAsync(int nodes, params string[] more)
-    {
-        var directory = System.IO.Directory.CreateTempSubdirectory("trefoil-test-").FullName;
-        var cluster = new LocalCluster(directory, nodes, Ports.TakeBase(nodes));
-        var up = await cluster.LocalAsync("up", ["--nodes", $"{nodes}", "--base-port", $"{cluster.BasePort}", .. more]);
-        if (up.ExitCode != 0)
-        {
-            await cluster.AttachLogsAsync();
-            await cluster.RemoveAsync();
-        }
+    /// <summary>Returns a settled cluster, or with <c>--alone</c> nodes that have not met.</summary>
+    public static Task<LocalCluster> WithAllModelsAsync(int nodes, params string[] more) =>
+        StartAsync(nodes, more, settles: !more.Contains("--alone"));
 
-        up.Ok();
-        return cluster;
-    }
+    /// <summary>Returns as soon as <c>local up</c> does, for the tests of that verb.</summary>
+    public static Task<LocalCluster> UnsettledAsync(int nodes, params string[] more) =>
+        StartAsync(nodes, more, settles: false);
 
     public int Resp(int node) => BasePort + node;
 
     public int Rpc(int node) => BasePort + 300 + node;
 
     public int Swim(int node) => BasePort + 400 + node;
-
-    public string NodeDirectory(int node) => Path.Combine(Directory, $"node-{node}");
 
     public int Pid(int node) =>
         int.Parse(File.ReadAllText(Path.Combine(NodeDirectory(node), "pid")), NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture);
@@ -115,11 +103,34 @@ internal sealed class LocalCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Always attaches the logs: a test that disposes its cluster has no result yet, and only those that fail print what is attached.</summary>
     public async ValueTask DisposeAsync()
     {
-        await AttachLogsAsync();
-        await RemoveAsync();
+        // An orderly stop would hand over every role first. By recorded pid, and only if it still is our server.
+        var running = Indexes.Where(IsRunning).ToList();
+        running.ForEach(node => Kill(Pid(node)));
+        await Eventually.See(
+            "after SIGKILL", "no node", () => Task.FromResult(running.Count(IsRunning)), left => left == 0, DefaultDeadline);
+        Remove();
+    }
+
+    private static async Task<LocalCluster> StartAsync(int nodes, string[] more, bool settles)
+    {
+        var cluster = new LocalCluster(nodes);
+        try
+        {
+            (await cluster.LocalAsync("up", ["--nodes", $"{nodes}", "--base-port", $"{cluster.BasePort}", .. more])).Ok();
+            if (settles)
+            {
+                await cluster.SettledAsync();
+            }
+
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
     }
 
     private static void Kill(int pid)
@@ -132,40 +143,6 @@ internal sealed class LocalCluster : IAsyncDisposable
         catch (ArgumentException)
         {
             // It was stopping already, and has ended.
-        }
-    }
-
-    private async Task AttachLogsAsync()
-    {
-        foreach (var node in Indexes.Where(n => File.Exists(Path.Combine(NodeDirectory(n), "log"))))
-        {
-            var lines = await File.ReadAllLinesAsync(Path.Combine(NodeDirectory(node), "log"));
-            TestContext.Current.TestOutputHelper?.WriteLine($"--- node {node}, last lines of its log\n{string.Join('\n', lines.TakeLast(LogLinesOnFailure))}");
-        }
-    }
-
-    private async Task RemoveAsync()
-    {
-        // An orderly stop would hand over every role first. By recorded pid, and only if it still is our server.
-        var running = Indexes.Where(n => File.Exists(Path.Combine(NodeDirectory(n), "pid")) && IsRunning(n)).ToList();
-        running.ForEach(node => Kill(Pid(node)));
-        await Eventually.See(
-            "after SIGKILL", "no node", () => Task.FromResult(running.Count(IsRunning)), left => left == 0, KillDeadline);
-        KeptLogs.Keep(Directory);
-        await Eventually.Equals($"the removal of {Directory}", "", () => Task.FromResult(TryDelete()), KillDeadline);
-    }
-
-    /// <summary>What went wrong, or nothing. A thread of a killed node may still be creating a file.</summary>
-    private string TryDelete()
-    {
-        try
-        {
-            System.IO.Directory.Delete(Directory, recursive: true);
-            return "";
-        }
-        catch (IOException error)
-        {
-            return error.Message;
         }
     }
 }

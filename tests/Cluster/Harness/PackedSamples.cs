@@ -12,13 +12,15 @@ public abstract class PackedSamples(string name, params string[] projects) : IAs
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("trefoil-samples-").FullName;
 
+    protected virtual string[] BuildVerb => ["build"];
+
     public string AssemblyOf(string sample) => $"{Folder}/{sample}/bin/Debug/net10.0/{sample}.dll";
 
     public virtual async ValueTask InitializeAsync()
     {
         WriteSolution("pack", projects.Select(project => $"{Root}/src/{project}/{project}.csproj"));
         await DotnetAsync(
-            "pack", $"{Folder}/pack.slnx", "--no-build", "-c", "Debug", "-o", $"{Folder}/feed",
+            "pack", $"{Folder}/pack.slnx", "--no-build", "-c", "Release", "-o", $"{Folder}/feed",
             "-nodeReuse:false", "-m:1", $"-p:NuspecOutputPath={Folder}/nuspec/");
 
         var samples = $"{Root}/docs/samples/{name}";
@@ -42,7 +44,7 @@ public abstract class PackedSamples(string name, params string[] projects) : IAs
             </PropertyGroup></Project>
             """);
         WriteSolution("samples", Directory.GetFiles(Folder, "*.csproj", SearchOption.AllDirectories));
-        await DotnetAsync("build", $"{Folder}/samples.slnx", "-nodeReuse:false", "-m:1");
+        await DotnetAsync([.. BuildVerb, $"{Folder}/samples.slnx", "-nodeReuse:false", "-m:1"]);
     }
 
     public ValueTask DisposeAsync()

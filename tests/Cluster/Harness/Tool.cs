@@ -25,11 +25,11 @@ internal static class Tool
     /// <summary>What a test may run without being an interop test.</summary>
     private static readonly string[] Basics = ["trefoil", "dotnet", "bash", "cat", "env"];
 
-    /// <summary>
-    /// The executable that was built with these tests, or another one: build.sh and benchmarks name the launcher's, which is what people run. It is compiled
-    /// ahead of time, so that a node starts with a third of the work.
-    /// </summary>
+    /// <summary>The executable that build.sh or a benchmark names, or else the one built with these tests.</summary>
     public static string Trefoil { get; } = Environment.GetEnvironmentVariable("TREFOIL_PROGRAM") ?? Path.Combine(AppContext.BaseDirectory, "trefoil");
+
+    /// <summary>Whether <see cref="Trefoil"/> is the native executable.</summary>
+    public static bool IsNative => !File.Exists(Trefoil + ".dll");
 
     /// <summary>The folder of the Node.js scripts, once their packages are installed.</summary>
     public static Lazy<Task<string>> NpmScripts { get; } = new(async () =>
@@ -45,9 +45,14 @@ internal static class Tool
 
     public static Task<ToolResult> TrefoilAsync(params string[] arguments) => RunAsync(Trefoil, arguments);
 
-    /// <summary>Runs a verb that starts no node and asks nothing in this process, which saves a start-up.</summary>
-    public static async Task<ToolResult> InProcessAsync(params string[] arguments)
+    /// <summary>Runs a verb that starts no node and asks nothing: natively, or else in this process.</summary>
+    public static async Task<ToolResult> QuickVerbAsync(params string[] arguments)
     {
+        if (IsNative)
+        {
+            return await TrefoilAsync(arguments);
+        }
+
         using var output = new StringWriter();
         using var error = new StringWriter();
         var exitCode = await Cli.CommandLine.RunAsync(arguments, output, error).WaitAsync(Deadline);

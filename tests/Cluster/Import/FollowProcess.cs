@@ -1,27 +1,17 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
 namespace Trefoil.Cluster.Import;
 
 /// <summary>A running <c>trefoil kv import --follow</c>.</summary>
-internal sealed class FollowProcess : IDisposable
+internal sealed class FollowProcess(string url, int target, params string[] flags) : IDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
 
-    private readonly Process _process;
-    private readonly ConcurrentQueue<string?> _lines = [];
+    private readonly ChildProcess _process = ChildProcess.Start(
+        Tool.Trefoil, ["kv", "import", url, "--follow", "--node", $"127.0.0.1:{target}", .. flags]);
 
-    public FollowProcess(string url, int target, params string[] flags)
-    {
-        _process = Tool.Start(
-            Tool.Trefoil, ["kv", "import", url, "--follow", "--node", $"127.0.0.1:{target}", .. flags]);
-        _process.ErrorDataReceived += (_, line) => _lines.Enqueue(line.Data);
-        _process.BeginErrorReadLine();
-    }
-
-    public string Said => string.Join('\n', _lines);
+    public string Said => _process.Errors;
 
     /// <summary>Returns once it has said so, and does <paramref name="meanwhile"/> until then.</summary>
     public Task SaysAsync(string text, Action? meanwhile = null) => Eventually.See(
@@ -34,13 +24,9 @@ internal sealed class FollowProcess : IDisposable
         },
         said => said.Contains(text, StringComparison.Ordinal), Deadline);
 
-    public Task SignalAsync(string signal) => Tool.SignalAsync(_process.Id, signal);
+    public Task SignalAsync(string signal) => _process.SignalAsync(signal);
 
-    public async Task<ToolResult> EndAsync()
-    {
-        await _process.WaitForExitAsync().WaitAsync(Deadline);
-        return new("kv import", _process.ExitCode, await _process.StandardOutput.ReadToEndAsync(), Said);
-    }
+    public Task<ToolResult> EndAsync() => _process.EndAsync();
 
     /// <summary>SIGTERM has the effect of Ctrl-C, and is not ignored by a child of a background job.</summary>
     public async Task<ToolResult> CutOverAsync()
@@ -51,9 +37,5 @@ internal sealed class FollowProcess : IDisposable
         return result;
     }
 
-    public void Dispose()
-    {
-        _process.Kill();
-        _process.Dispose();
-    }
+    public void Dispose() => _process.Dispose();
 }

@@ -24,9 +24,9 @@ internal static class NodeCalls
     public static Task<ToolResult> ClusterAsync(this SeededNode node, params string[] arguments) =>
         Tool.TrefoilAsync(["cluster", .. arguments, "--node", node.Address]);
 
-    /// <summary><c>cluster check</c> for polling, where a process for each look would take a whole core.</summary>
+    /// <summary><c>cluster check</c> for polling.</summary>
     public static Task<ToolResult> PollCheckAsync(this SeededNode node) =>
-        Tool.InProcessAsync("cluster", "check", "--node", node.Address);
+        Tool.QuickVerbAsync("cluster", "check", "--node", node.Address);
 
     /// <summary>Sends a command and follows MOVED. An array reply is joined with spaces.</summary>
     public static async Task<string> CallAsync(this SeededNode node, params string[] command)

@@ -18,11 +18,11 @@ public sealed class RandomOperationsTests(ITestOutputHelper output)
     [Fact]
     public async Task Nothing_acknowledged_is_lost_and_no_node_exits_unasked()
     {
-        var seed = Setting("SEED") ?? Environment.ProcessId;
+        var seed = Setting("SEED") ?? Soak.Seed;
         var random = new Random(seed);
         using var nodes = new SeededNodes("start", 4, seeds: 3);
         await StartAsync(nodes.All);
-        await AwaitCopiesAsync(nodes);
+        await nodes.AwaitCopiesAsync();
         var ledger = await Ledger.OpenAsync(nodes.All);
         for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalMinutes < (Setting("MINUTES") ?? 5);)
         {
@@ -67,7 +67,7 @@ public sealed class RandomOperationsTests(ITestOutputHelper output)
         await StartAsync(node);
         await Eventually.See("check", "no finding", other.PollCheckAsync,
             check => check.Output.EndsWith("all is well.\n", StringComparison.Ordinal), Deadline);
-        await AwaitCopiesAsync(nodes);
+        await nodes.AwaitCopiesAsync();
     }
 
     private static int? Setting(string name) =>

@@ -118,7 +118,7 @@ public sealed class RestartTests
             await ledger.WriteAsync(node);
         }
 
-        await AwaitCopiesAsync(nodes);
+        await nodes.AwaitCopiesAsync();
         Assert.Equal("OK", await RespCall.LocalAsync(node.Port, "SAVE"));
         node.Dispose();
         Damage(node, "db/kv", "dump.rdb");
@@ -128,7 +128,7 @@ public sealed class RestartTests
         await StartAsync(node);
 
         Assert.Equal(3, Directory.GetDirectories(Path.Combine(node.Data, "damaged")).Length);
-        await AwaitCopiesAsync(nodes);
+        await nodes.AwaitCopiesAsync();
         await ledger.AwaitWholeAsync(node);
 
         await RestartWithDamagedPointsAsync(node);
@@ -168,15 +168,5 @@ public sealed class RestartTests
         var bytes = File.ReadAllBytes(path);
         bytes[Array.FindLastIndex(bytes, value => value != 0) / 3] ^= 1;
         File.WriteAllBytes(path, bytes);
-    }
-
-    /// <summary>Waits until every key, claim and point has three complete copies on running nodes.</summary>
-    internal static async Task AwaitCopiesAsync(SeededNodes nodes)
-    {
-        var running = nodes.All.FindAll(node => node.IsRunning);
-        var seen = await Eventually.See("replication", "three copies of all", running[0].TopologyAsync, topology =>
-            topology.Machines.Count == running.Count && topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges)
-                .All(range => range is { Serving: 3, Owners.Count: 3 }), Deadline);
-        await (seen.Machines.Count < seen.Nodes.Count ? Shards.Layout.AwaitEvenAsync(nodes) : nodes.ShardsAsync(1));
     }
 }

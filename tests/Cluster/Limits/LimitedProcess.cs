@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Globalization;
 using Trefoil.Cluster.Harness;
 using Xunit;
@@ -7,13 +5,11 @@ using Xunit;
 namespace Trefoil.Cluster.Limits;
 
 /// <summary>A single node or a gateway, started under limits that a shell command sets.</summary>
-internal sealed class LimitedProcess : IDisposable
+internal sealed class LimitedProcess() : TestCluster(1), IDisposable
 {
-    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Deadline = DefaultDeadline;
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
-    private readonly ConcurrentQueue<string> _log = [];
-    private Process? _process;
+    private ChildProcess? _process;
 
     public int RespPort { get; } = Ports.Take();
 
@@ -26,13 +22,15 @@ internal sealed class LimitedProcess : IDisposable
     public static string[] KeysOnly { get; } = ["--assertions", "false", "--timeseries", "false"];
 
     /// <summary>Both output streams of the latest process.</summary>
-    public string Log => string.Join('\n', _log);
+    public string Log => _process?.Log ?? "";
 
-    public int OpenDescriptors => Directory.GetFileSystemEntries($"/proc/{_process!.Id}/fd").Length;
+    public int OpenDescriptors => System.IO.Directory.GetFileSystemEntries($"/proc/{_process!.Pid}/fd").Length;
 
     /// <summary>Resident memory that the kernel cannot reclaim, which is what gets a container killed.</summary>
-    public long UnreclaimableKiB => File.ReadLines($"/proc/{_process!.Id}/status").Select(line => line.Split(':', 'k'))
+    public long UnreclaimableKiB => File.ReadLines($"/proc/{_process!.Pid}/status").Select(line => line.Split(':', 'k'))
         .Where(line => line[0] is "RssAnon" or "RssShmem").Sum(line => long.Parse(line[1], CultureInfo.InvariantCulture));
+
+    protected override IEnumerable<NodeProbe> Probes => [new(new("127.0.0.1", RespPort))];
 
     private int RpcPort { get; } = Ports.Take();
 
@@ -42,7 +40,7 @@ internal sealed class LimitedProcess : IDisposable
     public Task<int?> StartNodeAsync(string limits, params string[] options) => StartAsync(
         limits,
         [
-            "start", "--data-dir", _directory, "--api-port", $"{ApiPort}", "--line-protocol-port", $"{PointPort}",
+            "start", "--data-dir", Directory, "--api-port", $"{ApiPort}", "--line-protocol-port", $"{PointPort}",
             "--rpc-port", $"{RpcPort}", "--swim-port", $"{SwimPort}", "--lease-ms", "15000", .. options,
         ]);
 
@@ -51,45 +49,32 @@ internal sealed class LimitedProcess : IDisposable
 
     public Task<string> CallAsync(params string[] command) => RespCall.RunAsync(RespPort, command);
 
-    public Task LogsAsync(string text) => Eventually.See(
-        "the log", text, () => Task.FromResult(Log), log => log.Contains(text, StringComparison.Ordinal), Deadline);
+    public Task LogsAsync(string text) => _process!.LogsAsync(text);
 
     public void Kill()
     {
-        _process?.Kill();
-        _process?.WaitForExit();
         _process?.Dispose();
-        _process = null;
         TestContext.Current.TestOutputHelper?.WriteLine(Log);
     }
 
     public void Dispose()
     {
         Kill();
-        Directory.Delete(_directory, recursive: true);
+        Remove();
     }
 
     private async Task<int?> StartAsync(string limits, string[] arguments)
     {
         Kill();
-        _log.Clear();
-        var process = _process = Tool.Start(
+        var process = _process = ChildProcess.Start(
             "bash",
             [
                 "-c", $"ulimit -c 0; {limits}; exec \"$@\" 2>&1", "bash", Tool.Trefoil, .. arguments,
                 "--resp-port", $"{RespPort}", "--gateway-port", $"{GatewayPort}",
             ]);
-        process.OutputDataReceived += (_, line) => _log.Enqueue(line.Data ?? "");
-        process.BeginOutputReadLine();
         await Eventually.See(
             "the start", "a served key", () => CallAsync("EXISTS", "nothing"),
             reply => reply == "0" || process.HasExited, Deadline);
-        if (!process.HasExited)
-        {
-            return null;
-        }
-
-        await process.WaitForExitAsync();
-        return process.ExitCode;
+        return process.HasExited ? (await process.EndAsync()).ExitCode : null;
     }
 }

@@ -24,6 +24,7 @@ public sealed class ClockJumpTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Jumps))]
+    [Trait(Soak.Trait, "yes")]
     public async Task A_clock_that_jumps_and_is_corrected_leaves_no_trace(string ack, string offset)
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3, AckModes.Flags(ack));

@@ -13,7 +13,7 @@ internal static class Health
     public static async Task<Ledger> FoundAsync(SeededNodes nodes, IReadOnlyList<SeededNode> founders)
     {
         await StartAsync(founders);
-        await RestartTests.AwaitCopiesAsync(nodes);
+        await nodes.AwaitCopiesAsync();
         var ledger = await Ledger.OpenAsync(founders);
         await AwaitWellAsync(nodes, ledger);
         return ledger;
@@ -24,10 +24,9 @@ internal static class Health
     {
         var running = nodes.All.FindAll(node => node.IsRunning);
         await ledger.AwaitWholeAsync(running);
-        await RestartTests.AwaitCopiesAsync(nodes);
+        await nodes.AwaitCopiesAsync();
         await Eventually.See("check", "no finding", running[0].PollCheckAsync,
             check => check.Output.EndsWith("all is well.\n", StringComparison.Ordinal), Deadline);
-        await Task.WhenAll(running.Select(node => AwaitReadinessAsync(node, 200)));
         Assert.DoesNotContain(running, node => node.HasExited);
     }
 

@@ -10,6 +10,7 @@ public sealed class HungDiskTests(ITestOutputHelper output)
 {
     [Theory]
     [MemberData(nameof(AckModes.Sample), MemberType = typeof(AckModes))]
+    [Trait(Soak.Trait, "yes")]
     public Task A_primary_whose_disk_hangs_is_replaced_and_still_relays(string ack) =>
         HangAsync(ack, Soak.IsOn ? [LeadingPrimary, FollowingPrimary] : [LeadingPrimary]);
 

@@ -32,7 +32,7 @@ public sealed class MemoryLimitTests
         // An empty node copies all keys, and so does one whose own keys have fallen behind the backlog.
         shard[0].Destroy();
         await StartAsync(shard[0]);
-        await RestartTests.AwaitCopiesAsync(nodes);
+        await nodes.AwaitCopiesAsync();
         shard = (await nodes.ShardsAsync(1))[0];
         shard[0].Dispose();
         await Eventually.Equals(
@@ -40,7 +40,7 @@ public sealed class MemoryLimitTests
         await Eventually.See("DEL", "a count", () => shard[1].CallAsync(["DEL", .. stored]), IsCount, Deadline);
         stored = await FillAsync(shard[1]);
         await StartAsync(shard[0]);
-        await RestartTests.AwaitCopiesAsync(nodes);
+        await nodes.AwaitCopiesAsync();
 
         Assert.Equal($"{stored.Length}", await shard[0].CallAsync(["DEL", .. stored]));
         await AwaitWellAsync(nodes, ledger);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
 using Xunit;
 using static Trefoil.Cluster.Managed.SeededNodes;
@@ -11,7 +12,7 @@ internal sealed class PowerCuts(MachineRoom room, ITestOutputHelper output)
 {
     private static readonly int Seed = Environment.GetEnvironmentVariable("TREFOIL_POWER_SEED") is { } text
         ? int.Parse(text, CultureInfo.InvariantCulture)
-        : Environment.ProcessId;
+        : Soak.Seed;
 
     private readonly Random _random = new(Seed);
 

@@ -43,6 +43,7 @@ public sealed class PowerFailureTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public async Task By_default_power_failures_of_any_nodes_lose_nothing()
     {
         await using var room = await MachineRoom.OpenAsync(AckModes.Default);

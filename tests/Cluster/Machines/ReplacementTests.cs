@@ -46,7 +46,7 @@ public sealed class ReplacementTests
         {
             await StartAsync(added);
             await load.AwaitWritesAsync(nodes.All);
-            await RestartTests.AwaitCopiesAsync(nodes);
+            await nodes.AwaitCopiesAsync();
             foreach (var leaving in shard[..2])
             {
                 (await shard[2].ClusterAsync("drain", leaving.Address)).Ok();
@@ -70,6 +70,7 @@ public sealed class ReplacementTests
     /// <param name="moves">Whether the new machines have other addresses than the lost ones.</param>
     [Theory]
     [MemberData(nameof(Survivals))]
+    [Trait(Soak.Trait, "yes")]
     public async Task One_survivor_of_three_becomes_a_whole_cluster_again(string ack, int position, bool moves)
     {
         using var nodes = new SeededNodes("start", 5, seeds: 3, AckModes.Flags(ack));

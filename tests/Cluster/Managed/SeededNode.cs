@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using Trefoil.Client;
 using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
@@ -11,9 +9,8 @@ namespace Trefoil.Cluster.Managed;
 /// <summary>One process, reached through the stock command-line clients.</summary>
 internal sealed class SeededNode(string directory, int port, string[] arguments) : IDisposable
 {
-    private readonly ConcurrentQueue<string?> _log = [];
     private int[] _ports = TakePorts();
-    private Process? _process;
+    private ChildProcess? _process;
 
     public int Port => port;
 
@@ -37,49 +34,43 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
 
     public int SwimPort => _ports[3];
 
-    public int Pid => _process!.Id;
+    public int Pid => _process!.Pid;
 
-    public bool IsRunning => _process is not null;
+    public bool IsRunning { get; private set; }
 
-    public string Log => string.Join('\n', _log);
+    public string Log => _process?.Log ?? "";
+
+    public NodeProbe Probe => new(new("127.0.0.1", port), [.. arguments, .. Flags]);
 
     public string Address => $"127.0.0.1:{port}";
 
     public string Data => Path.Combine(directory, "data");
 
-    public bool HasExited => _process is { HasExited: true };
+    public bool HasExited => IsRunning && _process!.HasExited;
 
     /// <summary>The next start uses new ports, except for RESP: as a pod has a new address and its old name.</summary>
     public void Move() => _ports = TakePorts();
 
     public void Start()
     {
-        _log.Clear();
-        _process = Tool.StartNode(Variables, Program,
+        _process = new(Tool.StartNode(Variables, Program,
         [
             .. arguments, .. Flags, "--data-dir", Data, "--resp-port", $"{port}", "--api-port", $"{_ports[0]}",
             "--line-protocol-port", $"{_ports[1]}", "--rpc-port", $"{_ports[2]}", "--swim-port", $"{_ports[3]}",
             .. MemberPorts.Length == 0 ? [] : new[] { "--member-ports", string.Join(',', MemberPorts) },
-        ]);
-        _process.OutputDataReceived += (_, line) => _log.Enqueue(line.Data);
-        _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        ]));
+        IsRunning = true;
     }
 
-    public Task LogsAsync(string text) => Eventually.See(
-        $"the log of {port}", text, () => Task.FromResult(Log), log => log.Contains(text, StringComparison.Ordinal),
-        SeededNodes.Deadline);
+    public Task LogsAsync(string text) => _process!.LogsAsync(text);
 
-    public Task TerminateAsync() => Tool.SignalAsync(_process!.Id, "-TERM");
+    public Task TerminateAsync() => SignalAsync("-TERM");
 
-    public Task SignalAsync(string signal) => Tool.SignalAsync(_process!.Id, signal);
+    public Task SignalAsync(string signal) => _process!.SignalAsync(signal);
 
     public async Task StopAsync()
     {
-        await TerminateAsync();
-        await _process!.WaitForExitAsync().WaitAsync(SeededNodes.Deadline);
-        Assert.True(_process.ExitCode == 0, $"{port} stopped with exit code {_process.ExitCode}: {Log}");
+        (await _process!.TerminateAsync()).Ok();
         Dispose();
     }
 
@@ -134,13 +125,11 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
 
     public void Dispose()
     {
-        if (_process is { } process)
+        if (IsRunning)
         {
-            _process = null;
-            process.Kill();
-            process.WaitForExit();
-            process.Dispose();
-            File.AppendAllText(Path.Combine(Directory.CreateDirectory(directory).FullName, "log"), Log);
+            IsRunning = false;
+            _process!.Dispose();
+            File.AppendAllText(Path.Combine(Directory.CreateDirectory(directory).FullName, "log"), Log + '\n');
         }
     }
 

@@ -4,21 +4,21 @@ using Trefoil.Cluster.Harness;
 namespace Trefoil.Cluster.Managed;
 
 /// <summary>Processes that share one seed list and otherwise run at their defaults.</summary>
-internal sealed class SeededNodes : IDisposable
+internal sealed class SeededNodes : TestCluster, IDisposable
 {
-    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Deadline = DefaultDeadline;
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
-
-    public SeededNodes(string verb, int count, int seeds, params string[] flags)
+    public SeededNodes(string verb, int count, int seeds, params string[] flags) : base(count)
     {
         int[] ports = [.. Enumerable.Range(0, count).Select(_ => Ports.Take())];
         var list = string.Join(',', ports.Take(seeds).Select(port => $"127.0.0.1:{port}"));
         string[] arguments = [verb, .. flags, .. seeds > 0 ? ["--seeds", list] : Array.Empty<string>()];
-        All = [.. ports.Select((port, i) => new SeededNode(Path.Combine(_directory, $"node-{i + 1}"), port, arguments))];
+        All = [.. ports.Select((port, i) => new SeededNode(NodeDirectory(i + 1), port, arguments))];
     }
 
     public List<SeededNode> All { get; }
+
+    protected override IEnumerable<NodeProbe> Probes => All.Where(node => node.IsRunning).Select(node => node.Probe);
 
     public SeededNode this[int index] => All[index];
 
@@ -28,13 +28,18 @@ internal sealed class SeededNodes : IDisposable
         return node.LogsAsync("ready:");
     }));
 
-    /// <summary>Waits for so many shards with slots and three live copies; returns each with its primary first.</summary>
+    /// <summary>Waits for a settled cluster whose members all run, so that no copy is on a stopped node.</summary>
+    public Task AwaitCopiesAsync() => Eventually.See(
+        "the members", "only running nodes", () => SettledAsync(),
+        topology => topology.Machines.Count == All.Count(node => node.IsRunning), Deadline);
+
+    /// <summary>Waits for a settled cluster of so many equal shards; returns each with its primary first.</summary>
     public async Task<List<List<SeededNode>>> ShardsAsync(int count)
     {
         List<List<SeededNode>> shards = [];
         await Eventually.Equals("placement", string.Join(' ', Enumerable.Repeat($"3x{16384 / count}", count)), async () =>
         {
-            var topology = await All.First(node => node.IsRunning).TopologyAsync();
+            var topology = await SettledAsync();
             var owners = topology.Shards.Where(shard => topology.SlotCountOf(shard.Primary) > 0).ToList();
             shards = owners.ConvertAll(shard => shard.ReplicaSet.OrderBy(id => id != shard.Primary)
                 .Select(id => All.Single(node => node.Port == topology.Find(id)!.Endpoints.RespPort))
@@ -48,7 +53,6 @@ internal sealed class SeededNodes : IDisposable
     public void Dispose()
     {
         All.ForEach(node => node.Dispose());
-        KeptLogs.Keep(_directory);
-        Directory.Delete(_directory, recursive: true);
+        Remove();
     }
 }

@@ -31,7 +31,7 @@ public sealed class MigrationCrashTests
     {
         var rounds = Soak.Times(3, 30);
         await using var cluster = await TrefoilCluster.UpAsync("quorum");
-        await cluster.ReplicasSyncedAsync();
+        await cluster.SettledAsync();
         var stock = new Stock(First, Slots, perSlot: 10, valueBytes: 1000);
         stock.Fill(cluster, cluster.OwnersAt(1)(First));
         using var load = new FailoverLoad(cluster, new LoadOptions());
@@ -53,7 +53,7 @@ public sealed class MigrationCrashTests
             await cluster.KillAsync(victim);
             await load.WritesAsync(20, Deadline);
             await cluster.StartAsync(victim);
-            await cluster.ReplicasSyncedAsync();
+            await cluster.SettledAsync();
             Assert.Equal("OK", cluster.Say(victim, "CONFIG", "SET", "slot-migration-rate", "0"));
 
             var ended = await EndedAsync(cluster, name);

@@ -14,7 +14,7 @@ public sealed class SharedCluster : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Cluster = await TrefoilCluster.UpAsync("quorum", more: [.. LocalCluster.Steady, .. IoThreadSwitch.Four]);
-        await Cluster.ReplicasSyncedAsync();
+        await Cluster.SettledAsync();
     }
 
     /// <inheritdoc/>

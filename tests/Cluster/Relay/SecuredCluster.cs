@@ -61,21 +61,16 @@ public class SecuredCluster : IAsyncLifetime
         return client;
     }
 
-    /// <summary>Waits until all three nodes name the same primary and it has two replicas; it is the first.</summary>
+    /// <summary>Waits for a settled cluster whose nodes name the same primary on /primary; it is the first.</summary>
     internal async Task<SeededNode[]> SettledAsync()
     {
+        await Nodes.SettledAsync();
         var answers = await Eventually.See(
             "/primary", "one address, and 200 only from that node", () => Task.WhenAll(Nodes.All.Select(AskAsync)),
             all => all.All(each => each.Primary is not null && each.Primary == all[0].Primary
                 && each.Status == (each.Node.Address == each.Primary ? HttpStatusCode.OK : HttpStatusCode.ServiceUnavailable)),
             SeededNodes.Deadline);
-        SeededNode[] nodes = [.. Nodes.All.OrderBy(node => node.Address != answers[0].Primary)];
-        using var client = await ConnectAsync(nodes[0]);
-        await Eventually.See(
-            "replication", "two replicas in the set", () => client.CallAsync("INFO replication"),
-            info => info.Contains("replica_set_size:3", StringComparison.Ordinal) && info.Split("state=online").Length == 3,
-            SeededNodes.Deadline);
-        return nodes;
+        return [.. Nodes.All.OrderBy(node => node.Address != answers[0].Primary)];
     }
 
     private async Task<(SeededNode Node, HttpStatusCode Status, string? Primary)> AskAsync(SeededNode node)

@@ -12,7 +12,7 @@ public sealed class IoThreadsTests
 {
     private const int Counters = 20;
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
-    private static readonly int Rounds = Soak.Times(200, 10_000);
+    private static int Rounds => Soak.Times(200, 10_000);
 
     [Fact]
     [Trait(Soak.Trait, "yes")]

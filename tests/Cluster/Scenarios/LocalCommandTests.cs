@@ -10,7 +10,7 @@ public sealed class LocalCommandTests
     [Fact]
     public async Task A_node_that_takes_seconds_to_reply_aborts_no_command()
     {
-        await using var cluster = await LocalCluster.UpAsync(1);
+        await using var cluster = await LocalCluster.UnsettledAsync(1);
 
         // The node's only I/O thread sleeps, so every other client waits for it.
         var sleeping = cluster.CallAsync(1, "DEBUG", "SLEEP", "4");
@@ -25,7 +25,7 @@ public sealed class LocalCommandTests
     [Fact]
     public async Task A_local_cluster_is_shown_broken_mended_and_stopped()
     {
-        await using var cluster = await LocalCluster.WithAllModelsAsync(3, "--set", "cluster_name=shamrock");
+        await using var cluster = await LocalCluster.UnsettledAsync(3, "--set", "cluster_name=shamrock");
         Assert.Contains("cluster_name = \"shamrock\"", File.ReadAllText(Path.Combine(cluster.NodeDirectory(2), "node.toml")), StringComparison.Ordinal);
         foreach (var node in cluster.Indexes)
         {

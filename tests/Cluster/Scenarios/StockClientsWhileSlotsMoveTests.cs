@@ -11,7 +11,7 @@ namespace Trefoil.Cluster.Scenarios;
 [Interop]
 public sealed class StockClientsWhileSlotsMoveTests
 {
-    private static readonly int Slots = Soak.Times(120, 500);
+    private static int Slots => Soak.Times(120, 500);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     /// <summary>The system's python is the one that Debian's python3-redis belongs to.</summary>

@@ -7,7 +7,7 @@ namespace Trefoil.Cluster.Scenarios;
 [Interop]
 public sealed class StockClientsWithReplicasTests
 {
-    private static readonly int HandOvers = Soak.Times(2, 8);
+    private static int HandOvers => Soak.Times(2, 8);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     public static TheoryData<string> Clients => Soak.IsOn ? ["ioredis", "node-redis"] : ["ioredis"];

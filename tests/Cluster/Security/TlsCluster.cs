@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
 
@@ -10,8 +8,7 @@ internal sealed class TlsCluster : IDisposable
 {
     public const string Password = "pass word 4711";
 
-    private readonly List<Process> _gateways = [];
-    private readonly ConcurrentQueue<string?> _gatewayLog = [];
+    private readonly List<ChildProcess> _gateways = [];
 
     public TlsCluster() => Nodes = new("start", 4, seeds: 3, "--sharded", "--requirepass", Password);
 
@@ -28,7 +25,7 @@ internal sealed class TlsCluster : IDisposable
 
     public int GatewayHttp { get; } = Ports.Take();
 
-    public string GatewayLog => string.Join('\n', _gatewayLog);
+    public string GatewayLog => string.Join('\n', _gateways.Select(gateway => gateway.Log));
 
     public async Task StartAsync()
     {
@@ -40,12 +37,10 @@ internal sealed class TlsCluster : IDisposable
 
     public void StartGateway(int resp, int http)
     {
-        var gateway = Tool.Start(
+        var gateway = ChildProcess.Start(
             Tool.Trefoil, "gateway", "--seeds", string.Join(',', Nodes.All.Take(3).Select(node => node.Address)),
             "--certs-dir", Certs, "--resp-port", $"{resp}", "--gateway-port", $"{http}");
         _gateways.Add(gateway);
-        gateway.OutputDataReceived += (_, line) => _gatewayLog.Enqueue(line.Data);
-        gateway.BeginOutputReadLine();
     }
 
     public async Task<string> RedisAsync(int port, params string[] command) => Text(
@@ -63,13 +58,7 @@ internal sealed class TlsCluster : IDisposable
 
     public void Dispose()
     {
-        foreach (var gateway in _gateways)
-        {
-            gateway.Kill();
-            gateway.WaitForExit();
-            gateway.Dispose();
-        }
-
+        _gateways.ForEach(gateway => gateway.Dispose());
         Nodes.Dispose();
         Directory.Delete(Root, recursive: true);
     }

@@ -18,7 +18,7 @@ internal static class Layout
     {
         var running = nodes.All.FindAll(node => node.IsRunning);
         await Eventually.Equals(
-            "placement", "", async () => ProblemIn(await running[0].TopologyAsync(), running.Count),
+            "placement", "", async () => ProblemIn(await nodes.SettledAsync(deadline), running.Count),
             deadline ?? SeededNodes.Deadline);
         await Eventually.See("check", "no finding", running[0].PollCheckAsync,
             check => check.Output.EndsWith("all is well.\n", StringComparison.Ordinal), SeededNodes.Deadline);

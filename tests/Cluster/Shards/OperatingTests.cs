@@ -150,5 +150,5 @@ public sealed class OperatingTests
         Regex.Match(metrics, $"\n{Regex.Escape(name)} (.+)\n").Groups[1].Value, CultureInfo.InvariantCulture);
 
     private static Task<ToolResult> ClusterAsync(SeededNodes nodes, params string[] arguments) =>
-        Tool.InProcessAsync(["cluster", .. arguments, "--node", nodes[0].Address]);
+        Tool.QuickVerbAsync(["cluster", .. arguments, "--node", nodes[0].Address]);
 }

@@ -7,7 +7,7 @@ namespace Trefoil.Cluster.TimeSeries;
 public sealed class KillTests(PointNode served) : IClassFixture<PointNode>
 {
     private const int Writers = 4;
-    private static readonly int MostInRound = Soak.Times(8000, 20_000);
+    private static int MostInRound => Soak.Times(8000, 20_000);
 
     /// <summary>A test run kills three times, soak a hundred; every third kill is followed by one during the recovery.</summary>
     [Fact]

@@ -8,7 +8,7 @@ namespace Trefoil.Cluster.Toolkit;
 public sealed class CounterPowerTests
 {
     private static readonly string Sample =
-        Path.Combine(AppContext.BaseDirectory, "../../ReplicatedCounter/debug/Trefoil.ReplicatedCounter.dll");
+        Path.Combine(AppContext.BaseDirectory, "../../ReplicatedCounter/release/Trefoil.ReplicatedCounter.dll");
 
     [Fact]
     [Trait(Soak.Trait, "yes")]
@@ -16,7 +16,7 @@ public sealed class CounterPowerTests
     {
         var folder = Path.Combine(Path.GetTempPath(), $"trefoil-counter-{Path.GetRandomFileName()}");
         await using var disk = await LoopDisk.CreateAsync(folder);
-        var all = SampleProcess.Three(Sample, folder);
+        var all = SampleProcess.Three(["dotnet", Sample], folder);
         try
         {
             all.ForEach(process => process.Start());

@@ -89,7 +89,7 @@ public sealed class MembershipTests
         await using var members = new Members();
         if (right == "CertsDir=")
         {
-            (await Tool.InProcessAsync("cert", "init", "127.0.0.1", "--dir", $"{members.Folder}/certs")).Ok();
+            (await Tool.QuickVerbAsync("cert", "init", "127.0.0.1", "--dir", $"{members.Folder}/certs")).Ok();
             right += $"{members.Folder}/certs/127.0.0.1";
         }
 

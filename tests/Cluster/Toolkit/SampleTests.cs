@@ -96,7 +96,7 @@ public sealed class SampleTests(ToolkitSamples samples) : IClassFixture<ToolkitS
 
     private void Start(string sample, bool hasData)
     {
-        _all = SampleProcess.Three(samples.AssemblyOf(sample), hasData ? $"{samples.Folder}/data" : null);
+        _all = SampleProcess.Three(["dotnet", samples.AssemblyOf(sample)], hasData ? $"{samples.Folder}/data" : null);
         _all.ForEach(process => process.Start());
     }
 

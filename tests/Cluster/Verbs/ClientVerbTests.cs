@@ -177,7 +177,7 @@ public sealed class ClientVerbTests(TwoNodes nodes) : IClassFixture<TwoNodes>
     private static IEnumerable<string> Rows(JsonElement report) => report.GetProperty("results").EnumerateArray()
         .Select(row => $"{row.GetProperty("model")} {row.GetProperty("operation")} {row.GetProperty("items")}");
 
-    private static Task<ToolResult> RunAsync(params string[] arguments) => Tool.InProcessAsync(arguments);
+    private static Task<ToolResult> RunAsync(params string[] arguments) => Tool.QuickVerbAsync(arguments);
 
     private static async Task<JsonElement> JsonAsync(params string[] arguments) =>
         JsonElement.Parse((await RunAsync([.. arguments, "-o", "json"])).Ok().Output);

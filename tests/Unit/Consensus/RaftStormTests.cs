@@ -5,7 +5,7 @@ namespace Trefoil.Unit.Consensus;
 
 public sealed class RaftStormTests
 {
-    private static readonly int Seeds = Soak.Times(200, 2000);
+    private static int Seeds => Soak.Times(200, 2000);
 
     [Fact]
     [Trait(Soak.Trait, "yes")]

@@ -150,6 +150,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
+    [Slow]
     public async Task A_handshake_that_is_not_answered_ends()
     {
         using var listener = Loopback.Listen();

@@ -27,6 +27,7 @@ public sealed class SwimDriverTests
     [Theory]
     [InlineData("")]
     [InlineData("s3cret")]
+    [Slow]
     public async Task Two_drivers_meet_notice_a_crash_and_meet_again(string secret)
     {
         using var one = new Runner(1, secret: secret);

@@ -30,6 +30,7 @@ public sealed class ParserFuzzTests
     [Theory]
     [MemberData(nameof(Parsers))]
     [Trait(Soak.Trait, "yes")]
+    [Slow]
     public void Long_deep_and_damaged_input_is_read_or_refused(string parser)
     {
         Exception? failure = null;

@@ -24,6 +24,7 @@ public sealed class SimulationTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
+    [Slow]
     public void A_correct_state_machine_passes(int nodes) => Of(Bug.None, nodes).Run(Soak.Times(15, 800));
 
     [Theory]

@@ -2,6 +2,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Membership;
 using Trefoil.Primitives;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Membership;
@@ -27,7 +28,7 @@ public sealed class BeliefTests
             new Prng((ulong)seed).Shuffle<Update>(shuffled);
 
             Assert.Equal(BeliefsAfter(claims), BeliefsAfter(shuffled));
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void Incarnations_are_ordered_by_boot_epoch_first_and_saturate()

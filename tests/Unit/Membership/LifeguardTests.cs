@@ -13,6 +13,7 @@ public sealed class LifeguardTests(ITestOutputHelper output)
     [Trait(Soak.Trait, "yes")]
     [InlineData(10, 3)]
     [InlineData(30, 8)]
+    [Slow]
     public void Members_whose_traffic_stalls_cause_a_tenth_of_the_false_deaths(int members, int slow)
     {
         int[] stalls = members == 10 || Soak.IsOn ? [2048, 4096, 8192, 16384, 32768] : [8192];

@@ -2,6 +2,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Membership;
 using Trefoil.Primitives;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Membership;
@@ -49,7 +50,7 @@ public sealed class SwimCodecTests
             Assert.Equal(message, read);
             AssertSame(member, Assert.Single(updates).Member);
             Assert.Equal(new NodeId(8, 8), updates[0].Accuser);
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void Every_member_list_reads_back_as_it_was_written() =>
@@ -62,7 +63,7 @@ public sealed class SwimCodecTests
             Assert.True(state is { Join: true, Hash: 99 });
             Assert.Equal(members.Count, state.Members.Count);
             Assert.All(members.Zip(state.Members), pair => AssertSame(pair.First, pair.Second));
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void A_cut_packet_is_malformed_wherever_it_is_cut()

@@ -2,6 +2,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Migration;
 using Trefoil.Primitives;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Migration;
@@ -50,7 +51,7 @@ public sealed class StreamTests
 
             return taken.Count == records.Count && taken.Zip(records).All(pair => pair.First.SequenceEqual(pair.Second))
                 && incoming.AtBoundary == (incoming.Received == outgoing.End);
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void A_record_that_claims_too_much_is_refused_before_it_is_kept()

@@ -15,6 +15,7 @@ public sealed class JoinedPointsTests : IDisposable
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
 
     [Fact]
+    [Slow]
     public async Task Two_nodes_that_meet_both_have_what_each_had_alone()
     {
         var (first, second) = (Config("1"), Config("2"));

@@ -125,6 +125,7 @@ public sealed class LimitSettingsTests : IDisposable
     }
 
     [Fact]
+    [Slow]
     public async Task Hints_of_writes_that_an_owner_has_are_dropped_at_their_age()
     {
         var (node, _) = TwoNodes(copies: 2, "max_hint_age=600");

@@ -56,6 +56,7 @@ public sealed class StaticNodeTests : IDisposable
     [InlineData("", true)]
     [InlineData("feature_level = 1", false)]
     [InlineData("feature_level = 2", true)]
+    [Slow]
     public async Task A_pinned_feature_level_refuses_what_an_older_release_could_not_read(string pin, bool isAccepted)
     {
         var (resp, line, token) = (Loopback.FreePort(), Loopback.FreePort(), TestContext.Current.CancellationToken);

@@ -2,6 +2,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Replication;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Replication;
@@ -25,7 +26,7 @@ public sealed class EpochHistoryTests
             var shared = HistoryOf(one).CommonPrefix(HistoryOf(other), (ulong)one.Count, (ulong)other.Count);
             Assert.Equal(shared, HistoryOf(other).CommonPrefix(HistoryOf(one), (ulong)other.Count, (ulong)one.Count));
             Assert.Equal((ulong)brute, shared ?? 0);
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void Logs_without_a_common_epoch_tell_nothing_of_each_other()

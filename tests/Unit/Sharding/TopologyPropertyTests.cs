@@ -3,6 +3,7 @@ using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
+using Trefoil.Unit.Testing;
 using Xunit;
 using static Trefoil.Unit.Sharding.Cluster;
 
@@ -11,7 +12,7 @@ namespace Trefoil.Unit.Sharding;
 /// <summary>What holds after any sequence of commands. Each number of a sequence stands for one random command.</summary>
 public sealed class TopologyPropertyTests
 {
-    private static readonly Config Sequences = Config.QuickThrowOnFailure.WithMaxTest(100).WithEndSize(120).WithQuietOnSuccess(true);
+    private static readonly Config Sequences = Seeded.Config.WithMaxTest(100).WithEndSize(120);
 
     [Fact]
     public void Invariants_hold_after_any_sequence() =>
@@ -94,7 +95,7 @@ public sealed class TopologyPropertyTests
             TopologyCommandCodec.TryDecode(bytes, out _);
             Topology.TryDecode(bytes, out _);
             new TopologyMachine().TryRestore([1, .. bytes]);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2000).WithQuietOnSuccess(true));
+        }).Check(Seeded.Config.WithMaxTest(2000));
 
     private static void AssertConsistent(Topology topology)
     {

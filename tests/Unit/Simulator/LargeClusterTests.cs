@@ -14,6 +14,7 @@ public sealed class LargeClusterTests(ITestOutputHelper output)
     [InlineData(1, "", 30, 500)]
     [InlineData(2, "", 18, 60)]
     [InlineData(3, "auto", 15, 60)]
+    [Slow]
     public void A_large_cluster_converges_and_only_its_leader_sends_more(
         ulong seed, string shards, int inTest, int inSoak)
     {

@@ -14,6 +14,7 @@ public sealed class LifecycleSimulationTests
     [InlineData("scaling", 2, 10)]
     [InlineData("machines", 2, 6)]
     [InlineData("machine-operations", 1, 8)]
+    [Slow]
     public void Managed_clusters_form_and_converge_under_faults(string scenario, int seeds, int layouts) =>
         Run(scenario, seeds, layouts);
 
@@ -41,6 +42,7 @@ public sealed class LifecycleSimulationTests
 
     [Fact]
     [Trait(Soak.Trait, "yes")]
+    [Slow]
     public void While_one_machine_fails_in_any_way_all_three_models_take_writes_and_none_is_lost() =>
         Assert.All(Run("outages", seeds: 2, layouts: 5), counts => Assert.True(counts[Progress.OutagesJudged] >= 5));
 

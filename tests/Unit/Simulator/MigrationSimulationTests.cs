@@ -19,6 +19,7 @@ public sealed class MigrationSimulationTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Slow]
     public void Whoever_crashes_at_whatever_step_the_migration_ends_once_and_whole(int role)
     {
         for (var step = Soak.IsOn ? 0 : role * 2; step < Steps; step += Soak.Times(4, 1))

@@ -15,6 +15,7 @@ public sealed class StandaloneSimulationTests
 
     [Fact]
     [Trait(Soak.Trait, "yes")]
+    [Slow]
     public void Commands_over_slots_and_databases_are_atomic_and_durable_under_faults()
     {
         var counts = new SimulationCounts();

@@ -2,6 +2,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Storage;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Storage;
@@ -12,7 +13,7 @@ public class WalCrashTests
     [Fact]
     public void A_crash_at_any_time_keeps_what_was_synced_and_resurrects_nothing() =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Run(seed, crashes: 4))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+            .Check(Seeded.Config.WithMaxTest(300));
 
     [Fact]
     public void An_error_at_any_call_keeps_what_was_synced_and_resurrects_nothing()

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Xunit;
 
 namespace Trefoil.Unit.Testing;
 
@@ -19,8 +20,16 @@ internal static class Soak
     /// <summary><c>TREFOIL_TEST_IO_THREADS</c>, or 1.</summary>
     public static int IoThreads { get; private set; }
 
+    /// <summary>The seed of random choices: <c>TREFOIL_TEST_SEED</c>, which the soak sets, or 0.</summary>
+    public static int Seed { get; private set; }
+
     /// <summary>Repetitions: <paramref name="inTest"/>, or <paramref name="inSoak"/> under soak.</summary>
-    public static int Times(int inTest, int inSoak) => IsOn ? inSoak : inTest;
+    public static int Times(int inTest, int inSoak)
+    {
+        var isInSoak = TestContext.Current.Test?.Traits.ContainsKey(Trait) ?? true;
+        Assert.True(isInSoak, "The soak would not run this test. Mark it [Trait(Soak.Trait, \"yes\")].");
+        return IsOn ? inSoak : inTest;
+    }
 
     /// <summary>Random rounds, divided among the parts that share a line of <c>soak-parts.txt</c>.</summary>
     public static int Share(int inTest, int inSoak) => Times(inTest, (inSoak + _shares - 1) / _shares);
@@ -31,6 +40,7 @@ internal static class Soak
     {
         IsOn = Take("TREFOIL_SOAK") == "1";
         IoThreads = int.TryParse(Take("TREFOIL_TEST_IO_THREADS"), out var count) ? count : 1;
+        Seed = int.TryParse(Take("TREFOIL_TEST_SEED"), out var seed) ? seed : 0;
         _shares = int.TryParse(Take("TREFOIL_SOAK_SHARES"), out var shares) ? shares : 1;
     }
 

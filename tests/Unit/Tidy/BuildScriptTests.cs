@@ -9,12 +9,19 @@ public sealed class BuildScriptTests : IDisposable
 {
     private const string Good = """<assembly name="x" total="7" passed="5" failed="0" skipped="2" errors="0">""";
     private const string Bad = """<assembly name="x" total="4" passed="1" failed="2" skipped="0" errors="1">""";
+    private const string SoakTraits = "-trait Soak=yes -trait Soak=only";
 
     private readonly string _root = Directory.CreateTempSubdirectory("trefoil-build-").FullName;
+    private string? _ci;
 
     public BuildScriptTests()
     {
         File.Copy(Repository.PathOf("build.sh"), Path.Combine(_root, "build.sh"));
+        foreach (var file in Directory.GetFiles(Repository.PathOf("build"), "*.sh"))
+        {
+            Script($"build/{Path.GetFileName(file)}", File.ReadAllText(file));
+        }
+
         Script("bin/dotnet", "exit 0");
         Script("bin/redis-server", "exit 0");
         Script("bin/redis-cli", "exit 0");
@@ -37,12 +44,13 @@ public sealed class BuildScriptTests : IDisposable
     }
 
     [Theory]
-    [InlineData("test", "-trait- Tier=interop")]
+    [InlineData("test", "-trait- Soak=only -trait- Tier=slow -trait- Tier=interop -xml")]
+    [InlineData("rest", "-trait- Soak=only -trait Tier=slow -trait Tier=interop -xml")]
     [InlineData("interop", "-trait Tier=interop")]
     [InlineData("all", "-trait- Soak=only -xml")]
     public async Task Each_tier_selects_its_own_tests(string tier, string filter)
     {
-        Script("artifacts/bin/Unit/debug/Trefoil.Unit", "echo \"$*\"");
+        Script("artifacts/bin/Unit/release/Trefoil.Unit", "echo \"$*\"");
 
         Assert.Contains($" {filter} ", (await RunForLines(tier, "Unit")).Lines[0], StringComparison.Ordinal);
     }
@@ -58,11 +66,11 @@ public sealed class BuildScriptTests : IDisposable
     [InlineData("4", "-method- A.B* -method- C.* -method- A.*")]
     public async Task A_soak_part_leaves_out_the_tests_of_earlier_parts(string part, string filter)
     {
-        Script("artifacts/bin/Unit/debug/Trefoil.Unit", "echo \"soak=$TREFOIL_SOAK ${*//Trefoil.Unit./}\"");
+        Script("artifacts/bin/Unit/release/Trefoil.Unit", "echo \"soak=$TREFOIL_SOAK ${*//Trefoil.Unit./}\"");
 
         var line = (await RunForLines("soak", "--part", part)).Lines[0];
 
-        Assert.StartsWith($"soak=1 -noLogo -noColor -longRunning 300 {filter} -xml ", line, StringComparison.Ordinal);
+        Assert.StartsWith($"soak=1 -noLogo -noColor -longRunning 300 {filter} {SoakTraits} -xml ", line, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -71,29 +79,29 @@ public sealed class BuildScriptTests : IDisposable
     public async Task Parts_with_the_same_line_share_its_tests(string part, string sharesAndFilter)
     {
         File.WriteAllText(Path.Combine(_root, "tests/soak-parts.txt"), "Unit A\nUnit B\nUnit B\n");
-        Script("artifacts/bin/Unit/debug/Trefoil.Unit", "shift 4; echo \"$TREFOIL_SOAK_SHARES ${*//Trefoil.Unit./}\"");
+        Script("artifacts/bin/Unit/release/Trefoil.Unit", "shift 4; echo \"$TREFOIL_SOAK_SHARES ${*//Trefoil.Unit./}\"");
 
         var line = (await RunForLines("soak", "--part", part)).Lines[0];
 
-        Assert.StartsWith($"{sharesAndFilter} -xml ", line, StringComparison.Ordinal);
+        Assert.StartsWith($"{sharesAndFilter} {SoakTraits} -xml ", line, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_whole_soak_goes_on_after_a_part_has_failed_and_names_it()
     {
-        File.WriteAllText(Path.Combine(_root, "tests/soak-parts.txt"), "seeds 7 20\nUnit\n");
+        File.WriteAllText(Path.Combine(_root, "tests/soak-parts.txt"), "seeds 7 20 calm\nUnit\n");
         Script("trefoil", "exit 1");
         Program("Unit", Good, 0);
 
         var (exitCode, lines) = await RunForLines("soak");
 
-        Assert.Equal((1, "FAILED ./trefoil sim --seed 7 --seeds 20"), (exitCode, lines[0]));
+        Assert.Equal((1, "FAILED ./trefoil sim --scenario calm --seed 7 --seeds 20"), (exitCode, lines[0]));
         Assert.Equal(["part 1 FAILED", "part 2 passed"], lines[^2..].Select(line => line.Split(" in ")[0]));
     }
 
     [Theory]
-    [InlineData("0000000aff", 1, 0, "3 passed, 0 failed, 0 skipped")]
-    [InlineData("fffffffe00", 5, 1, "2 passed, 1 failed, 0 skipped")]
+    [InlineData("10", 1, 0, "3 passed, 0 failed, 0 skipped")]
+    [InlineData("14", 5, 1, "2 passed, 1 failed, 0 skipped")]
     public async Task CI_runs_and_counts_the_soak_part_of_its_commit(string commit, int part, int exitCode, string sum)
     {
         Script(".ci/run", File.ReadAllText(Repository.PathOf(".ci/run")));
@@ -104,14 +112,40 @@ public sealed class BuildScriptTests : IDisposable
             case $* in
                 'soak --list') seq 5 ;;
                 'soak --part 5') echo '0 passed, 1 failed, 0 skipped' && exit 1 ;;
-                test | interop | 'soak --part 1') echo '1 passed, 0 failed, 0 skipped' ;;
+                test | rest | 'soak --part 1') echo '1 passed, 0 failed, 0 skipped' ;;
             esac
             """);
 
         var run = await RunScript(".ci/run");
 
-        Assert.Contains($"commit {commit[..8]} runs soak part {part} of 5: ./build.sh soak --part {part}", run.Lines);
+        Assert.Contains($"commit number {commit} runs soak part {part} of 5: ./build.sh soak --part {part}", run.Lines);
         Assert.Equal((exitCode, sum), (run.ExitCode, run.Lines[^1]));
+    }
+
+    [Theory]
+    [InlineData(null, "", 0, "5 passed, 0 failed, 2 skipped")]
+    [InlineData("true", "# root\n\n", 1, "5 passed, 2 failed, 0 skipped")]
+    [InlineData("true", "no data\n", 1, "5 passed, 1 failed, 1 skipped")]
+    [InlineData("true", "no data\nA.Cuts\n", 0, "5 passed, 0 failed, 2 skipped")]
+    public async Task In_CI_a_skip_fails_unless_it_is_listed(string? ci, string listed, int exitCode, string sum)
+    {
+        _ci = ci;
+        File.WriteAllText(Path.Combine(_root, "tests/allowed-skips.txt"), listed);
+        Program("Unit", Good + """
+            <test name="A.Cuts" result="Skip"><reason><![CDATA[needs root]]></reason></test>
+            <test name="B.Reads" result="Skip"><reason>no data</reason></test>
+            """, 0);
+
+        Assert.Equal((exitCode, sum), await Run("test", "Unit"));
+    }
+
+    [Fact]
+    public async Task A_demo_that_fails_its_check_fails_the_tests()
+    {
+        Program("Unit", Good, 0);
+        Script("artifacts/bin/Cli/release/trefoil", "[[ $* != 'demo --check' ]]");
+
+        Assert.Equal((1, "5 passed, 1 failed, 2 skipped"), await Run("test"));
     }
 
     [Fact]
@@ -153,7 +187,7 @@ public sealed class BuildScriptTests : IDisposable
     {
         Program("Unit", Good, 0);
         await Run("test", "Unit");
-        Script("artifacts/bin/Unit/debug/Trefoil.Unit", "kill -SEGV $$");
+        Script("artifacts/bin/Unit/release/Trefoil.Unit", "kill -SEGV $$");
 
         Assert.Equal((1, "0 passed, 1 failed, 0 skipped"), await Run("test", "Unit"));
     }
@@ -196,7 +230,7 @@ public sealed class BuildScriptTests : IDisposable
         Assert.Equal(2, (await Run(arguments)).ExitCode);
 
     private void Program(string project, string results, int exitCode) => Script(
-        $"artifacts/bin/{project}/debug/Trefoil.{project}",
+        $"artifacts/bin/{project}/release/Trefoil.{project}",
         $"while [[ $1 != -xml ]]; do shift; done\necho '{results}' >\"$2\"\nexit {exitCode}");
 
     private void Script(string path, string body)
@@ -227,6 +261,8 @@ public sealed class BuildScriptTests : IDisposable
             RedirectStandardError = true,
         };
         start.Environment["PATH"] = $"{Path.Combine(_root, "bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+        start.Environment["CI"] = _ci;
+        start.Environment["TREFOIL_PROGRAM"] = "./trefoil";
         using var process = Process.Start(start)!;
         var errors = process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
         var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);

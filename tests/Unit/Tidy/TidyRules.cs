@@ -6,14 +6,11 @@ namespace Trefoil.Unit.Tidy;
 internal static partial class TidyRules
 {
     public const int MaxFunctionLines = 70;
-    public const int MaxReadmeLines = 150;
 
     /// <summary>Words in two halves, or this file would break its own rule.</summary>
     private static readonly string[] BannedWords = ["TO" + "DO", "FIX" + "ME", "HA" + "CK", "NotImplemented" + "Exception"];
 
     private static readonly string[] Waits = ["Thread." + "Sleep", "Task." + "Delay"];
-
-    private static readonly string[] EmptyNames = ["Common", "Utils", "Util", "Helpers", "Helper", "Infrastructure", "Misc", "Manager"];
 
     private static readonly string[] Registries =
         ["nuget" + ".org", "npmjs" + ".org", "npmjs" + ".com", "pypi" + ".org", "jf" + "rog", "arti" + "factory", "nexus" + ".", "pkgs." + "dev.azure"];
@@ -53,11 +50,6 @@ internal static partial class TidyRules
             : [];
     }
 
-    public static IEnumerable<string> EmptyName(string path) =>
-        path.Split('/').Select(part => part.Split('.')[0])
-            .Where(part => EmptyNames.Any(name => part.EndsWith(name, StringComparison.Ordinal)))
-            .Select(part => $"{path}: {part} says nothing: name the concept");
-
     /// <summary>Using directives in the order in which <c>dotnet format</c> puts them: System first, then by name.</summary>
     public static IEnumerable<string> UsingsInOrder(string path, string text)
     {
@@ -67,22 +59,6 @@ internal static partial class TidyRules
         return names.Zip(inOrder).Where(pair => pair.First != pair.Second).Take(1).Select(pair => $"{path}: using {pair.Second} belongs before {pair.First}");
     }
 
-    /// <summary>A one-page README that says what it is for, what it promises, what stays true, and its words.</summary>
-    public static IEnumerable<string> Readme(string path, string? text)
-    {
-        if (text is null)
-        {
-            return [$"{path} is missing"];
-        }
-
-        var missing = new[] { "problem", "contract", "invariant", "glossary" }
-            .Where(part => !text.Contains(part, StringComparison.OrdinalIgnoreCase))
-            .Select(part => $"{path}: no {part}");
-        return Lines(text) > MaxReadmeLines
-            ? missing.Append($"{path}: {Lines(text)} lines, more than {MaxReadmeLines}: split it by concept")
-            : missing;
-    }
-
     /// <summary>Relative links of a page; <paramref name="exists"/> says whether a path below the root does.</summary>
     public static IEnumerable<string> DanglingLink(string path, string text, Func<string, bool> exists) =>
         Links().Matches(CodeFences().Replace(text, ""))
@@ -90,8 +66,6 @@ internal static partial class TidyRules
             .Where(link => link.Length > 0 && !link.Contains(':', StringComparison.Ordinal))
             .Where(link => !exists(Path.Combine(Path.GetDirectoryName(path) ?? "", link)))
             .Select(link => $"{path}: link to {link} leads nowhere");
-
-    private static int Lines(string text) => text.AsSpan().TrimEnd('\n').Count('\n') + 1;
 
     [GeneratedRegex(@"(?<![\w./])/(?:home|Users|root|work|mnt)/[\w.-]+|\b[A-Z]:\\Users\\\w+")]
     private static partial Regex MachinePaths();

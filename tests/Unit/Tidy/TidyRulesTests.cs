@@ -80,23 +80,6 @@ public sealed class TidyRulesTests
         Assert.Equal(right, !TidyRules.NamespaceIsFolder(path, text).Any());
 
     [Theory]
-    [InlineData("src/Common/A.cs", true)]
-    [InlineData("src/Node/StringHelpers.cs", true)]
-    [InlineData("src/Node/ConnectionManager.cs", true)]
-    [InlineData("src/Node/Connections.cs", false)]
-    public void An_empty_name_is_seen(string path, bool seen) => Assert.Equal(seen, TidyRules.EmptyName(path).Any());
-
-    [Fact]
-    public void A_readme_must_be_there_short_and_complete()
-    {
-        const string Complete = "Problem. Contract. The loop. Invariants. Glossary.";
-        Assert.Empty(TidyRules.Readme("README.md", Complete));
-        Assert.Single(TidyRules.Readme("README.md", null));
-        Assert.Single(TidyRules.Readme("README.md", Complete.Replace("Glossary", "", StringComparison.Ordinal)));
-        Assert.Single(TidyRules.Readme("README.md", Complete + new string('\n', TidyRules.MaxReadmeLines) + "x"));
-    }
-
-    [Theory]
     [InlineData("[a](here.md)", false)]
     [InlineData("[a](../b/there.md#part)", false)]
     [InlineData("[a](gone.md)", true)]

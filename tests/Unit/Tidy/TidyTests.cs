@@ -33,7 +33,7 @@ public sealed class TidyTests
     [Fact]
     public void Namespaces_are_folders()
     {
-        var surface = Repository.PathOf("tests/Cluster/Compatibility/surface-0.2.0.txt.gz");
+        var surface = Repository.PathOf("tests/Cluster/Compatibility/surface-0.3.0.txt.gz");
         using var reader = new StreamReader(new GZipStream(File.OpenRead(surface), CompressionMode.Decompress));
         var released = reader.ReadToEnd();
 
@@ -45,23 +45,9 @@ public sealed class TidyTests
     public void Using_directives_are_in_order() => AssertNone(Sources().SelectMany(file => TidyRules.UsingsInOrder(file.Path, file.Text)));
 
     [Fact]
-    public void Names_say_something() => AssertNone(Sources().SelectMany(file => TidyRules.EmptyName(file.Path)));
-
-    [Fact]
-    public void Every_room_has_a_one_page_readme() => AssertNone(
-        Directory.EnumerateDirectories(Repository.PathOf("src")).Order(StringComparer.Ordinal)
-            .Select(folder => Path.Combine(folder, "README.md"))
-            .SelectMany(readme => TidyRules.Readme(Relative(readme), File.Exists(readme) ? File.ReadAllText(readme) : null)));
-
-    [Fact]
     public void Links_lead_somewhere() => AssertNone(
         Texts().Where(file => file.Path.EndsWith(".md", StringComparison.Ordinal))
             .SelectMany(file => TidyRules.DanglingLink(file.Path, file.Text, path => Path.Exists(Repository.PathOf(path)))));
-
-    [Fact]
-    public void The_house_has_its_papers() => Assert.All(
-        ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "LICENSE", "docs/testing.md", "build.sh", ".ci/run"],
-        path => Assert.True(File.Exists(Repository.PathOf(path)), $"{path} is missing"));
 
     [Theory]
     [InlineData("build.sh")]

@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using Trefoil.Cluster.Harness;
-using Trefoil.Cluster.Managed;
 
 namespace Trefoil.Cluster.Failover.Clients;
 
@@ -8,14 +6,14 @@ namespace Trefoil.Cluster.Failover.Clients;
 internal abstract class PeerProcesses : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
-    private readonly Dictionary<int, Process> _running = [];
+    private readonly Dictionary<int, ChildProcess> _running = [];
 
-    public virtual Task SignalAsync(int node, string signal) => Tool.SignalAsync(_running[node].Id, signal);
+    public virtual Task SignalAsync(int node, string signal) => _running[node].SignalAsync(signal);
 
     public virtual async Task ReapAsync(int node)
     {
         _running.Remove(node, out var process);
-        await process!.WaitForExitAsync().WaitAsync(SeededNodes.Deadline);
+        await process!.EndAsync();
         process.Dispose();
     }
 
@@ -23,8 +21,6 @@ internal abstract class PeerProcesses : IDisposable
     {
         foreach (var process in _running.Values)
         {
-            process.Kill();
-            process.WaitForExit();
             process.Dispose();
         }
 
@@ -38,9 +34,7 @@ internal abstract class PeerProcesses : IDisposable
     {
         if (!_running.ContainsKey(node))
         {
-            _running[node] = Tool.Start(program, arguments());
-            _running[node].BeginOutputReadLine();
-            _running[node].BeginErrorReadLine();
+            _running[node] = ChildProcess.Start(program, arguments());
         }
     }
 }

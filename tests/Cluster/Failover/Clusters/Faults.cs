@@ -1,15 +1,12 @@
 using System.Diagnostics;
-using System.Globalization;
 using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cluster.Failover.Clusters;
 
-/// <summary>What is done to the processes of a cluster, and what is waited for afterwards.</summary>
+/// <summary>What is done to the processes of a cluster, and which roles they have.</summary>
 internal static class Faults
 {
-    private static readonly TimeSpan SyncDeadline = TimeSpan.FromSeconds(60);
-
     public static int NodeAt(this IFailoverCluster cluster, HostPort address) => cluster.Addresses.ToList().IndexOf(address) + 1;
 
     public static HostPort At(this IFailoverCluster cluster, int node) => cluster.Addresses[node - 1];
@@ -50,27 +47,5 @@ internal static class Faults
     {
         var id = cluster.Field(1, "raft", "raft_leader");
         return cluster.NodeAt(cluster.View(1).Single(n => n.Id == id).Address);
-    }
-
-    /// <summary>Returns once each replica follows its primary without a copy under way, and each primary knows of so many (null: of any).</summary>
-    public static async Task ReplicasSyncedAsync(this IFailoverCluster cluster, int? perPrimary = 1) => await Eventually.See(
-        "all replicas follow", $"every node a primary with {perPrimary} online replicas, or a replica in sync",
-        () => Task.FromResult(string.Join("; ", cluster.Addresses.Select((_, i) => Show(cluster.Info(i + 1, "replication"))))),
-        seen => seen.Split("; ").All(s => s == "replica up" || (perPrimary is { } online ? s == $"primary {online}" : (s.StartsWith("primary ", StringComparison.Ordinal) && !s.Contains(',', StringComparison.Ordinal)))), SyncDeadline);
-
-    private static string Show(IReadOnlyDictionary<string, string> fields)
-    {
-        if (fields.GetValueOrDefault("role") is "slave")
-        {
-            return "replica " + (fields.GetValueOrDefault("master_sync_in_progress", "0") == "0" ? fields.GetValueOrDefault("master_link_status") : "copying");
-        }
-
-        var online = fields.Count(f => f.Key.StartsWith("slave", StringComparison.Ordinal) && f.Value.Contains("state=online", StringComparison.Ordinal));
-        var members = string.Create(CultureInfo.InvariantCulture, $"{online + 1}");
-
-        // Redis has no such field. Ours counts who takes part in elections: a replica that follows and is not in it yet cannot be promoted.
-        return fields.GetValueOrDefault("role") is not "master" ? "silent"
-            : fields.GetValueOrDefault("replica_set_size", members) == members ? string.Create(CultureInfo.InvariantCulture, $"primary {online}")
-            : string.Create(CultureInfo.InvariantCulture, $"primary {online}, of whom the replica set of {fields["replica_set_size"]} lacks some");
     }
 }

@@ -19,4 +19,7 @@ internal interface IFailoverCluster : IAsyncDisposable
 
     /// <summary>Starts a node that was killed, on what it left behind.</summary>
     Task StartAsync(int node);
+
+    /// <summary>Waits until the cluster can take the next fault.</summary>
+    Task SettledAsync();
 }

@@ -20,10 +20,12 @@ internal sealed class RedisCluster : IFailoverCluster
     private readonly Process?[] _processes;
     private readonly int[] _ports;
     private readonly string _program;
+    private readonly int _replicas;
 
-    private RedisCluster(int count, string program)
+    private RedisCluster(int count, int replicas, string program)
     {
         _program = program;
+        _replicas = replicas;
         _processes = new Process?[count];
         _ports = [.. Enumerable.Range(0, 2 * count).Select(_ => Ports.Take())];
     }
@@ -42,13 +44,13 @@ internal sealed class RedisCluster : IFailoverCluster
             Assert.Skip("redis-server is not installed: there is nothing to judge the harness by");
         }
 
-        var cluster = new RedisCluster(nodes, program);
+        var cluster = new RedisCluster(nodes, replicas, program);
         try
         {
             await Task.WhenAll(Enumerable.Range(1, nodes).Select(cluster.StartAsync));
             (await Tool.RunLongAsync(
                 "redis-cli", ["--cluster", "create", .. cluster.Addresses.Select(a => a.ToString()), "--cluster-replicas", $"{replicas}", "--cluster-yes"])).Ok();
-            await cluster.ReplicasSyncedAsync(replicas);
+            await cluster.SettledAsync();
             for (var node = 1; node <= nodes; node++)
             {
                 var asked = node;
@@ -67,6 +69,21 @@ internal sealed class RedisCluster : IFailoverCluster
     }
 
     public Func<Socket> MakeSocket => FailoverLoad.Tcp;
+
+    /// <summary>Waits until each replica of a Redis Cluster is in sync, and each primary has so many (null: any).</summary>
+    public static async Task ReplicasSyncedAsync(IFailoverCluster cluster, int? perPrimary)
+    {
+        await Eventually.See(
+            "all replicas follow", "every node in sync",
+            () => Task.FromResult(string.Join('|', cluster.Addresses.Select((_, i) => cluster.Say(i + 1, "INFO", "replication")))),
+            seen => seen.Split('|').All(IsInSync), TestCluster.DefaultDeadline);
+
+        bool IsInSync(string info) => info.Contains("role:master", StringComparison.Ordinal)
+            ? perPrimary is null || info.Split("state=online").Length - 1 == perPrimary
+            : info.Contains("master_link_status:up", StringComparison.Ordinal);
+    }
+
+    public Task SettledAsync() => ReplicasSyncedAsync(this, _replicas);
 
     public int Pid(int node) => _processes[node - 1]!.Id;
 

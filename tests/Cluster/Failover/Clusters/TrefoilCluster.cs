@@ -28,5 +28,7 @@ internal sealed class TrefoilCluster : IFailoverCluster
 
     public Task StartAsync(int node) => Local.RestartAsync(node);
 
+    public Task SettledAsync() => Local.SettledAsync();
+
     public ValueTask DisposeAsync() => Local.DisposeAsync();
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using Trefoil.Cli.Local;
@@ -11,19 +10,17 @@ using Xunit;
 namespace Trefoil.Cluster.Failover.Network;
 
 /// <summary>A cluster with one node on each host of a <see cref="NetworkLab"/>: node i is host i.</summary>
-internal sealed class NetworkCluster : IFailoverCluster
+internal sealed class NetworkCluster : TestCluster, IFailoverCluster
 {
     private const int Port = 6379;
-    private static readonly TimeSpan FormDeadline = TimeSpan.FromSeconds(60);
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
-    private readonly Process?[] _processes;
+    private readonly ChildProcess?[] _processes;
     private readonly ShardPlan _plan;
 
     private readonly bool _isRedis;
 
-    private NetworkCluster(NetworkLab lab, ShardPlan plan, string name, bool isRedis) =>
-        (Lab, _plan, Name, _isRedis, _processes) = (lab, plan, name, isRedis, new Process?[plan.Nodes]);
+    private NetworkCluster(NetworkLab lab, ShardPlan plan, string name, bool isRedis) : base(plan.Nodes) =>
+        (Lab, _plan, Name, _isRedis, _processes) = (lab, plan, name, isRedis, new ChildProcess?[plan.Nodes]);
 
     public NetworkLab Lab { get; }
 
@@ -36,12 +33,15 @@ internal sealed class NetworkCluster : IFailoverCluster
 
     public Func<Socket> MakeSocket => () => Lab.Tcp(0);
 
+    protected override IEnumerable<NodeProbe> Probes => Addresses.Where((_, index) => !_processes[index]!.HasExited)
+        .Select(address => new NodeProbe(address) { MakeSocket = MakeSocket });
+
     /// <summary>Makes the cluster; <paramref name="mode"/> null: as shipped.</summary>
     public static Task<NetworkCluster> UpAsync(string? mode, int nodes = 6, int replicas = 1) =>
         UpAsync(new ShardPlan(nodes, replicas), $"Trefoil, {mode ?? "as shipped"}", isRedis: false, cluster => cluster.FormAsync(mode));
 
     public static Task<NetworkCluster> ManagedUpAsync() =>
-        UpAsync(new ShardPlan(3, 2), Managed, isRedis: false, cluster => cluster.VotersSettledAsync());
+        UpAsync(new ShardPlan(3, 2), Managed, isRedis: false, _ => Task.CompletedTask);
 
     /// <summary>Six redis-servers in their place.</summary>
     public static Task<NetworkCluster> RedisUpAsync() =>
@@ -49,7 +49,6 @@ internal sealed class NetworkCluster : IFailoverCluster
         {
             (await Tool.RunLongAsync(
                 "ip", ["netns", "exec", cluster.Lab.NameOf(0), "redis-cli", "--cluster", "create", .. cluster.Addresses.Select(a => a.ToString()), "--cluster-replicas", "1", "--cluster-yes"])).Ok();
-            await cluster.ReplicasSyncedAsync(perPrimary: null);
         });
 
     private static async Task<NetworkCluster> UpAsync(ShardPlan plan, string name, bool isRedis, Func<NetworkCluster, Task> form)
@@ -60,6 +59,7 @@ internal sealed class NetworkCluster : IFailoverCluster
         {
             await Task.WhenAll(Enumerable.Range(1, plan.Nodes).Select(cluster.StartAsync));
             await form(cluster);
+            await cluster.SettledAsync();
             return cluster;
         }
         catch
@@ -69,15 +69,17 @@ internal sealed class NetworkCluster : IFailoverCluster
         }
     }
 
-    public int Pid(int node) => _processes[node - 1]!.Id;
+    public int Pid(int node) => _processes[node - 1]!.Pid;
+
+    public Task SettledAsync() => _isRedis ? RedisCluster.ReplicasSyncedAsync(this, null) : base.SettledAsync();
 
     public async Task StartAsync(int node)
     {
         _processes[node - 1]?.Dispose();
-        var directory = Directory.CreateDirectory(DirectoryOf(node)).FullName;
+        var directory = System.IO.Directory.CreateDirectory(NodeDirectory(node)).FullName;
 
         // sh and ip become the server one after the other, so the pid is the server's own.
-        _processes[node - 1] = Tool.Start(
+        _processes[node - 1] = ChildProcess.Start(
             "/bin/sh", ["-c", "exec >>\"$0\" 2>&1; exec ip netns exec \"$@\"", Path.Combine(directory, "log"), Lab.NameOf(node), .. Server(node, directory)]);
         await Eventually.See(
             $"start node {node}", "PONG", () => Task.FromResult(this.Say(node, "PING")), seen => seen == "PONG", TimeSpan.FromSeconds(30));
@@ -85,8 +87,9 @@ internal sealed class NetworkCluster : IFailoverCluster
 
     public async ValueTask DisposeAsync()
     {
-        KeptLogs.Keep(_directory);
-        await RemoveAsync();
+        Array.ForEach(_processes, process => process?.Dispose());
+        await Lab.DisposeAsync();
+        Remove();
     }
 
     private string[] Server(int node, string directory) => _isRedis
@@ -105,8 +108,6 @@ internal sealed class NetworkCluster : IFailoverCluster
             Tool.Trefoil, "serve", "--data-dir", Path.Combine(directory, "data"), "--bind", NetworkLab.AddressOf(node), "--resp-port", $"{Port}", "--stop-with-stdin", "--assertions", "false", "--timeseries", "false",
         ];
 
-    private string DirectoryOf(int node) => Path.Combine(_directory, $"node-{node}");
-
     private async Task FormAsync(string? mode)
     {
         var shares = Shares.Even(_plan.Primaries);
@@ -120,7 +121,7 @@ internal sealed class NetworkCluster : IFailoverCluster
         {
             await Eventually.See(
                 $"node {node} knows all and is ok", "all known", () => Task.FromResult(this.Say(node, "CLUSTER", "INFO")),
-                info => info.Contains($"cluster_known_nodes:{_plan.Nodes}\r", StringComparison.Ordinal) && info.Contains("cluster_state:ok", StringComparison.Ordinal), FormDeadline);
+                info => info.Contains($"cluster_known_nodes:{_plan.Nodes}\r", StringComparison.Ordinal) && info.Contains("cluster_state:ok", StringComparison.Ordinal), DefaultDeadline);
         }
 
         if (mode is not null)
@@ -132,30 +133,6 @@ internal sealed class NetworkCluster : IFailoverCluster
         {
             Ok(this.Say(node, "CLUSTER", "REPLICATE", this.Say(_plan.PrimaryOf(node)!.Value, "CLUSTER", "MYID")));
         }
-
-        await this.ReplicasSyncedAsync(perPrimary: null);
-        await VotersSettledAsync();
-    }
-
-    /// <summary>Before the voters have settled, the loss of one node may stop the control plane.</summary>
-    private async Task VotersSettledAsync()
-    {
-        var target = ControlPlane.VoterController.TargetCount(_plan.Nodes);
-        await Eventually.See(
-            "the voters settle", $"{target} voters", () => Task.FromResult(this.Field(1, "raft", "raft_voters").Split(',').Length), seen => seen == target, FormDeadline);
-    }
-
-    private async Task RemoveAsync()
-    {
-        foreach (var process in _processes.OfType<Process>())
-        {
-            process.Kill();
-            await process.WaitForExitAsync();
-            process.Dispose();
-        }
-
-        await Lab.DisposeAsync();
-        Directory.Delete(_directory, recursive: true);
     }
 
     private static void Ok(string reply) => Assert.Equal("OK", reply);

@@ -117,7 +117,7 @@ public sealed class PartitionTests
         await cluster.Lab.HealAsync();
 
         Print($"{cluster.Name}, {name}: {figure}");
-        await cluster.ReplicasSyncedAsync(perPrimary: null);
+        await cluster.SettledAsync();
         await registers.WritesAsync(20, Deadline);
         Assert.True(staysPrimary is not { } stays || stays == (after == primary), $"node {primary} was the primary, node {after} is");
         await IsLinearizableAsync(registers);
@@ -140,7 +140,7 @@ public sealed class PartitionTests
             Assert.Equal("OK", cluster.Say(leader, "CLUSTER", "FAILOVER"));
             await Harness.Eventually.See(
                 "the leader is a primary", "master", () => Task.FromResult(cluster.Field(leader, "replication", "role")), role => role == "master", Deadline);
-            await cluster.ReplicasSyncedAsync(perPrimary: null);
+            await cluster.SettledAsync();
         }
 
         return leader;

@@ -4,6 +4,7 @@ using FsCheck.Fluent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Store;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Assertions.Cluster;
@@ -13,7 +14,7 @@ public sealed class PageMergeTests
     /// <summary>Walks pages of any size over keys that are spread over nodes at random, each of which ends its pages where it likes.</summary>
     [Fact]
     public void Pages_of_several_nodes_are_together_what_one_node_with_everything_would_list() => Check.One(
-        Config.QuickThrowOnFailure.WithMaxTest(300),
+        Seeded.Config.WithMaxTest(300),
         Prop.ForAll(ArbMap.Default.ArbFor<byte[]>(), ArbMap.Default.ArbFor<PositiveInt>(), ArbMap.Default.ArbFor<PositiveInt>(), (where, limit, each) =>
         {
             var all = where.Select((_, i) => KeyOf(i)).Order(Comparer<ClaimKey>.Create(PageMerge.Compare)).ToList();

@@ -12,6 +12,7 @@ public sealed class DeterminismTests
     private static readonly int Lenses = LensKinds.Names.Count;
 
     [Fact]
+    [Slow]
     public void No_byte_differs_over_ten_thousand_histories_however_they_were_delivered()
     {
         var winners = 0;

@@ -55,7 +55,7 @@ public sealed class AssertionCodecTests
             Assert.Null(AssertionCodec.TryDecode(body.AsSpan(), out var read));
             Assert.Equal(assertion, read);
             Assert.Equal(body, AssertionCodec.Encode(read!));
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     /// <summary>An id has one body: whatever is accepted is exactly what its content encodes to.</summary>
     [Fact]
@@ -74,7 +74,7 @@ public sealed class AssertionCodecTests
                     Assert.Equal(damaged, AssertionCodec.Encode(read));
                 }
             }
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void Every_beginning_of_a_body_is_cut_short()

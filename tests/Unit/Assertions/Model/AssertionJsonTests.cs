@@ -5,6 +5,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Assertions.Model;
 using Trefoil.Primitives;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Assertions.Model;
@@ -87,7 +88,7 @@ public sealed class AssertionJsonTests
 
             Assert.Equal(id, posted.Id);
             Assert.Equal(assertion, posted.Assertion);
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void A_signature_is_checked_against_the_id()
@@ -117,7 +118,7 @@ public sealed class AssertionJsonTests
                 Assert.Equal(invalid is null, posted is not null);
                 Assert.Contains(invalid?.Code ?? InvalidCodes.Empty, InvalidCodes.All.Select(entry => entry.Code));
             }
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     private static PostedAssertion Read(string json)
     {

@@ -37,7 +37,7 @@ public sealed class RecordCodecTests
             var bytes = RecordCodec.Encode(record);
             Assert.Equal(record, RecordCodec.TryRead(bytes));
             Assert.InRange(bytes.Length, AssertionId.Size + 1, RecordCodec.MaxBytes);
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     /// <summary>A claim's body and nothing else may have any length; whether it is one is not the codec's question.</summary>
     [Fact]
@@ -48,7 +48,7 @@ public sealed class RecordCodecTests
             Assert.All(Enumerable.Range(0, bytes.Length), length => Assert.Null(RecordCodec.TryRead(bytes.AsMemory(0, length))));
             byte[] longer = [.. bytes, 0];
             Assert.Null(RecordCodec.TryRead(longer));
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void Unknown_kinds_states_and_votes_beyond_one_are_no_records()
@@ -70,7 +70,7 @@ public sealed class RecordCodecTests
             var reader = new ByteReader(Bytes(a.Key));
             Assert.Equal(a.Key, RecordKey.Read(ref reader));
             Assert.True(reader.Ended);
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void A_body_under_another_id_and_a_signature_of_another_agent_are_refused()

@@ -4,6 +4,7 @@ using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Primitives;
 using Trefoil.Unit.Assertions.Model;
+using Trefoil.Unit.Testing;
 using Xunit;
 using static Trefoil.Unit.Assertions.Records.RecordSamples;
 using Record = Trefoil.Assertions.Records.Record;
@@ -28,7 +29,7 @@ public sealed class RecordMergeTests
             Assert.Equal(RecordMerge.Merge(RecordMerge.Merge(a, b), c), RecordMerge.Merge(a, RecordMerge.Merge(b, c)));
             Assert.Same(a, RecordMerge.Merge(a, a));
             Assert.Equal(RecordMerge.Merge(a, b), RecordMerge.Merge(RecordMerge.Merge(a, b), b));
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2000));
+        }).Check(Seeded.Config.WithMaxTest(2000));
 
     [Fact]
     public void Permuted_and_duplicated_delivery_gives_equal_sets_and_states() =>
@@ -43,7 +44,7 @@ public sealed class RecordMergeTests
             Assert.Equal(Describe(first.Fold()), Describe(second.Fold()));
             Assert.Equal(Describe(first.Fold()), Describe(ClaimState.Of([.. second.Ordered.Reverse()])));
             Assert.All(records, record => Assert.False(second.Add(record), "what is in changes nothing"));
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     /// <summary>Two nodes that send each other what they have: a set may be delivered as its merged records.</summary>
     [Fact]
@@ -64,7 +65,7 @@ public sealed class RecordMergeTests
 
             Assert.Equal(Bytes(a), Bytes(b));
             Assert.Equal(Bytes(a), Bytes(Set([.. left, .. right])));
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void The_earliest_acceptance_wins_and_a_body_fills_a_gap()

@@ -3,6 +3,7 @@ using FsCheck.Fluent;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Storage;
+using Trefoil.Unit.Testing;
 using Xunit;
 using Record = Trefoil.Assertions.Records.Record;
 
@@ -26,7 +27,7 @@ public class StoreCrashTests
     [Fact]
     public void A_crash_at_any_time_loses_nothing_that_was_acknowledged() =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Run(seed, lives: 5, mode: null, failAt: -1))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(200));
+            .Check(Seeded.Config.WithMaxTest(200));
 
     /// <summary>The first recovery finds a group that no sync has reached yet, and the power goes before its own does.</summary>
     [Fact]

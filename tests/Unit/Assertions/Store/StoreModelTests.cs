@@ -3,6 +3,7 @@ using FsCheck.Fluent;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
+using Trefoil.Unit.Testing;
 using Xunit;
 using Record = Trefoil.Assertions.Records.Record;
 
@@ -13,7 +14,7 @@ public class StoreModelTests
 {
     [Fact]
     public void A_store_holds_what_the_laws_of_records_say_in_whatever_order_they_come() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), Run).Check(Config.QuickThrowOnFailure.WithMaxTest(200));
+        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), Run).Check(Seeded.Config.WithMaxTest(200));
 
     private static bool Run(ulong seed)
     {

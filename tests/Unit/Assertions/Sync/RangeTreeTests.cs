@@ -20,6 +20,7 @@ public class RangeTreeTests
         [SyncWorld.Map(1, 1), SyncWorld.Map(2, 2), SyncWorld.Map(2, 3, "a/b"), SyncWorld.Map(2, 4, "a-b", "a/b/c"), SyncWorld.Map(2, 5, "a/b"), SyncWorld.Map(3, 6, "b")];
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Trees_hold_exactly_the_records_of_their_ranges() => Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed =>
     {
         var random = new Prng(seed);
@@ -52,7 +53,7 @@ public class RangeTreeTests
         world.Store.Commit();
         Assert.Equal(SyncWorld.Expected(model, map), SyncWorld.Actual(world.Store, map));
         return true;
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(100, 10_000)));
+    }).Check(Seeded.Config.WithMaxTest(Soak.Times(100, 10_000)));
 
     [Fact]
     public void What_is_committed_while_a_tree_is_built_is_counted_once()

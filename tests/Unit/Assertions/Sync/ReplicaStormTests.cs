@@ -14,6 +14,7 @@ namespace Trefoil.Unit.Assertions.Sync;
 public class ReplicaStormTests
 {
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Owners_agree_after_cuts_crashes_and_splits_and_nothing_acknowledged_is_lost()
     {
         var (crashes, broken, moved, acknowledged, rounds) = (0, 0, 0L, 0, 0);

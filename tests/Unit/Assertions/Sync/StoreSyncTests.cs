@@ -19,6 +19,7 @@ public class StoreSyncTests
     private static readonly MetaRange Map = SyncWorld.Map(2, 1, "a/b");
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Two_stores_become_equal_whatever_each_of_them_missed() => Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed =>
     {
         var random = new Prng(seed);
@@ -56,7 +57,7 @@ public class StoreSyncTests
         Assert.Equal(known.SelectMany(id => all.Ordered.Where(record => record.Id == id)), Records(here.Store, known));
         Assert.Equal(Records(here.Store, known), Records(there.Store, known));
         return true;
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(100, 10_000)));
+    }).Check(Seeded.Config.WithMaxTest(Soak.Times(100, 10_000)));
 
     [Fact]
     public void A_set_is_answered_for_at_its_generation_and_once_it_is_counted()

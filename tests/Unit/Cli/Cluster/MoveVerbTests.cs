@@ -1,3 +1,4 @@
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Cli.Cluster;
@@ -136,6 +137,7 @@ public sealed class MoveVerbTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Slow]
     public async Task A_failover_of_the_source_changes_who_is_asked_and_nothing_else(int migrations)
     {
         await using var cluster = ModelCluster.Formed("0-16383", ">1", "");

@@ -4,6 +4,7 @@ using Trefoil.Cli.Cluster.Moving;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Planning;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Cli.Cluster;
@@ -67,7 +68,7 @@ public sealed class PlanningTests
 
         // Nobody both gives and gets.
         Assert.Empty(moves.Select(move => move.Source).Intersect(moves.Select(move => move.Target)));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Fact]
     public void A_rebalance_of_equals_after_an_addition_is_within_two_percent() => Prop.ForAll(Clusters().ToArbitrary(), holders =>
@@ -78,7 +79,7 @@ public sealed class PlanningTests
         var after = After(all, MovePlan.Rebalance(all, [.. all.Select(_ => 1.0)], 2));
 
         Assert.All(after, count => Assert.True(Math.Abs(count - ideal) <= Math.Max(1, ideal * 0.02), $"{count} slots, {ideal} wanted"));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Fact]
     public void A_drain_empties_its_node_gives_nobody_less_and_nobody_more_than_needed() => Prop.ForAll(Clusters().ToArbitrary(), holders =>
@@ -92,7 +93,7 @@ public sealed class PlanningTests
 
         // Whoever got something has at most one slot more than anybody.
         Assert.All(after.Skip(1).Zip(holders.Skip(1)), pair => Assert.True(pair.First == pair.Second.Count || pair.First <= after.Skip(1).Min() + 1));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Fact]
     public void A_reshard_moves_as_many_as_are_wanted_and_from_each_its_part() => Prop.ForAll(Clusters().Zip(Gen.Choose(0, HashSlot.Count)).ToArbitrary(), pair =>
@@ -106,7 +107,7 @@ public sealed class PlanningTests
         Assert.Equal(Math.Min(count, total), moves.Sum(move => move.Count));
         Assert.All(moves, move => Assert.True(
             Math.Abs(move.Count - ((double)Math.Min(count, total) * holders.First(holder => holder.Id == move.Source).Count / total)) < 1));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     private static void Valid(IReadOnlyList<Holder> holders, IReadOnlyList<Move> moves)
     {

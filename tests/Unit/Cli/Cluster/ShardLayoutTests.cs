@@ -1,6 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Sharding.Planning;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Cli.Cluster;
@@ -42,7 +43,7 @@ public sealed class ShardLayoutTests
             {
                 Assert.All(layout, shard => Assert.Equal(0, ShardLayout.Conflicts(shard)));
             }
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     [Fact]
     public void A_replica_goes_to_another_domain_first_and_to_who_has_few_next()

@@ -3,6 +3,7 @@ using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Planning;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Cli.Cluster;
@@ -33,7 +34,7 @@ public sealed class SlotRangesTests
         Assert.Equal(pair.Item1.Intersect(pair.Item2).Order(), Slots(SlotRanges.Common(one, other)));
         Assert.Equal(Enumerable.Range(0, HashSlot.Count).Except(pair.Item1), Slots(SlotRanges.Missing(one)));
         Assert.Equal(pair.Item1.Order(), Slots(one));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Fact]
     public void Taking_some_leaves_the_rest() => Prop.ForAll(Sets().Zip(Gen.Choose(0, 300)).ToArbitrary(), pair =>
@@ -45,7 +46,7 @@ public sealed class SlotRangesTests
         Assert.Equal(slots.Skip(count), Slots(later));
         Assert.Equal(slots.TakeLast(count), Slots(last));
         Assert.Equal(slots.SkipLast(count), Slots(earlier));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     private static Gen<HashSet<int>> Sets() =>
         from starts in Gen.Choose(0, HashSlot.Count - 30).ListOf(8)

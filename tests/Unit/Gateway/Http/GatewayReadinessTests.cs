@@ -73,6 +73,7 @@ public sealed class GatewayReadinessTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Slow]
     public async Task While_it_stops_it_is_unready_and_still_serves(bool isEmbedded)
     {
         var clock = new HeldShutdown();

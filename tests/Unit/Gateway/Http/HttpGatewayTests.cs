@@ -226,6 +226,7 @@ public sealed class HttpGatewayTests
     }
 
     [Fact]
+    [Slow]
     public async Task An_answer_that_takes_its_time_is_waited_for_while_its_node_is_there()
     {
         var clock = new FakeClock();

@@ -148,6 +148,7 @@ public sealed class TimeSeriesRouteTests
     }
 
     [Fact]
+    [Slow]
     public async Task A_long_query_is_left_to_its_node_and_one_at_a_frozen_node_goes_to_another()
     {
         var clock = new FakeClock();

@@ -21,7 +21,7 @@ public sealed class FuzzTests
     private const long MostGrowth = 16L << 20;
 
     /// <summary>All inputs of a test take seconds, or minutes under soak.</summary>
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(Soak.Times(5, 60));
+    private static TimeSpan Deadline => TimeSpan.FromMinutes(Soak.Times(5, 60));
 
     private static readonly int Seed = int.TryParse(Environment.GetEnvironmentVariable("TREFOIL_FUZZ_SEED"), out var seed) ? seed : 20261121;
 
@@ -47,6 +47,7 @@ public sealed class FuzzTests
 
     [Fact]
     [Trait(Soak.Trait, "yes")]
+    [Slow]
     public async Task Damaged_requests_in_any_pieces_get_replies_or_an_end() =>
         await WatchedAsync(Soak.Times(8_000, 400_000), (server, random) =>
         {

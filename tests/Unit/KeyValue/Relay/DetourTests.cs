@@ -22,6 +22,7 @@ public sealed class DetourTests : IDisposable
     [InlineData(RespTransport.Epoll, false)]
     [InlineData(RespTransport.Epoll, true)]
     [InlineData(RespTransport.Kestrel, true)]
+    [Slow]
     public async Task A_broken_link_closes_its_subscribers_and_other_clients_go_on_through_a_third_node(
         RespTransport transport, bool tls)
     {
@@ -102,6 +103,7 @@ public sealed class DetourTests : IDisposable
     [Theory]
     [InlineData(false, "this node cannot reach the primary at 127.0.0.1:")]
     [InlineData(true, "this node cannot reach a majority")]
+    [Slow]
     public async Task Without_a_path_a_client_is_refused_early_and_the_node_is_unready(bool isIsolated, string reason)
     {
         // Below the feature level of detours, one broken link leaves no path.

@@ -176,6 +176,7 @@ public sealed class RelayTests : IDisposable
 
     [Theory]
     [MemberData(nameof(WithAndWithoutTls))]
+    [Slow]
     public async Task A_blocked_client_that_closes_takes_nothing_however_much_it_has_sent(
         RespTransport transport, bool usesTls)
     {
@@ -222,6 +223,7 @@ public sealed class RelayTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Slow]
     public async Task A_new_connection_waits_for_a_primary_that_is_only_busy(bool usesTls)
     {
         var tls = usesTls ? StandaloneNodes.NewTls(_directory) : null;
@@ -238,6 +240,7 @@ public sealed class RelayTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
+    [Slow]
     public async Task A_relay_closes_its_clients_when_a_silent_primary_is_replaced_or_given_up(RespTransport transport)
     {
         await using var nodes = await StandaloneNodes.StartAsync(transport);

@@ -18,12 +18,13 @@ namespace Trefoil.Unit.KeyValue.Replication;
 /// <summary>A primary that is deposed and elected again and again under load: whatever it changed is in its log, and nothing changes while it follows.</summary>
 public sealed class DepositionStressTests
 {
-    private static readonly ulong Depositions = (ulong)Soak.Times(15, 100);
+    private static ulong Depositions => (ulong)Soak.Times(15, 100);
 
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
     [Trait(Soak.Trait, "yes")]
+    [Slow]
     public async Task Nothing_changes_while_it_follows_and_every_change_is_in_the_log(RespTransport transport)
     {
         var keys = new Keyspace();

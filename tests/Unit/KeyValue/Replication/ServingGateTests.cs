@@ -115,6 +115,7 @@ public sealed class ServingGateTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
+    [Slow]
     public async Task After_three_seconds_it_is_told_that_the_cluster_is_down(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport, gate: new ServingGate());

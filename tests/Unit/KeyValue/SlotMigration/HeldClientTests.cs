@@ -35,6 +35,7 @@ public sealed class HeldClientTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
+    [Slow]
     public async Task A_client_that_leaves_or_is_killed_while_it_waits_does_nothing_any_more(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);

@@ -99,6 +99,7 @@ public sealed class TlsTransportTests : IDisposable
     }
 
     [Fact]
+    [Slow]
     public async Task A_stalled_handshake_is_closed_at_the_deadline() => await Task.WhenAll(
         new[] { RespTransport.Epoll, RespTransport.Kestrel }.Select(async transport =>
         {
@@ -131,6 +132,7 @@ public sealed class TlsTransportTests : IDisposable
     [InlineData("expired", "has expired")]
     [InlineData("foreign", "not signed by a trusted CA")]
     [InlineData("misnamed", "not valid for the name 127.0.0.1")]
+    [Slow]
     public async Task A_bad_certificate_is_refused_with_the_cause_until_the_files_are_replaced(string fault, string cause)
     {
         using var foreign = CertificateAuthority.Create(Now.AddDays(-9), Now.AddDays(9));

@@ -114,6 +114,7 @@ public sealed class HintStoreTests : IDisposable
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Nothing_is_lost_or_overtaken_through_failures_and_crashes() => Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed =>
     {
         var random = new Prng(seed);
@@ -160,7 +161,7 @@ public sealed class HintStoreTests : IDisposable
         // After a crash some come again; the first time each comes in its turn.
         Assert.Equal(committed, got.Distinct().Where(committed.Contains));
         return true;
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(100, 5000)));
+    }).Check(Seeded.Config.WithMaxTest(Soak.Times(100, 5000)));
 
     private static HintStore Open(HintLimits limits, MemoryDisk disk) => HintStore.Open(disk, "wal/hints", limits, new Prng(1)) switch
     {

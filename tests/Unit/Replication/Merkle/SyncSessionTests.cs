@@ -14,6 +14,7 @@ public class SyncSessionTests(ITestOutputHelper output)
     private static readonly SetName Name = new(1, 1);
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Any_two_sets_become_equal() => Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed =>
     {
         var random = new Prng(seed);
@@ -33,7 +34,7 @@ public class SyncSessionTests(ITestOutputHelper output)
         Assert.Equal(here.Numbers, there.Numbers);
         Assert.Equal((true, (string?)null, (long)all, here.Tree.Root), (report.IsEqual, report.Failure, report.Records, there.Tree.Root));
         return true;
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(40, 4000)));
+    }).Check(Seeded.Config.WithMaxTest(Soak.Times(40, 4000)));
 
     [Fact]
     public void Equal_sets_are_known_to_be_by_one_request()
@@ -52,6 +53,7 @@ public class SyncSessionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void A_million_records_of_which_a_thousand_differ_cost_less_than_five_times_the_difference()
     {
         var million = (ulong)Soak.Times(1_000_000, 3_000_000);

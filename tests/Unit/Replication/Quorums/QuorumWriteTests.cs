@@ -75,7 +75,7 @@ public sealed class QuorumWriteTests
 
         Assert.Single(results);
         Assert.All(nodes[1..], node => Assert.NotEqual(stored.Contains(node), asked.Contains(node)));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Theory]
     [InlineData("any", Consistency.Any)]

@@ -3,6 +3,7 @@ using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
+using Trefoil.Unit.Testing;
 using Xunit;
 using static Trefoil.Unit.Sharding.Ranges.RangeCluster;
 
@@ -11,7 +12,7 @@ namespace Trefoil.Unit.Sharding.Ranges;
 /// <summary>The map finds one range for each subject, and news of it may come in any order. Each number of a schedule stands for one random change.</summary>
 public sealed class MetaRangeTests
 {
-    private static readonly Config Schedules = Config.QuickThrowOnFailure.WithMaxTest(50).WithEndSize(60).WithQuietOnSuccess(true);
+    private static readonly Config Schedules = Seeded.Config.WithMaxTest(50).WithEndSize(60);
 
     [Fact]
     public void A_subject_is_found_in_the_range_whose_bounds_hold_it()

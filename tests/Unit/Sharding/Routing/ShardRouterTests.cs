@@ -4,6 +4,7 @@ using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Sharding.Routing;
@@ -11,7 +12,7 @@ namespace Trefoil.Unit.Sharding.Routing;
 /// <summary>What holds for the map of any cluster file.</summary>
 public sealed class ShardRouterTests
 {
-    private static readonly Config Files = Config.QuickThrowOnFailure.WithMaxTest(200).WithQuietOnSuccess(true);
+    private static readonly Config Files = Seeded.Config.WithMaxTest(200);
 
     [Fact]
     public void Each_shard_has_one_primary_and_no_owner_twice() => ForAnyFile((file, map, _) =>

@@ -108,7 +108,7 @@ public sealed class RegisterCheckerTests
             var good = RegisterChecker.Check(history, Limits) is Verdict.Linearizable;
             var bad = RegisterChecker.Check(Spoilt(history), Limits) is Verdict.Violation;
             return (good && bad).Label($"seed {seed}: good {good}, bad found {bad}");
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 
     /// <summary>Each operation happens at a point of its own inside its interval; a tenth loses its answer.</summary>
     private static List<RegisterOperation> Simulated(Prng random, int operations)

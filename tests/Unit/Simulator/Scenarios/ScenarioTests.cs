@@ -10,6 +10,13 @@ namespace Trefoil.Unit.Simulator.Scenarios;
 
 public sealed class ScenarioTests
 {
+    public static TheoryData<string> Names => [.. ScenarioCatalog.Names];
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public void The_first_seed_of_a_scenario_passes(string name) =>
+        Assert.Null(Simulation.Run(ScenarioCatalog.Find(name)!.OptionsOf(1)).Failure);
+
     [Fact]
     public void The_scenarios_that_come_along_can_be_read_and_say_what_they_are_for()
     {

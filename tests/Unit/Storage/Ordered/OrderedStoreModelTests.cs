@@ -18,7 +18,7 @@ public class OrderedStoreModelTests
     [MemberData(nameof(Kinds))]
     public void A_store_does_what_a_sorted_dictionary_does(string kind) =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Run(kind, seed))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(kind == "memory" ? Soak.Times(200, 5000) : Soak.Times(15, 400)));
+            .Check(Seeded.Config.WithMaxTest(kind == "memory" ? Soak.Times(200, 5000) : Soak.Times(15, 400)));
 
     private static bool Run(string kind, ulong seed)
     {

@@ -3,6 +3,7 @@ using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.TimeSeries.Blocks;
@@ -21,7 +22,7 @@ public class BlockColumnTests
             {
                 Assert.Equal(values, Read(Write(type, values), values.Length));
             }
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(500));
+        }).Check(Seeded.Config.WithMaxTest(500));
 
     [Theory]
     [InlineData("even times", 50)] // two bytes a group
@@ -64,7 +65,7 @@ public class BlockColumnTests
 
             var reader = new ByteReader(bytes.AsSpan(0, random.Below(bytes.Length + 1)));
             BlockColumn.Read(ref reader, new ulong[300], new ColumnBuffer());
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2000));
+        }).Check(Seeded.Config.WithMaxTest(2000));
 
     private static ulong[] Values(Prng random, int count)
     {

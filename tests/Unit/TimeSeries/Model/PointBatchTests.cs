@@ -45,6 +45,7 @@ public class PointBatchTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Any_bytes_are_refused_or_safe_to_store() => Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed =>
     {
         var random = new Prng(seed);
@@ -72,7 +73,7 @@ public class PointBatchTests
             using var reader = world.Store.Read();
             SeriesWorld.Show(reader);
         }
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(50, 5000)));
+    }).Check(Seeded.Config.WithMaxTest(Soak.Times(50, 5000)));
 
     /// <summary>A few bits, a length, the end, or a part of the bytes once more.</summary>
     private static byte[] Damage(Prng random, byte[] bytes)

@@ -3,6 +3,7 @@ using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Gather.Messages;
 using Trefoil.TimeSeries.InfluxQl;
+using Trefoil.Unit.Testing;
 using Trefoil.Unit.TimeSeries.Gather;
 using Xunit;
 
@@ -18,6 +19,7 @@ public sealed class LongConditionTests
     [InlineData("h != '#'", " AND ", "3 -1")]
     [InlineData("v = #", " OR ", "1 7", "2 19999")]
     [InlineData("h =~ /^#$/ AND v > 7", " OR ", "2 19999")]
+    [Slow]
     public void Twenty_thousand_terms_are_answered_from_all_nodes(string term, string op, params string[] rows)
     {
         using var cluster = new AskedCluster(new ShardPlacement(new ShardingStrategy.BySeries(), 2), shard => [shard]);

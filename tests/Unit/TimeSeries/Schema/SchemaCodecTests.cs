@@ -10,6 +10,7 @@ using static Trefoil.Unit.TimeSeries.Schema.SchemaHistory;
 namespace Trefoil.Unit.TimeSeries.Schema;
 
 /// <summary>Records as bytes: on disk and between nodes for ever, and from nobody who can be trusted.</summary>
+[Trait(Soak.Trait, "yes")]
 public sealed class SchemaCodecTests
 {
     [Fact]
@@ -80,5 +81,5 @@ public sealed class SchemaCodecTests
         {
             var random = new Prng(seed);
             law(new SchemaHistory(random).Next(), random);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(5000, 500_000)));
+        }).Check(Seeded.Config.WithMaxTest(Soak.Times(5000, 500_000)));
 }

@@ -10,6 +10,7 @@ using static Trefoil.Unit.TimeSeries.Schema.SchemaHistory;
 namespace Trefoil.Unit.TimeSeries.Schema;
 
 /// <summary>What nodes must agree on converges, and means what was said last.</summary>
+[Trait(Soak.Trait, "yes")]
 public sealed class SchemaRegistersTests
 {
     private const long DayMs = 24 * 3_600_000;
@@ -129,5 +130,5 @@ public sealed class SchemaRegistersTests
     }
 
     private static void Hold(Action<Prng> law) =>
-        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => law(new Prng(seed))).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(500, 100_000)));
+        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => law(new Prng(seed))).Check(Seeded.Config.WithMaxTest(Soak.Times(500, 100_000)));
 }

@@ -105,8 +105,9 @@ public sealed class AgreedSchemaTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Nodes_that_exchange_what_they_were_told_are_the_same_whatever_was_said_where() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), Converge).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(100, 10_000)));
+        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), Converge).Check(Seeded.Config.WithMaxTest(Soak.Share(100, 10_000)));
 
     private static bool Converge(ulong seed)
     {

@@ -11,6 +11,7 @@ public class ConcurrentReaderTests
     private const int Series = 3;
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public async Task Readers_beside_the_writer_see_whole_commits_and_never_fewer_than_before()
     {
         using var world = SeriesWorld.Open();

@@ -48,9 +48,10 @@ public sealed class DropOrderTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Nodes_that_hear_of_points_and_deletions_in_any_order_end_with_the_same_points() =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Run(seed, operations: 25, maxPoints: 8, span: 60))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(60, 10_000)));
+            .Check(Seeded.Config.WithMaxTest(Soak.Share(60, 10_000)));
 
     private static bool Run(ulong seed, int operations, int maxPoints, int span)
     {

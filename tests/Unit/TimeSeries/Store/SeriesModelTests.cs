@@ -12,16 +12,19 @@ namespace Trefoil.Unit.TimeSeries.Store;
 public class SeriesModelTests
 {
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void A_store_reads_as_the_simplest_model_does() =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Run(seed, operations: 40, maxPoints: 12, span: 200))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(50, 5000)));
+            .Check(Seeded.Config.WithMaxTest(Soak.Share(50, 5000)));
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void So_it_does_when_groups_are_full() =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Run(seed, operations: 8, maxPoints: 2500, span: 8000))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(2, 500)));
+            .Check(Seeded.Config.WithMaxTest(Soak.Share(2, 500)));
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Nothing_acknowledged_is_lost_whichever_call_of_the_disk_fails()
     {
         for (var call = 0; call < Soak.Times(40, 400); call++)
@@ -34,9 +37,10 @@ public class SeriesModelTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Nothing_acknowledged_is_lost_by_a_crash_at_any_time() =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Crash(seed, lives: 5, mode: null, failAt: -1))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(100, 5000)));
+            .Check(Seeded.Config.WithMaxTest(Soak.Share(100, 5000)));
 
     private static bool Run(ulong seed, int operations, int maxPoints, int span)
     {

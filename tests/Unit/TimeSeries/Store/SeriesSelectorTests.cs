@@ -20,12 +20,13 @@ public sealed class SeriesSelectorTests
     public void What_is_written_is_read_again(string text) => Assert.Equal(text, SeriesSelector.TryParse(text)?.Text);
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Any_condition_means_the_same_when_it_is_read_again() =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed =>
         {
             var selector = SeriesSelector.Of([], Condition(new Prng(seed), depth: 4));
             Assert.Equal(($"{selector.Where}", selector.Text), ($"{SeriesSelector.TryParse(selector.Text)?.Where}", SeriesSelector.TryParse(selector.Text)?.Text));
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(2000, 500_000)));
+        }).Check(Seeded.Config.WithMaxTest(Soak.Share(2000, 500_000)));
 
     [Theory]
     [InlineData("nonsense")]

@@ -39,14 +39,16 @@ public class SeriesVersionTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void The_same_batches_in_any_order_and_doubled_end_in_the_same_points() =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Run(seed, batches: 25, maxPoints: 12, span: 100))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(60, 10_000)));
+            .Check(Seeded.Config.WithMaxTest(Soak.Share(60, 10_000)));
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void So_they_do_when_groups_are_full() =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Run(seed, batches: 8, maxPoints: 2500, span: 8000))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(2, 500)));
+            .Check(Seeded.Config.WithMaxTest(Soak.Share(2, 500)));
 
     private static bool Run(ulong seed, int batches, int maxPoints, int span)
     {

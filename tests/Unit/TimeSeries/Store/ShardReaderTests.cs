@@ -18,12 +18,14 @@ public class ShardReaderTests
     private static readonly ShardPlacement[] Placements = [new(new ShardingStrategy.BySeries(), 3), new(new ShardingStrategy.ByTime(20 * UnitNs), 2)];
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void Digests_that_are_remembered_are_those_of_what_is_there() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), Remember).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(60, 10_000)));
+        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), Remember).Check(Seeded.Config.WithMaxTest(Soak.Share(60, 10_000)));
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void A_node_that_takes_what_another_has_of_a_shard_is_equal_to_it() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), Take).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Share(60, 10_000)));
+        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), Take).Check(Seeded.Config.WithMaxTest(Soak.Share(60, 10_000)));
 
     [Fact]
     public void A_digest_is_the_same_on_every_node_for_ever()

@@ -15,6 +15,7 @@ public class ShardSessionTests
     private static readonly SortedSet<int> All = [0, 1, 2];
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
     public void After_a_session_in_each_direction_two_nodes_have_the_same() => Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed =>
     {
         var random = new Prng(seed);
@@ -37,7 +38,7 @@ public class ShardSessionTests
         Assert.Equal(expected.Points, there.Points);
         Assert.Equal(0, Take(here, there).Differing);
         return true;
-    }).Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(60, 3000)));
+    }).Check(Seeded.Config.WithMaxTest(Soak.Times(60, 3000)));
 
     [Fact]
     public void Only_series_that_differ_are_fetched_and_only_of_the_second_in_which_they_do()

@@ -78,6 +78,7 @@ public sealed class ShardSyncerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Slow]
     public async Task Owners_become_equal_by_themselves_and_who_is_none_gives_away_what_it_has()
     {
         await _nodes[0].MergeAsync(1, "m,host=a v=1 1", "m,host=b v=1 1", "m,host=c v=1 1", "m,host=d v=1 1");

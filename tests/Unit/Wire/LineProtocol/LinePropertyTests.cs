@@ -1,6 +1,7 @@
 using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
+using Trefoil.Unit.Testing;
 using Trefoil.Wire.LineProtocol;
 using Xunit;
 using static Trefoil.Unit.Wire.LineProtocol.LinePoint;
@@ -35,7 +36,7 @@ public sealed class LinePropertyTests
                 [Pair(Utf8(p.field), Value(ValueKind.Float, BitConverter.DoubleToUInt64Bits(p.number))), Pair("t", "text " + Utf8(p.text))], p.time);
             var (points, problems) = ReadAll(writer.Written.Span);
             return problems.Count == 0 && points.SequenceEqual([expected]);
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
     }
 
     [Fact]
@@ -48,12 +49,12 @@ public sealed class LinePropertyTests
             garbage += garbage.TrimEnd('\r').EndsWith('\\') ? "\n" : "";
             var (points, problems) = ReadAll(Encoding.UTF8.GetBytes(garbage + "\nlast v=1 7\n"));
             return points.Count + problems.Count <= garbage.Count(character => character == '\n') + 2 && points[^1] == "last [] [v = float 1,] 7";
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
     }
 
     [Fact]
     public void Random_bytes_end_the_reading_and_throw_nothing() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<byte[]>(), bytes => ReadAll(bytes).Points.Count <= bytes.Length).QuickCheckThrowOnFailure();
+        Prop.ForAll(ArbMap.Default.ArbFor<byte[]>(), bytes => ReadAll(bytes).Points.Count <= bytes.Length).Check(Seeded.Config);
 
     private static string Utf8(string text) => Show(Encoding.UTF8.GetBytes(text));
 }

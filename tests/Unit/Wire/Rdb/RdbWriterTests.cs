@@ -1,5 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
+using Trefoil.Unit.Testing;
 using Trefoil.Wire.Rdb;
 using Xunit;
 
@@ -14,7 +15,7 @@ public sealed class RdbWriterTests
         writer.String(text ?? []);
         var reader = new RdbReader(writer.Written);
         return reader.TryString(out var read) && read.SequenceEqual(text ?? []) && reader.Remaining == 0;
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Fact]
     public void Integers_come_back_in_the_fewest_bytes() => Prop.ForAll<long, int>((value, shift) =>
@@ -25,7 +26,7 @@ public sealed class RdbWriterTests
         var reader = new RdbReader(writer.Written);
         var text = number.ToString(System.Globalization.CultureInfo.InvariantCulture);
         return reader.TryString(out var read) && System.Text.Encoding.ASCII.GetString(read) == text && writer.Length <= text.Length + 1;
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Theory]
     [InlineData(0UL, "00")]
@@ -67,7 +68,7 @@ public sealed class RdbWriterTests
         }
 
         return same && at == expected.Length && reader.Failure is null;
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Fact]
     public void A_whole_file_is_what_Redis_writes()
@@ -99,7 +100,7 @@ public sealed class RdbWriterTests
 
     [Fact]
     public void The_checksum_can_be_carried_on_from_anywhere() => Prop.ForAll<byte[], byte[]>((a, b) =>
-        Crc64.Append(Crc64.Of(a ?? []), b ?? []) == Crc64.Of([.. a ?? [], .. b ?? []])).QuickCheckThrowOnFailure();
+        Crc64.Append(Crc64.Of(a ?? []), b ?? []) == Crc64.Of([.. a ?? [], .. b ?? []])).Check(Seeded.Config);
 
     [Fact]
     public void A_payload_that_is_short_newer_or_damaged_does_not_open()

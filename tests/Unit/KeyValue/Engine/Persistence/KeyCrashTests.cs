@@ -16,7 +16,7 @@ public class KeyCrashTests
     [Trait(Soak.Trait, "yes")]
     public void Nothing_that_was_acknowledged_is_missing_after_a_crash_at_any_time() =>
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Run(seed, lives: 4))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(Soak.Times(120, 3000)));
+            .Check(Seeded.Config.WithMaxTest(Soak.Times(120, 3000)));
 
     [Fact]
     public void Nothing_that_was_acknowledged_is_missing_after_an_error_at_any_call_of_the_disk()

@@ -5,6 +5,7 @@ using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Unit.KeyValue.Engine.Memory;
+using Trefoil.Unit.Testing;
 using Trefoil.Wire.Rdb;
 using Xunit;
 
@@ -29,7 +30,7 @@ public sealed class ValueCodecTests : IDisposable
         table.SetString("k"u8, bytes ?? [], expireAtMs);
         var copy = Copy(table);
         return copy.ExpireAtMs == expireAtMs && copy.Text(new byte[20]).SequenceEqual(bytes ?? []);
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Fact]
     public void Integers_come_back_as_integers() => Prop.ForAll<long>(value =>
@@ -38,7 +39,7 @@ public sealed class ValueCodecTests : IDisposable
         table.SetInteger("k"u8, value, Entry.NoExpiry);
         var copy = Copy(table);
         return copy.IsInteger && copy.Integer == value;
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Fact]
     public void Hashes_come_back() => Prop.ForAll<Dictionary<string, string>>(fields =>
@@ -58,7 +59,7 @@ public sealed class ValueCodecTests : IDisposable
         }
 
         return same;
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Fact]
     public void Lists_sets_and_sorted_sets_come_back() => Prop.ForAll<string[], byte>((elements, kind) =>
@@ -81,7 +82,7 @@ public sealed class ValueCodecTests : IDisposable
         var (before, after) = (table.Find("k"u8, Now), Copy(table));
         return before.Type == after.Type && Elements(before).SequenceEqual(Elements(after))
             && Elements(after).Order(StringComparer.Ordinal).SequenceEqual(distinct.Order(StringComparer.Ordinal));
-    }).QuickCheckThrowOnFailure();
+    }).Check(Seeded.Config);
 
     [Theory]
     [InlineData("020201410141", "a set with a member twice")]

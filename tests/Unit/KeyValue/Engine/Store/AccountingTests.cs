@@ -31,6 +31,7 @@ public sealed class AccountingTests
     [InlineData("sorted", 60_000, 5, 16384)]
     [InlineData("sorted", 1000, 1000, 16384)]
     [InlineData("stream", 2000, 200, 16384)]
+    [Slow]
     public async Task Accounted_bytes_are_within_15_percent_of_what_the_heap_grows_by(
         string kind, int keys, int size, int slots)
     {

@@ -4,6 +4,7 @@ using FsCheck.Fluent;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.Unit.KeyValue.Engine.Memory;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Engine.Store;
@@ -22,7 +23,7 @@ public sealed class SlotTableModelTests
                    from argument in Gen.Choose(0, 200)
                    select new Step(kind, key, argument);
         Prop.ForAll(step.ListOf().ToArbitrary(), steps => Run(steps))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(400).WithEndSize(300));
+            .Check(Seeded.Config.WithMaxTest(400).WithEndSize(300));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Store;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Engine.Store;
@@ -23,6 +24,7 @@ public sealed class TypeMemoryTests
     [InlineData("sorted", 1, 300_000, 36_696_984, 1.0)]
     [InlineData("integers", 20_000, 5, 122, 1.5)]
     [InlineData("sorted", 20_000, 5, 202, 1.2)]
+    [Slow]
     public void What_a_key_takes_beside_redis(string kind, int keys, int elements, long redis, double limit)
     {
         var space = new Keyspace();

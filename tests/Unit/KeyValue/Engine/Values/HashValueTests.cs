@@ -3,6 +3,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.KeyValue.Values;
 using Trefoil.Unit.KeyValue.Engine.Memory;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Engine.Values;
@@ -51,7 +52,7 @@ public sealed class HashValueTests
             Assert.Equal(model, Pairs(copy));
             Assert.Equal(model.Count, hash.Count);
             heap.Free(hash.Entry, copy.Entry);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(300).WithEndSize(200));
+        }).Check(Seeded.Config.WithMaxTest(300).WithEndSize(200));
     }
 
     [Fact]

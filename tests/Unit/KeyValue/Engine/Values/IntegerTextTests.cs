@@ -2,6 +2,7 @@ using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.KeyValue.Values;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Engine.Values;
@@ -33,5 +34,5 @@ public sealed class IntegerTextTests
         {
             Span<byte> digits = stackalloc byte[IntegerText.MaxLength];
             return IntegerText.TryParse(digits[..IntegerText.Format(value, digits)], out var read) && read == value;
-        }).QuickCheckThrowOnFailure();
+        }).Check(Seeded.Config);
 }

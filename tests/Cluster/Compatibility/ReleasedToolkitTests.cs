@@ -1,0 +1,54 @@
+using System.Formats.Tar;
+using Trefoil.Cluster.Toolkit;
+using Xunit;
+
+namespace Trefoil.Cluster.Compatibility;
+
+/// <summary>The directories that a release of the toolkit wrote open whole.</summary>
+/// <remarks>To record a release, run this test on its build with <c>TREFOIL_RECORD_RELEASE=version</c>.</remarks>
+public sealed class ReleasedToolkitTests
+{
+    /// <summary>Commands of a megabyte each, which are enough for a snapshot.</summary>
+    private const string Large = "ABCDEFGHIJKLMNOPQRST";
+
+    /// <summary>Commands that are only in the log.</summary>
+    private const string Small = "abc";
+
+    [Theory]
+    [MemberData(nameof(Release.VersionsFromLevel3), MemberType = typeof(Release))]
+    public async Task A_group_comes_back_with_its_snapshot_and_log_and_takes_commands(string version)
+    {
+        if (version == Release.Recording)
+        {
+            await RecordAsync(version);
+        }
+
+        await using var members = new Members();
+        Release.Extract($"toolkit-{version}", members.Folder);
+
+        var all = await StartAsync(members, "Bootstrap=false");
+
+        var texts = await Task.WhenAll(all.Select(member => member.ReadAsync()));
+        Assert.All(texts, text => Assert.Equal(Large + Small, text));
+        Assert.Equal(Large + Small + "z", await all[0].AppendAsync('z'));
+    }
+
+    private static Task<Member[]> StartAsync(Members members, params string[] settings) =>
+        Task.WhenAll(Enumerable.Range(0, 3).Select(index => members.StartAsync(index, Journal.Add, settings)));
+
+    private static async Task RecordAsync(string version)
+    {
+        const string Host = "127.84.0.1"; // The members will dial it in tests too, so no test uses it.
+        await using var members = new Members();
+        var seeds = string.Join(',', members.Ports.Take(3).Select(port => $"{Host}:{port}"));
+        var all = await StartAsync(members, $"Bind={Host}", $"Seeds={seeds}");
+        foreach (var letter in Large + Small)
+        {
+            await all[letter % 3].AppendAsync(letter, char.IsUpper(letter) ? 1_000_000 : 1);
+        }
+
+        await Task.WhenAll(all.Select(member => member.StopAsync()));
+        await using var archive = Release.Record($"toolkit-{version}.tar.gz");
+        await TarFile.CreateFromDirectoryAsync(members.Folder, archive, includeBaseDirectory: false);
+    }
+}
