@@ -106,7 +106,8 @@ def measure(section: str, programs: dict[str, str], rounds: int) -> list[Row]:
         return idle(programs)
     with ExitStack() as stack:
         clusters = {name: stack.enter_context(cluster(program)) for name, program in programs.items()}
-        return [compare(what, workload, clusters, rounds) for what, workload in SECTIONS[section].items()]
+        rows = [compare(what, workload, clusters, rounds) for what, workload in SECTIONS[section].items()]
+    return rows
 
 
 def main() -> None:

@@ -141,7 +141,7 @@ build_releases() {
         say "building release $version ..."
         mkdir -p "$folder"
         git archive "$commit" -- . ':!ui' | tar -x -C "$folder"
-        "$folder/trefoil" --version </dev/null >&2
+        SourceRevisionId=$commit "$folder/trefoil" --version </dev/null >&2
     done < <(grep -v '^#' tests/Cluster/Compatibility/releases.txt | tail -n "$1")
 }
 

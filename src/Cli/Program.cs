@@ -2,6 +2,12 @@ using System.Text;
 using Trefoil.Cli;
 using Trefoil.Cli.Processes;
 
+if (GcVariables.Apply(args) is { } problem)
+{
+    await Console.Error.WriteLineAsync($"trefoil: {problem}");
+    return 1;
+}
+
 if (OperatingSystem.IsWindows() && args is not [ChildNode.Flag, ..])
 {
     Console.OutputEncoding = new UTF8Encoding(); // The default code page would garble users' text.

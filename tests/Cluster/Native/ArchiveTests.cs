@@ -25,7 +25,7 @@ public sealed class ArchiveTests : IAsyncLifetime
             cd "{_folder}" && exec unshare --map-root-user --mount sh -ec '
                 mount -t tmpfs none "{dotnet}"
                 mount -t tmpfs none "{PackedSamples.Root}"
-                exec env -i "$0" "$@"' "{Tool.Trefoil}" "$@"
+                exec "$0" "$@"' "{Tool.Trefoil}" "$@"
             """);
         File.SetUnixFileMode(Isolated, UnixFileMode.UserRead | UnixFileMode.UserExecute);
     }
