@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Consensus;
 
 /// <summary>What a leader knows of one member's log, and what it may send it next.</summary>
@@ -65,6 +67,7 @@ internal sealed class Progress(ulong id, ulong next, Inflights inflights, TimeSp
     /// <summary>Records an append that ends at <paramref name="last"/> (Next − 1 if it was empty).</summary>
     public void Sent(ulong last, long bytes, ulong commit)
     {
+        Invariant.Check(Match < Next, "a Raft leader sends only entries that a member has not acknowledged", Match, Next);
         CommitSent = Math.Max(CommitSent, Math.Min(commit, last));
         if (State == ProgressState.Probe)
         {

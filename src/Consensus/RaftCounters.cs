@@ -3,11 +3,14 @@ namespace Trefoil.Consensus;
 /// <summary>What happened so far, for metrics. Only grows.</summary>
 public sealed class RaftCounters
 {
-    /// <summary>Messages for somebody else, from nobody, or larger than a limit.</summary>
+    /// <summary>Messages that were misaddressed, malformed, or larger than a limit.</summary>
     public ulong MessagesDropped { get; internal set; }
 
     /// <summary>Appends that contradicted committed entries: refused; anything but 0 means broken peers.</summary>
     public ulong CommittedContradicted { get; internal set; }
+
+    /// <summary>Messages that no correct peer sends.</summary>
+    internal ulong Refused => MessagesDropped + CommittedContradicted;
 
     /// <summary>Vote requests ignored because a leader is alive.</summary>
     public ulong VotesIgnored { get; internal set; }

@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Consensus;
 
 /// <summary>The entries kept in memory above the compacted prefix, and how far they are stable and committed.</summary>
@@ -78,7 +80,20 @@ internal sealed class RaftLog
     public bool IsUpToDate(ulong lastIndex, ulong lastTerm) =>
         lastTerm > LastTerm || (lastTerm == LastTerm && lastIndex >= LastIndex);
 
-    public void Append(Entry entry) => _entries.Add(entry);
+    public void Append(Entry entry)
+    {
+        Invariant.Check(entry.Index == LastIndex + 1, "a Raft entry follows the last one", entry.Index, LastIndex);
+        _entries.Add(entry);
+    }
+
+    /// <summary>Checks the invariants. Call it before anything is stored, sent or applied.</summary>
+    public void Check()
+    {
+        Invariant.Check(Base <= Commit, "Raft compacts only committed entries", Base, Commit);
+        Invariant.Check(Base <= Stable, "Raft compacts only durable entries", Base, Stable);
+        Invariant.Check(Commit <= LastIndex, "the Raft log has every committed entry", Commit, LastIndex);
+        Invariant.Check(Stable <= LastIndex, "the Raft log has every durable entry", Stable, LastIndex);
+    }
 
     /// <summary>Takes a leader's entries that follow a matching one; false if they contradict what is committed.</summary>
     /// <remarks>Only from the first conflict on is anything replaced: an old append must not shorten the log (paper, 5.3).</remarks>
@@ -100,7 +115,7 @@ internal sealed class RaftLog
             Truncate(index);
             for (; i < entries.Count; i++)
             {
-                _entries.Add(entries[i]);
+                Append(entries[i]);
             }
         }
 
@@ -183,12 +198,14 @@ internal sealed class RaftLog
     /// <summary>Replaces everything by a snapshot from the leader.</summary>
     public void Reset(Snapshot snapshot)
     {
+        Invariant.Check(snapshot.Index > Commit, "a Raft snapshot undoes no committed entry", snapshot.Index, Commit);
         _entries.Clear();
         (Base, BaseTerm, Stable, Commit) = (snapshot.Index, snapshot.Term, snapshot.Index, snapshot.Index);
     }
 
     private void Truncate(ulong from)
     {
+        Invariant.Check(from > Commit, "a committed Raft entry is never truncated", from, Commit);
         if (from <= LastIndex)
         {
             var keep = (int)(from - Base - 1);

@@ -5,6 +5,12 @@ public sealed partial class RaftNode
 {
     private void HandleAppend(RaftMessage.Append m)
     {
+        if (!IsWellFormed(m))
+        {
+            Counters.MessagesDropped++;
+            return;
+        }
+
         if (!Follow(m.From))
         {
             return;
@@ -34,6 +40,21 @@ public sealed partial class RaftNode
         _log.CommitTo(Math.Min(m.Commit, last));
         EndAbstention(last, m.Commit);
         Acknowledge(m.From, last);
+    }
+
+    /// <summary>Whether the entries are consecutive, and none is of a later term than its sender.</summary>
+    private static bool IsWellFormed(RaftMessage.Append m)
+    {
+        for (var i = 0; i < m.Entries.Count; i++)
+        {
+            var entry = m.Entries[i];
+            if (entry.Index != m.PrevIndex + 1 + (ulong)i || entry.Term > m.Term)
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private void HandleHeartbeat(RaftMessage.Heartbeat m)

@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Consensus;
 
 /// <summary>Output: what was decided since the last Ready, in the order it must be performed.</summary>
@@ -25,6 +27,7 @@ public sealed partial class RaftNode
         }
 
         Flush();
+        CheckInvariants();
         var ballot = _handedBallot != (Term, _vote) ? (Term, _vote) : ((ulong, ulong)?)null;
         var entries = _log.Slice(_log.Stable + 1, _log.LastIndex, long.MaxValue);
         var applied = Math.Max(AppliedIndex, _installed?.Index ?? 0);
@@ -72,6 +75,16 @@ public sealed partial class RaftNode
         }
 
         LeaveJointIfDue();
+    }
+
+    private void CheckInvariants()
+    {
+        _log.Check();
+        var (term, vote) = _handedBallot;
+        var mayVoteAnew = Term > term || vote == 0;
+        Invariant.Check(Term >= term, "a Raft term never decreases", Term, term);
+        Invariant.Check(mayVoteAnew || _vote == vote, "a Raft member votes once in a term", _vote, vote);
+        Invariant.Check(AppliedIndex <= _log.Commit, "Raft applies only committed entries", AppliedIndex, _log.Commit);
     }
 
     private static IReadOnlyList<RaftMessage> Take(List<RaftMessage> messages) =>

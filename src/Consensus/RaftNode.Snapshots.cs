@@ -67,7 +67,8 @@ public sealed partial class RaftNode
             return;
         }
 
-        if (m.Total > (ulong)_config.MaxSnapshotBytes)
+        var leavesNoIndex = m.Index > long.MaxValue;
+        if (leavesNoIndex || m.Total > (ulong)_config.MaxSnapshotBytes)
         {
             Counters.MessagesDropped++;
             return;

@@ -1,3 +1,4 @@
+using Trefoil.Primitives;
 using Trefoil.Sharding;
 
 namespace Trefoil.Migration;
@@ -35,11 +36,17 @@ public sealed partial class MigrationNode
         _slots.StopReading(export.Record.Id);
         if (attempt.FrozenAt is { } since)
         {
+            Invariant.Check(!MayStillComplete(export.Record), "frozen slots thaw only once their move cannot complete");
             export.LongestFreeze = Longer(export.LongestFreeze, _now - since);
             _slots.Thaw(export.Record.Ranges);
             Note(MigrationEvent.Thawed, export.Record, $"after {(_now - since).TotalMilliseconds:F1} ms", effects);
         }
     }
+
+    /// <summary>Whether the topology still shows this attempt as running, in the epoch in which it began here.</summary>
+    private bool MayStillComplete(MigrationRecord attempt) =>
+        _topology.FindMigration(attempt.Id) is { State: MigrationState.Running } shown && shown.Attempt == attempt.Attempt
+        && _shard is { IsElecting: false } shard && shard.Primary == Self && shard.Epoch == _epoch;
 
     private void TakeAck(Export export, MigrationMessage.Ack ack)
     {
@@ -214,6 +221,8 @@ public sealed partial class MigrationNode
         var (stream, record) = (attempt.Stream, export.Record);
         var to = _topology.FindShard(record.Target)!.Primary;
         stream.Cut(_config.MaxMessageBytes);
+        Invariant.Check(attempt.Held <= stream.End, "a target holds only bytes that were sent", attempt.Held, stream.End);
+        Invariant.Check(attempt.End is null || attempt.FrozenAt is not null, "a migration's stream ends only when frozen");
         if (stream.InFlight && _now - attempt.StreamAt >= _config.RewindAfter)
         {
             stream.Rewind();

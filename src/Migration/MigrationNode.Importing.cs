@@ -1,3 +1,4 @@
+using Trefoil.Primitives;
 using Trefoil.Sharding;
 
 namespace Trefoil.Migration;
@@ -49,7 +50,8 @@ public sealed partial class MigrationNode
         else if (message is MigrationMessage.Bytes bytes)
         {
             arrival.AckDue = true; // What was already here is said again: the last answer was lost.
-            if (bytes.Offset == arrival.Stream.Received)
+            var isConcluded = arrival.CompleteLsn is not null; // The move may commit now, so the slots must not change.
+            if (bytes.Offset == arrival.Stream.Received && !isConcluded)
             {
                 import.Failed = arrival.Stream.Append(bytes.Data.Span, _slots.Apply);
             }
@@ -188,8 +190,13 @@ public sealed partial class MigrationNode
             return new MigrationProposal.Restart(record.Id, record.Attempt, broken);
         }
 
-        return import.Running is { CompleteLsn: { } lsn } && lsn <= Held && _topology.IsCurrent(record)
-            ? new MigrationProposal.Complete(record.Id, record.Attempt)
-            : null;
+        if (import.Running is not { CompleteLsn: { } lsn } arrival || lsn > Held || !_topology.IsCurrent(record))
+        {
+            return null;
+        }
+
+        var (received, end) = (arrival.Stream.Received, arrival.End ?? -1);
+        Invariant.Check(received == end, "a target completes a move only with the whole stream", received, end);
+        return new MigrationProposal.Complete(record.Id, record.Attempt);
     }
 }

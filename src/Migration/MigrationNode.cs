@@ -128,13 +128,14 @@ public sealed partial class MigrationNode
             return;
         }
 
-        if (topology.ClusterId != _topology.ClusterId)
+        var isOtherCluster = topology.ClusterId != _topology.ClusterId;
+        _topology = topology;
+        _shard = topology.ShardOf(Self);
+        if (isOtherCluster)
         {
             Forget(effects);
         }
 
-        _topology = topology;
-        _shard = topology.ShardOf(Self);
         Settle(effects);
     }
 

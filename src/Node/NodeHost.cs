@@ -249,8 +249,8 @@ public sealed class NodeHost : IAsyncDisposable
             return failure;
         }
 
-        IDataModel[] models =
-            [new KeyHosting(node, stopRequested), new AssertionHosting(node, api!), new TimeSeriesHosting(node)];
+        var keys = new KeyHosting(node, stopRequested);
+        IDataModel[] models = [keys, new AssertionHosting(node, api!), new TimeSeriesHosting(node)];
         foreach (var model in models)
         {
             if (await model.StartAsync(cancellation) is { } refused)
@@ -267,7 +267,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         OverviewRoutes.Start(node);
-        node.Backup.Serve(node);
+        node.Backup.Serve(node, keys.Server!);
         if ((failure = await NodeGateway.StartAsync(node)) is null && node.Control is { } control
             && node.Config.HasOtherSeeds)
         {

@@ -41,7 +41,7 @@ public interface IReplicatedLog
 
     /// <summary>
     /// Appends framed records as bytes to <paramref name="target"/>, at most <paramref name="maxBytes"/>, and may stop inside a record.
-    /// Gives nothing above <see cref="LastLsn"/>.
+    /// Gives nothing above <see cref="LastLsn"/>, or for an offset outside its record.
     /// </summary>
     /// <returns>The cursor behind the last byte given; <paramref name="from"/> itself if there is nothing.</returns>
     LogCursor Read(LogCursor from, int maxBytes, ByteWriter target);

@@ -78,8 +78,7 @@ public sealed partial class ReplicaNode
                 }
                 else
                 {
-                    _malformed++;
-                    Note(ReplicaEvent.Malformed, $"records from {records.From}: starting over", effects);
+                    Refuse($"records from {records.From}: starting over", effects);
                     CommitReceived();
                     OpenSession(follow, _now + _config.HelloRetry);
                 }
@@ -216,6 +215,7 @@ public sealed partial class ReplicaNode
 
     private void AppendNext(Following follow, ReadOnlySpan<byte> record, List<ReplicaEffect> effects)
     {
+        Invariant.Check(_view is { IsElecting: false }, "a fenced log takes no record");
         if (!_log.Append(follow.NextLsn, record))
         {
             _stuck = true;

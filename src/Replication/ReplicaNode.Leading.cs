@@ -45,6 +45,8 @@ public sealed partial class ReplicaNode
         }
 
         var first = _log.BeginEpoch(_cluster, view.Epoch);
+        var begun = _log.History.LastEpoch(_cluster);
+        Invariant.Check(begun == view.Epoch, "a primary's log has the record of its epoch", begun, view.Epoch);
         _floor = view.Epoch; // Never again.
         _lead = new Leadership(view.Epoch, first) { WasHandedOver = before is { HasCandidate: true } };
         UpdateFollowers(_lead, view);
@@ -123,7 +125,7 @@ public sealed partial class ReplicaNode
                 Greet(lead, follower, hello, effects);
                 break;
             case ReplicaMessage.Ack ack when ack.Session == follower.Session:
-                TakeAck(follower, ack);
+                TakeAck(follower, ack, effects);
                 break;
             case ReplicaMessage.SnapshotAck ack when ack.Session == follower.Session:
                 TakePartAck(follower, ack);
@@ -168,12 +170,18 @@ public sealed partial class ReplicaNode
         effects.Add(new ReplicaEffect.Send(follower.Id, HeartbeatFor(lead, follower)));
     }
 
-    private void TakeAck(Follower follower, ReplicaMessage.Ack ack)
+    private void TakeAck(Follower follower, ReplicaMessage.Ack ack, List<ReplicaEffect> effects)
     {
         follower.Heard(_now);
         Promises.Take(follower, ack.Stamp, _now);
-        if (follower.State != FollowerState.Online || ack.Next.Lsn > _log.LastLsn + 1)
+        if (follower.State != FollowerState.Online)
         {
+            return;
+        }
+
+        if (ack.Next.Lsn > _log.LastLsn + 1)
+        {
+            Refuse($"{follower.Id} acknowledges record {ack.Next.Lsn - 1}, which was never sent", effects);
             return;
         }
 
@@ -296,6 +304,7 @@ public sealed partial class ReplicaNode
                 var to = _log.Read(follower.Sent, _config.MaxMessageBytes, _writer);
                 if (to == follower.Sent)
                 {
+                    RefuseCursorOutsideRecord(follower, effects);
                     return;
                 }
 
@@ -312,6 +321,17 @@ public sealed partial class ReplicaNode
             follower.InFlight.Enqueue((_shipped.To, _shipped.Bytes.Length, _now));
             follower.InFlightBytes += _shipped.Bytes.Length;
             follower.Sent = _shipped.To;
+        }
+    }
+
+    /// <summary>The log has nothing at the cursor. Within a record, only a false acknowledgement causes that.</summary>
+    private void RefuseCursorOutsideRecord(Follower follower, List<ReplicaEffect> effects)
+    {
+        if (follower.Sent.Offset > 0)
+        {
+            Refuse($"{follower.Id} acknowledges {follower.Sent}, which is outside the record", effects);
+            follower.Next = new LogCursor(follower.Sent.Lsn, 0);
+            follower.Rewind(follower.Next);
         }
     }
 

@@ -25,7 +25,7 @@ public sealed partial class ReplicaNode
 
         if (part.Length != receiving.Length || part.Offset + part.Bytes.Length > receiving.Length)
         {
-            _malformed++;
+            Refuse($"a part of a snapshot does not fit its length of {receiving.Length}", effects);
             return;
         }
 

@@ -14,6 +14,8 @@ public sealed partial class ReplicaNode
     /// </summary>
     private void Acknowledge(Leadership lead, List<ReplicaEffect> effects)
     {
+        var isElected = _view is { IsElecting: false } view && view.Primary == Self && view.Epoch == lead.Epoch;
+        Invariant.Check(isElected, "only the primary of the current epoch serves and acknowledges");
         CountPromises(lead, effects);
         if (lead.HandOver is { Proposed: true })
         {
@@ -29,6 +31,8 @@ public sealed partial class ReplicaNode
         if (held != ulong.MaxValue)
         {
             lead.Acked = Math.Max(lead.Acked, held);
+            var last = _log.LastLsn;
+            Invariant.Check(lead.Acked <= last, "a primary acknowledges only records of its log", lead.Acked, last);
         }
 
         var told = held == ulong.MaxValue ? held : lead.Acked;

@@ -144,6 +144,7 @@ public sealed partial class ReplicaNode
             _fenced = _installing is null && _log.MakeDurable() && !_promises.Bind(_view, _now);
         }
 
+        Invariant.Check(_lead is null || _follow is null, "a member is never primary and replica at once");
         if (_lead is { } lead)
         {
             SettleLeading(lead, due, effects);
@@ -275,6 +276,15 @@ public sealed partial class ReplicaNode
     private bool IsWhole => _log.ConsistentLsn <= _log.LastLsn;
 
     private ulong NextNumber() => ((ulong)_config.Incarnation << 32) | ++_counter;
+
+    /// <summary>Counts a message that no correct peer sends. It is logged each time that the count has doubled.</summary>
+    private void Refuse(string what, List<ReplicaEffect> effects)
+    {
+        if (long.IsPow2(++_malformed))
+        {
+            Note(ReplicaEvent.Malformed, what, effects);
+        }
+    }
 
     private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
 

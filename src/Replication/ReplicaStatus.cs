@@ -76,6 +76,9 @@ public sealed record ReplicaStatus
     /// <summary>This node is shown as the primary of the epoch, and cannot begin it.</summary>
     internal bool Declines(ulong epoch) => Role == ReplicaRole.Primary && Epoch == epoch && !Begun;
 
+    /// <summary>The epoch in which slots may migrate; 0 for none. Records logged during a hand-over may be lost.</summary>
+    internal ulong MigratingEpoch => Serving && !Paused ? Epoch : 0;
+
     /// <summary>Whether a lease in the epoch is news to the core. Renewals are not.</summary>
     internal bool NeedsLease(ulong epoch) => !Begun || Epoch != epoch;
 

@@ -61,6 +61,24 @@ internal sealed partial class FaultInjector
         }
     }
 
+    /// <summary>A copy of a shard begins. While there are crashes, one of its ends may crash before it is done.</summary>
+    public void CopyBegins(SimulatedNode source, SimulatedNode target)
+    {
+        if (Current.Crashes is null || !random.Chance(0.3))
+        {
+            return;
+        }
+
+        var (victim, phase) = (random.Chance(0.5) ? source : target, _phase);
+        world.Queue.At(world.Now + random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(50)), () =>
+        {
+            if (phase == _phase && victim.Up)
+            {
+                CrashAndRestart(victim);
+            }
+        });
+    }
+
     private void FailDisk()
     {
         var node = Any();

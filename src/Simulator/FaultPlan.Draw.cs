@@ -55,7 +55,14 @@ internal sealed partial record FaultPlan
                 ],
             },
         };
-        return DrawClocks(random, plan) with { HungDisks = Every(random, 0.3, 8, 30) };
+        return DrawClocks(random, plan) with
+        {
+            HungDisks = Every(random, 0.3, 8, 30),
+
+            // Simulated data is small, so tight limits are too.
+            Bandwidth = random.Chance(0.3) ? 32_000 << random.Below(3) : 10_000_000,
+            DiskBytes = random.Chance(0.3) ? 15_000 << random.Below(3) : 100_000_000,
+        };
     }
 
     /// <summary>Draws one phase's faults: a subset of the kinds, with message faults at reduced rates.</summary>

@@ -65,6 +65,12 @@ internal sealed partial record FaultPlan
     /// <summary>No message takes longer, whatever tail or straggling it drew; slow nodes come on top.</summary>
     public TimeSpan LongDelay { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>Bytes per second that a link carries in each direction; 0: no limit.</summary>
+    public long Bandwidth { get; init; }
+
+    /// <summary>The size of each machine's disk at first, in bytes; 0: no limit.</summary>
+    public long DiskBytes { get; init; }
+
     /// <summary>Every: a node becomes slow: all to and from it is late.</summary>
     public TimeSpan? SlowNodes { get; init; }
 
@@ -174,6 +180,8 @@ internal sealed partial record FaultPlan
         Tail = 0,
         MaxDelay = TimeSpan.FromMilliseconds(1),
         MaxJitter = TimeSpan.FromMilliseconds(1),
+        Bandwidth = 0,
+        DiskBytes = 0,
         SlowNodes = null,
         Partitions = null,
         OneWayPartitions = null,

@@ -87,6 +87,11 @@ internal class Sabotage
 
     public virtual IReplicatedLog Log(SimulatedNode node, IReplicatedLog log) => log;
 
+    public virtual IServedKeys Keys(SimulatedMember member, IServedKeys keys) => keys;
+
+    /// <summary>Filters what a relay receives on the link with this preamble. No bytes mean the link's end.</summary>
+    public virtual Func<byte[], byte[]> Relayed(SimulatedNode node, byte[] preamble) => static bytes => bytes;
+
     public virtual IMigratingSlots Slots(SimulatedNode node, IMigratingSlots slots) => slots;
 
     public virtual Topology Routes(SimulatedNode node, Topology topology) => topology;

@@ -58,7 +58,7 @@ public sealed record Scenario
     /// <summary>Seeds that once failed under this scenario.</summary>
     public IReadOnlyList<Regression> Regressions { get; init; } = [];
 
-    /// <summary>founding, scaling, operations, standalone or outages; null for a manually built cluster.</summary>
+    /// <summary>founding, scaling, operations, standalone, relay or outages; null for a manually built cluster.</summary>
     internal string? Lifecycle { get; init; }
 
     /// <summary>With a lifecycle, the founder's setting <c>shards</c>.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Trefoil.KeyValue.Encodings;
+using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Clients;
@@ -58,7 +59,11 @@ public sealed class Simulation
         Setting[] level = options.Shards && (!Plan.AckDurable || options.Seed % 8 < 4)
             ? [new(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.Newest))]
             : [];
-        Plan = Plan with { Control = Plan.Control with { Settings = [.. level, .. Plan.Control.Settings, .. settings] } };
+        Setting[] rate = Plan.CopyRate > 0 ? [new(MigrationRound.RateSetting, $"{Plan.CopyRate}")] : [];
+        Plan = Plan with
+        {
+            Control = Plan.Control with { Settings = [.. level, .. Plan.Control.Settings, .. settings, .. rate] },
+        };
         Lifecycle = options.Scenario?.Lifecycle is { } kind ? new ClusterLifecycle(this, kind) : null;
     }
 

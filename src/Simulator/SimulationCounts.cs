@@ -13,6 +13,7 @@ public sealed class SimulationCounts
     [
         Fault.Lost, Fault.Duplicated, Fault.Delayed, Fault.Reset, Fault.Partition, Fault.OneWay, Fault.Pause,
         Fault.CrashKept, Fault.CrashLost, Fault.CrashTorn, Fault.CrashMidway, Fault.DiskFailure, Fault.Restart, Fault.Gone, Fault.ClockJump, Fault.Minority, Fault.Alone, Fault.Pair, Fault.Bridge, Fault.Ring, Fault.SlowNode, Fault.Corrupted,
+        Fault.OutOfSpace, Fault.CrashInCopy,
         Fault.FullDisk, Fault.SlowDisk, Fault.HungDisk, Progress.StartedIncomplete, Progress.LossesReported, Fault.BitFlip, Fault.FailedStart, Progress.DamageDropped, Progress.FlipsFound, Progress.QuietProgress,
         Progress.Founded, Progress.Elections, Progress.Commits, Progress.Joins, Progress.Crossings, Progress.Withdrawn,
         Progress.Removals, Progress.Resets, Progress.VoterChanges, Progress.SnapshotsInstalled, Progress.Compactions,
@@ -67,6 +68,8 @@ public sealed class SimulationCounts
         public const string BitFlip = "fault: bit turned on a disk";
         public const string FailedStart = "fault: no start, for want of a disk";
         public const string SlowDisk = "fault: slow disk";
+        public const string OutOfSpace = "fault: disk ran out of space";
+        public const string CrashInCopy = "fault: crash while a snapshot was being copied";
         public const string HungDisk = "fault: hung disk";
         public const string OneWay = "fault: one-way partition";
         public const string Pause = "fault: process paused";
@@ -120,6 +123,9 @@ public sealed class SimulationCounts
         public const string ServedBesideALease = "shards: promises to a primary whose predecessor still had a lease";
         public const string LeasesJudged = "leases judged by when they were asked for";
         public const string Dropped = "shards: logs that gave up what nobody acknowledged";
+        public const string Relayed = "relay: clients accepted by another node";
+        public const string Detoured = "relay: clients accepted through a third node";
+        public const string SessionsRebuilt = "relay: sessions rebuilt at the next primary";
         public const string HandedOver = "shards: handed over";
         public const string SlotsFrozen = "moves: freezes";
         public const string SlotsCleared = "moves: clean-ups";

@@ -8,6 +8,8 @@ namespace Trefoil.Simulator;
 /// <para>A link is a directed pair. In each phase of faults it draws its latency (a base, jitter, and now and then a heavy tail), what it loses, doubles
 /// and damages. Datagrams overtake each other as they like. Frames keep their order on each of the two connections, as with TCP, except those that
 /// straggle or come twice, as if a connection had been replaced with some still on their way; clients' streams sort it out themselves.</para>
+/// <para>A link has the plan's bandwidth for the control connection, and again for bulk data and calls together.
+/// Like every fault, the limit ends before the cluster must converge.</para>
 /// <para>A cut link swallows silently; a node that is down refuses, which its peer can see. What is damaged meets the seal that every frame and
 /// datagram has in production, and arrives only if that lets it pass.</para>
 /// </remarks>
@@ -19,6 +21,8 @@ internal sealed class VirtualNetwork
     private const double TailShape = 1.3;
 
     private static readonly PacketSeal Seal = new("", "simulation");
+
+    private static readonly TimeSpan LongestQueue = TimeSpan.FromSeconds(10);
 
     private readonly Simulation _world;
     private readonly Prng _random;
@@ -110,6 +114,11 @@ internal sealed class VirtualNetwork
     {
         var link = _links[from, to];
         Sent[from].Bytes += bytes.Length;
+        if (channel != Channel.Datagram && !TryTransmit(link, channel, bytes.Length, ref departure))
+        {
+            return;
+        }
+
         if (link.Cuts > 0 || !Happens(link.Corruption))
         {
             Send(departure, from, to, () => arrive(bytes), channel);
@@ -136,6 +145,16 @@ internal sealed class VirtualNetwork
                 unreadable();
             }
         }, channel);
+    }
+
+    /// <summary>Sends a request or reply of this size. It keeps no order, and waits for the bulk data before it.</summary>
+    public void Call(int from, int to, long bytes, Action arrive)
+    {
+        var departure = _world.Now;
+        if (TryTransmit(_links[from, to], Channel.Bulk, bytes, ref departure))
+        {
+            Send(departure, from, to, arrive);
+        }
     }
 
     /// <summary>The bytes as a bad cable leaves them: some bits turned, or the end missing.</summary>
@@ -186,6 +205,29 @@ internal sealed class VirtualNetwork
     {
         _links[from, to].Connection++;
         Array.Clear(_links[from, to].Newest);
+        Array.Clear(_links[from, to].BusyUntil);
+    }
+
+    /// <summary>Queues bytes on a link, and delays their departure until the last of them has left.</summary>
+    /// <returns>False if the queue is full. A real link then drops the frame too.</returns>
+    private bool TryTransmit(Link link, Channel channel, long bytes, ref TimeSpan departure)
+    {
+        var isLimited = _world.Plan.Bandwidth > 0 && !_world.IsHealing;
+        if (!isLimited || link.Cuts > 0)
+        {
+            return true;
+        }
+
+        ref var busyUntil = ref link.BusyUntil[(int)channel];
+        if (busyUntil - departure > LongestQueue)
+        {
+            _world.Counts.Add(SimulationCounts.Fault.Lost);
+            return false;
+        }
+
+        var start = departure > busyUntil ? departure : busyUntil;
+        departure = busyUntil = start + TimeSpan.FromSeconds((double)bytes / _world.Plan.Bandwidth);
+        return true;
     }
 
     private bool Happens(double probability) => probability > 0 && _random.Chance(probability);
@@ -233,6 +275,9 @@ internal sealed class VirtualNetwork
 
         /// <summary>When the last frame so far arrives, by channel: none comes before it.</summary>
         public readonly TimeSpan[] Newest = new TimeSpan[Channels];
+
+        /// <summary>When the bytes queued so far have left, by channel.</summary>
+        public readonly TimeSpan[] BusyUntil = new TimeSpan[Channels];
     }
 }
 

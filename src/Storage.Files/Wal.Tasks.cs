@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Storage;
 
 /// <summary>Syncing, rolling and trimming without holding the owner up: each in a Begin, a <see cref="WalTask"/> and an <see cref="End"/>.</summary>
@@ -129,6 +131,7 @@ public sealed partial class Wal
         _task = null;
         _durable = Math.Max(_durable, task.Group);
         DurableLsn = Math.Max(DurableLsn, task.Lsn);
+        Invariant.Check(_durable <= _handed.Group, "a WAL sync covers only written groups", _durable, _handed.Group);
         if (task.Segment is { } segment)
         {
             _rolling = false;
@@ -141,17 +144,8 @@ public sealed partial class Wal
     private void ThrowIfBusy()
     {
         ThrowIfRolling();
-        if (IsWriting)
-        {
-            throw new InvalidOperationException("A write is under way: nothing else can be written until EndWrite.");
-        }
+        Invariant.Check(!IsWriting, "the WAL writes one group at a time");
     }
 
-    private void ThrowIfRolling()
-    {
-        if (_rolling)
-        {
-            throw new InvalidOperationException("A roll is under way: nothing can be written until End.");
-        }
-    }
+    private void ThrowIfRolling() => Invariant.Check(!_rolling, "nothing is written to the WAL while it begins a segment");
 }

@@ -231,7 +231,13 @@ public sealed partial class Wal : IDisposable
         {
             var kept = kind == GroupKind.Reset ? 0 : _groupFirst - 1;
             _segments.ForEach(segment => segment.LiveLast = Math.Min(segment.LiveLast, kept));
+            DurableLsn = Math.Min(DurableLsn, kept); // A roll may have synced the records that this group voids.
         }
+
+        var counted = _groupFirst + (ulong)_count;
+        Invariant.Check(counted == NextLsn, "a WAL group ends at the newest record", counted, NextLsn);
+        Invariant.Check(_groupFirst <= _writtenNext || kind == GroupKind.Reset, "the WAL has no gap");
+        Invariant.Check(DurableLsn < _groupFirst, "a WAL record is durable only once written", DurableLsn, _groupFirst);
 
         var body = _buffer.AsSpan(GroupHeader.Size, _length - GroupHeader.Size);
         var header = new GroupHeader(

@@ -59,121 +59,58 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
             return new WriteOutcome(storing.Result.Result, storing.Result.At, IsEnough: false);
         }
 
-        var copying = new Copying(map, level, writes, records, send);
+        var write = new ClaimWrite(map, level, writes, records);
+        List<(ClaimCopy Copy, Task<bool> IsStored)> sent = [];
+        Send(write.Begin(), sent);
         var (result, at) = await storing;
         if (result is not PostResult.Stored)
         {
             return new WriteOutcome(result, at, IsEnough: false);
         }
 
-        foreach (var write in writes)
+        foreach (var owner in write.SkippedOwners)
         {
-            write.Counted!.Add(map.Self);
+            Skipped?.Invoke(owner);
         }
 
-        foreach (var peer in map.Peers)
+        Send(write.Stored(), sent);
+        if (!write.IsDecided)
         {
-            if (!peer.IsAlive && writes.Any(write => write.Range?.IsOwnedBy(peer.Id) == true))
-            {
-                Skipped?.Invoke(peer.Id);
-            }
+            await AwaitCopiesAsync(write, sent, within, aborted);
         }
 
-        if (copying.IsEnough)
-        {
-            return new WriteOutcome(result, at, IsEnough: true);
-        }
-
-        using var deadline = new CancellationTokenSource(within, time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, aborted);
-        return new WriteOutcome(result, at, await copying.AwaitAsync(ended.Token));
+        return new WriteOutcome(result, at, write.IsEnough);
     }
 
-    /// <summary>The state of one write that is being replicated.</summary>
-    private sealed class Copying
+    private async Task AwaitCopiesAsync(
+        ClaimWrite write, List<(ClaimCopy Copy, Task<bool> IsStored)> sent, TimeSpan within, CancellationToken aborted)
     {
-        private readonly ClusterMap _map;
-        private readonly IReadOnlyList<RangeWrite> _writes;
-        private readonly List<Record> _records;
-        private readonly Func<ClusterPeer, NodeId, IReadOnlyList<Record>, Task<bool>> _send;
-        private readonly List<(Task<bool> Stored, NodeId Node, IReadOnlyList<RangeWrite> Writes)> _underWay = [];
-
-        public Copying(
-            ClusterMap map, AckLevel level, IReadOnlyList<RangeWrite> writes, List<Record> records, Func<ClusterPeer, NodeId, IReadOnlyList<Record>, Task<bool>> send)
+        using var deadline = new CancellationTokenSource(within, time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, aborted);
+        while (!write.IsDecided)
         {
-            (_map, _writes, _records, _send) = (map, writes, records, send);
-            foreach (var write in writes)
+            try
             {
-                write.Counted = CopyCount.For(map, level, write.Range);
+                await Task.WhenAny(sent.Select(each => each.IsStored)).WaitAsync(ended.Token);
             }
-
-            // Peers considered dead are skipped. They catch up when they return.
-            foreach (var peer in map.Peers.Where(peer => peer.IsAlive))
+            catch (OperationCanceledException)
             {
-                Send(peer, NodeId.None, [.. writes.Where(write => write.Range?.IsOwnedBy(peer.Id) == true || (write.IsForAll && peer.KeepsAssertions))]);
-            }
-        }
-
-        public bool IsEnough => _writes.All(write => write.IsEnough);
-
-        /// <summary>True once every range has its copies; false once that has become impossible.</summary>
-        public async Task<bool> AwaitAsync(CancellationToken ended)
-        {
-            while (true)
-            {
-                AskHolders();
-                if (IsEnough || _underWay.Count == 0)
-                {
-                    return IsEnough;
-                }
-
-                try
-                {
-                    await Task.WhenAny(_underWay.Select(each => each.Stored)).WaitAsync(ended);
-                }
-                catch (OperationCanceledException)
-                {
-                    return false;
-                }
-
-                var at = _underWay.FindIndex(each => each.Stored.IsCompleted);
-                var (stored, node, writes) = _underWay[at];
-                _underWay.RemoveAt(at);
-                var isStored = await stored;
-                foreach (var write in writes)
-                {
-                    write.Counted!.Answered(node, isStored);
-                }
-            }
-        }
-
-        /// <summary>Hinted handoff: if too few owners are reachable, other members hold copies for them.</summary>
-        private void AskHolders()
-        {
-            foreach (var peer in _map.Peers)
-            {
-                var open = _writes.Where(write => write.Counted!.NeedsHintOn(peer));
-                foreach (var group in open.GroupBy(write => write.Counted!.HintTarget(write.Range)).ToList())
-                {
-                    Send(peer, group.Key, [.. group]);
-                }
-            }
-        }
-
-        private void Send(ClusterPeer peer, NodeId keptFor, IReadOnlyList<RangeWrite> writes)
-        {
-            if (writes.Count == 0)
-            {
+                write.Expire();
                 return;
             }
 
-            foreach (var write in writes)
-            {
-                write.Counted!.Sent(peer.Id);
-            }
+            var index = sent.FindIndex(each => each.IsStored.IsCompleted);
+            var (copy, isStored) = sent[index];
+            sent.RemoveAt(index);
+            Send(write.Answered(copy, await isStored), sent);
+        }
+    }
 
-            IReadOnlyList<Record> records = writes.Count == _writes.Count ? _records : [.. writes.SelectMany(write => _records.GetRange(write.First, write.Count))];
-            _underWay.Add((_send(peer, keptFor, records), peer.Id, writes));
+    private void Send(List<ClaimCopy> copies, List<(ClaimCopy Copy, Task<bool> IsStored)> sent)
+    {
+        foreach (var copy in copies)
+        {
+            sent.Add((copy, send(copy.To, copy.HintFor, copy.Records)));
         }
     }
 }

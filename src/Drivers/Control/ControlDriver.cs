@@ -28,7 +28,10 @@ public sealed record ControlCallbacks
     /// <summary>An event for the log.</summary>
     public required Action<ControlEvent, string> Note { get; init; }
 
-    /// <summary>The disk failed, or a committed entry is unknown: nothing may go on. Must not return.</summary>
+    /// <summary>A warning that peers have sent invalid Raft messages.</summary>
+    internal Action<string> Refused { get; init; } = static _ => { };
+
+    /// <summary>The disk failed, a committed entry is unknown or an invariant is broken. Must not return.</summary>
     public required Action<Exception> Fatal { get; init; }
 
     /// <summary>The loop was late by this much: an observable fact, not a mystery in someone else's timeout.</summary>
@@ -72,6 +75,8 @@ public sealed class ControlDriver : IDisposable
         {
             Deadline = () => node.Deadline,
             Round = Round,
+            Counters = () => node.Raft?.Counters,
+            Refused = callbacks.Refused,
             Late = callbacks.Late,
             Fatal = callbacks.Fatal,
         };
@@ -114,6 +119,9 @@ public sealed class ControlDriver : IDisposable
 
         return answer.Task.WaitAsync(cancellation);
     }
+
+    /// <summary>Raft messages that were refused as invalid.</summary>
+    internal long RefusedMessages => _thread.RefusedMessages;
 
     /// <summary>Stops the loop and waits for it.</summary>
     public void Dispose()

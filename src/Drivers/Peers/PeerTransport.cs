@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Replicas;
 using Trefoil.Hosting.Peers;
 using Trefoil.Migration;
 using Trefoil.Primitives;
@@ -79,6 +80,9 @@ public sealed class PeerTransport : IDisposable
         frames.Start(() => new Reader(transport, clusterName, received));
         return transport;
     }
+
+    internal static PeerEnvelope EnvelopeOf(MemberRoute route, string clusterName, HostPort replyTo) =>
+        new(clusterName, route.Cluster, route.From, replyTo) { Recipient = route.Hosted };
 
     /// <summary>Sends to a peer if it can be reached soon; drops the message otherwise. Called by one thread.</summary>
     public void Send(HostPort to, PeerEnvelope envelope, ControlMessage message)

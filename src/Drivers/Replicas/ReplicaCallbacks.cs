@@ -5,10 +5,13 @@ using Trefoil.Sharding;
 namespace Trefoil.Drivers.Replicas;
 
 /// <summary>What the replica driver asks of the rest of the node; called within its rounds, one thread at a time, so none of it may block.</summary>
-public sealed record ReplicaCallbacks
+public sealed record ReplicaCallbacks : IServedKeys
 {
     /// <summary>This node's shard is another, or has changed; null: in none. Before the core is told.</summary>
     public required Action<ShardView?> Viewed { get; init; }
+
+    /// <inheritdoc cref="IServedKeys.AckChanged"/>
+    internal Action<AckKind> AckChanged { get; init; } = static _ => { };
 
     /// <summary>After every round: where the core stands, and when, on <see cref="ReplicaDriver.Now"/>'s clock.</summary>
     public required Action<ReplicaStatus, TimeSpan> Reported { get; init; }
@@ -45,4 +48,24 @@ public sealed record ReplicaCallbacks
 
     /// <summary>This copy can follow no further, or its disk failed: the process must end.</summary>
     public required Action<string> Fatal { get; init; }
+
+    void IServedKeys.ShardChanged(ShardView? shard) => Viewed(shard);
+
+    void IServedKeys.AckChanged(AckKind ack) => AckChanged(ack);
+
+    void IServedKeys.Open(ulong epoch) => Opened(epoch);
+
+    void IServedKeys.Close() => Closed();
+
+    void IServedKeys.Pause() => Paused();
+
+    void IServedKeys.Drain() => Drained();
+
+    void IServedKeys.Depose() => Deposed();
+
+    void IServedKeys.Acked(ulong lsn) => Acked(lsn);
+
+    void IServedKeys.Promised(long until) => Promised(until);
+
+    void IServedKeys.Reported(ReplicaStatus status, TimeSpan now) => Reported(status, now);
 }

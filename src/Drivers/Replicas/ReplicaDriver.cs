@@ -1,25 +1,23 @@
 using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Replicas;
 using Trefoil.Drivers.Peers;
 using Trefoil.Hosting.Threads;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
-using Trefoil.Wire.Peer;
 
 namespace Trefoil.Drivers.Replicas;
 
-/// <summary>The owner of a <see cref="ReplicaNode"/>: one bounded inbox, the newest topology, rounds, effects performed in order.</summary>
+/// <summary>The thread, the lock and the I/O with which a <see cref="ReplicaNode"/> runs in a node.</summary>
 /// <remarks>
 /// A round runs under one lock, on the thread that has the input: a connection's reader for messages, and the writer of
 /// the log for new records. Waking another thread costs more than most rounds. The driver's own thread takes timers,
 /// the inbox, and rounds that a writer must not wait for.
 /// </remarks>
-public sealed class ReplicaDriver : IDisposable
+public sealed class ReplicaDriver : IDisposable, IReplicaPort
 {
     /// <summary>Messages that may wait; more are dropped, and said again by their senders. With 256 KiB in each this bounds what a peer can pile up.</summary>
     private const int MaxInbox = 1024;
-
-    private static readonly TimeSpan TellAgain = TimeSpan.FromMilliseconds(500);
 
     private readonly string _clusterName;
     private readonly HostPort _self;
@@ -30,21 +28,13 @@ public sealed class ReplicaDriver : IDisposable
     private readonly Thread _thread;
     private readonly Inbox<ReplicaInput> _inbox = new(MaxInbox);
     private readonly Lock _lock = new();
-    private readonly Lock _round = new();
+    private readonly Lock _roundLock = new();
     private readonly List<ReplicaInput> _received = [];
     private readonly Dictionary<ulong, TaskCompletionSource<string?>> _asking = [];
-    private readonly List<ReplicaEffect> _effects = [];
-    private ReplicaNode _node;
-    private volatile Place _place;
-    private readonly Topology _first;
-    private Topology? _seen;
-    private ReplicaInput.ShardChanged? _view;
-    private ReplicaInput.Settings? _settings;
-    private (ulong Epoch, LogPosition Position, TimeSpan At) _told;
+    private readonly ReplicaRound _round;
     private ulong _nextToken;
     private TimeSpan _wakesAt;
     private bool _running;
-    private volatile ReplicaStatus _status = new();
 
     /// <summary>Builds the driver; <see cref="Start"/> lets it run.</summary>
     /// <param name="node">The core, made at time zero; it and its log are touched by this driver only.</param>
@@ -59,14 +49,18 @@ public sealed class ReplicaDriver : IDisposable
     {
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(time);
-        (_node, _transport, _clusterName, _self, _callbacks, _time) = (node, transport, clusterName, self, callbacks, time);
-        (_first, _place) = (first, new Place(first, node.Self));
+        _transport = transport;
+        _clusterName = clusterName;
+        _self = self;
+        _callbacks = callbacks;
+        _time = time;
+        _round = new ReplicaRound(node, first, callbacks, this);
         _start = time.GetTimestamp();
         _thread = new Thread(Run) { IsBackground = true, Name = "replica", Priority = ThreadPriority.AboveNormal };
     }
 
     /// <summary>Where this node stands, as of the last round.</summary>
-    public ReplicaStatus Status => _status;
+    public ReplicaStatus Status => _round.Status;
 
     /// <summary>The driver's clock: what the times in <see cref="Status"/> are counted by.</summary>
     public TimeSpan Now => _time.GetElapsedTime(_start);
@@ -77,14 +71,16 @@ public sealed class ReplicaDriver : IDisposable
     /// <summary>This is the topology now, and this node's id in it. From any thread; only the newest is looked at.</summary>
     public void Follow(Topology topology, NodeId self)
     {
-        _place = new Place(topology, self);
-        _inbox.Ring();
+        if (_round.Follow(topology, self))
+        {
+            _inbox.Ring();
+        }
     }
 
     /// <summary>The log has grown, or more of it is durable. From any thread, which never waits here.</summary>
     public void LogGrew()
     {
-        if (_round.IsHeldByCurrentThread ? !_node.IsFollowing : !TryShip())
+        if (!TryShip())
         {
             _inbox.Ring();
         }
@@ -93,7 +89,7 @@ public sealed class ReplicaDriver : IDisposable
     /// <summary>A transport thread: a peer said something. Dropped when too much waits, and unless it is a member of our cluster.</summary>
     public void Take(PeerIdentity from, ReplicaMessage message)
     {
-        if (IsMember(from))
+        if (_round.IsMember(from))
         {
             Post(new ReplicaInput.Peer(from.Node, message));
         }
@@ -102,11 +98,11 @@ public sealed class ReplicaDriver : IDisposable
     /// <summary>As <see cref="Take"/>, but handles the messages before it returns, as one round, and keeps none.</summary>
     internal void Handle(List<(PeerIdentity From, ReplicaMessage Message)> messages)
     {
-        lock (_round)
+        lock (_roundLock)
         {
             foreach (var (from, message) in messages)
             {
-                if (IsMember(from))
+                if (_round.IsMember(from))
                 {
                     _received.Add(new ReplicaInput.Peer(from.Node, message));
                 }
@@ -115,7 +111,7 @@ public sealed class ReplicaDriver : IDisposable
             if (_running && _received.Count > 0)
             {
                 RunRound(_received);
-                if (_node.WakesAt < _wakesAt)
+                if (_round.WakesAt < _wakesAt)
                 {
                     _inbox.Ring();
                 }
@@ -131,7 +127,7 @@ public sealed class ReplicaDriver : IDisposable
     /// <summary>A connection to this address failed.</summary>
     public void ReportUnreachable(HostPort address)
     {
-        var topology = _place.Topology;
+        var topology = _round.Topology;
         foreach (var node in topology.Nodes)
         {
             if (MemberDirectory.RouteTo(topology, node.Id)?.Address == address)
@@ -175,57 +171,63 @@ public sealed class ReplicaDriver : IDisposable
         }
     }
 
-    private bool IsMember(PeerIdentity peer) =>
-        _place.Topology is var topology && topology.ClusterId == peer.Cluster && topology.Find(peer.Node) is not null;
+    long IReplicaPort.TimestampOf(TimeSpan time) => _start + (long)(time.TotalSeconds * _time.TimestampFrequency);
+
+    void IReplicaPort.Send(MemberRoute route, ReplicaMessage message) =>
+        _transport.Send(route.Address, PeerTransport.EnvelopeOf(route, _clusterName, _self), message);
+
+    void IReplicaPort.Control(ControlInput input) => _callbacks.Control(input);
+
+    void IReplicaPort.Propose(Func<RequestId, TopologyCommand> build, Func<CommandResult, ReplicaInput?> translate) =>
+        ProposalResults.Post(_callbacks.Propose(build), translate, _inbox);
+
+    void IReplicaPort.HandedOver(ulong token, string? error) => Answer(token, error);
+
+    void IReplicaPort.Note(ReplicaEvent what, string detail) => _callbacks.Note(what, detail);
+
+    void IReplicaPort.Fatal(string reason) => _callbacks.Fatal(reason);
 
     private void Run()
     {
         var batch = new List<ReplicaInput>();
-        var patience = TimeSpan.Zero;
-        while (_inbox.Take(batch, patience))
+        var timeout = TimeSpan.Zero;
+        for (var isFirst = true; _inbox.Take(batch, timeout); isFirst = false)
         {
-            lock (_round)
+            lock (_roundLock)
             {
-                _running |= _seen is null;
+                _running |= isFirst;
                 if (!_running)
                 {
                     break;
                 }
 
                 RunRound(batch);
-                _wakesAt = _node.WakesAt;
-                patience = _wakesAt == TimeSpan.MaxValue ? TellAgain : _wakesAt - Now;
+                _wakesAt = _round.WakesAt;
+                timeout = _wakesAt - Now;
             }
         }
 
-        lock (_round)
+        lock (_roundLock)
         {
             _running = false;
         }
     }
 
-    /// <summary>Runs a round on the caller's thread, if that only ships and acknowledges.</summary>
+    /// <summary>The lock is re-entrant, so this also runs when a round itself has made the log grow.</summary>
     private bool TryShip()
     {
-        if (!_round.TryEnter())
+        if (!_roundLock.TryEnter())
         {
             return false;
         }
 
         try
         {
-            var (now, (topology, self)) = (Now, _place);
-            if (!_running || !_node.IsSteady || now >= _node.Deadline || IsNews(topology, self))
-            {
-                return false;
-            }
-
-            Settle(now);
-            return true;
+            return _running && _round.TryShip();
         }
         finally
         {
-            _round.Exit();
+            _roundLock.Exit();
         }
     }
 
@@ -233,25 +235,7 @@ public sealed class ReplicaDriver : IDisposable
     {
         try
         {
-            if (_seen is null)
-            {
-                // Whatever has been agreed on since the start comes second: the core must know what it was before.
-                LookAt(_first, _node.Self);
-            }
-
-            var (topology, self) = _place;
-            if (IsNews(topology, self))
-            {
-                LookAt(topology, self);
-            }
-
-            foreach (var input in batch)
-            {
-                _node.Handle(Now, input, _effects);
-                Perform();
-            }
-
-            Settle(Now);
+            _round.Run(batch);
         }
         catch (IOException failure)
         {
@@ -259,168 +243,6 @@ public sealed class ReplicaDriver : IDisposable
             _callbacks.Fatal(failure.Message);
         }
     }
-
-    private bool IsNews(Topology topology, NodeId self) => !ReferenceEquals(topology, _seen) || self != _node.Self;
-
-    private void Settle(TimeSpan now)
-    {
-        _node.Tick(now, _effects);
-        Perform();
-        _status = _node.Status();
-        _callbacks.Reported(_status, Now);
-        TellPosition();
-    }
-
-    /// <summary>Tells the core when its place in the topology is another; not of each of the thousands of moved slots.</summary>
-    private void LookAt(Topology topology, NodeId self)
-    {
-        _seen = topology;
-        if (self != _node.Self)
-        {
-            _callbacks.Deposed();
-            _node = _node.As(self);
-            _view = null;
-        }
-
-        // The settings may change with no change of the shard.
-        if (ReplicaInput.Settings.Of(topology) is var settings && (_view is null || settings != _settings))
-        {
-            _node.Handle(Now, _settings = settings, _effects);
-        }
-
-        var view = ShardView.Of(topology, self);
-        var changed = new ReplicaInput.ShardChanged(topology.ClusterId, view, topology.WantedMode, topology.Version);
-        if (_view is { } before && before.Cluster == changed.Cluster && before.Wanted == changed.Wanted && ShardView.Same(before.Shard, view))
-        {
-            return;
-        }
-
-        _view = changed;
-        _callbacks.Viewed(view);
-        _node.Handle(Now, changed, _effects);
-        Perform();
-    }
-
-    /// <summary>Fenced: tells the control plane where the log ends, again while the election lasts, since what an install is doing changes it.</summary>
-    private void TellPosition()
-    {
-        if (_view is { Shard: { IsElecting: false } led } && led.Primary == _node.Self && _status.Declines(led.Epoch))
-        {
-            if (_told.Epoch != led.Epoch || Now - _told.At >= TellAgain)
-            {
-                _told = (led.Epoch, default, Now);
-                _callbacks.Control(new ControlInput.EpochDeclined(_view.Cluster, led.Epoch));
-            }
-
-            return;
-        }
-
-        if (_view is not { Shard: { IsElecting: true } shard, Cluster: var cluster } || !_status.Fenced)
-        {
-            return;
-        }
-
-        var position = new LogPosition(_status.LastEpoch, _status.LastLsn, _status.Consistent)
-        {
-            IsIncomplete = _status.IsIncomplete,
-        };
-        if (_told.Epoch != shard.Epoch || _told.Position != position || Now - _told.At >= TellAgain)
-        {
-            _told = (shard.Epoch, position, Now);
-            _callbacks.Control(new ControlInput.LogFenced(cluster, shard.Epoch, position));
-        }
-    }
-
-    private void Perform()
-    {
-        foreach (var effect in _effects)
-        {
-            Perform(effect);
-        }
-
-        _effects.Clear();
-    }
-
-    private void Perform(ReplicaEffect effect)
-    {
-        switch (effect)
-        {
-            case ReplicaEffect.Send send:
-                if (MemberDirectory.RouteTo(_seen!, send.To) is var (address, hosted))
-                {
-                    var envelope = new PeerEnvelope(_clusterName, _seen!.ClusterId, _node.Self, _self)
-                    {
-                        Recipient = hosted,
-                    };
-                    _transport.Send(address, envelope, send.Message);
-                }
-
-                break;
-            case ReplicaEffect.Acked acked:
-                _callbacks.Acked(acked.Lsn);
-                break;
-            case ReplicaEffect.Promised promised:
-                _callbacks.Promised(promised.Until == TimeSpan.MaxValue
-                    ? long.MaxValue
-                    : _start + (long)(promised.Until.TotalSeconds * _time.TimestampFrequency));
-                break;
-            case ReplicaEffect.Unpromised:
-                _callbacks.Control(new ControlInput.RenewLease());
-                break;
-            case ReplicaEffect.Missed missed:
-                _callbacks.Control(new ControlInput.PrimaryMissed(_view!.Cluster, missed.Epoch));
-                break;
-            case ReplicaEffect.Drained:
-                _callbacks.Drained();
-                break;
-            case ReplicaEffect.Serve { On: true } serve:
-                _callbacks.Opened(serve.Epoch);
-                break;
-            case ReplicaEffect.Serve:
-                _callbacks.Closed();
-                break;
-            case ReplicaEffect.PauseForHandOver:
-                _callbacks.Paused();
-                break;
-            case ReplicaEffect.ResumeAfterHandOver:
-                _callbacks.Opened(_view!.Shard!.Epoch);
-                break;
-            case ReplicaEffect.Deposed:
-                _callbacks.Deposed();
-                break;
-            case ReplicaEffect.Propose propose:
-                var id = _view!.Shard!.Id;
-                Propose(propose.Token, request => new TopologyCommand.ChangeReplicaSet(request, id, propose.ConfigVersion, propose.Set, propose.Mode));
-                break;
-            case ReplicaEffect.ProposeHandOver over:
-                id = _view!.Shard!.Id;
-                Propose(over.Token, request => new TopologyCommand.BeginElection(request, id, over.Epoch, over.To, IsForced: false));
-                break;
-            case ReplicaEffect.HandOverDone done:
-                Answer(done.Token, done.Error);
-                break;
-            case ReplicaEffect.Dropped dropped:
-                _callbacks.Note(ReplicaEvent.Dropped, $"{dropped.Records} records that were never acknowledged");
-                break;
-            case ReplicaEffect.Note note:
-                _callbacks.Note(note.Event, note.Detail);
-                break;
-            case ReplicaEffect.Fatal fatal:
-                _callbacks.Fatal(fatal.Reason);
-                break;
-        }
-    }
-
-    /// <summary>Only a refusal that is certain is passed on: of an unknown outcome the topology tells.</summary>
-    private void Propose(ulong token, Func<RequestId, TopologyCommand> build) => _callbacks.Propose(build).ContinueWith(
-        outcome =>
-        {
-            if (outcome is { IsCompletedSuccessfully: true, Result: CommandResult.Refused { Error: not Refusals.OutcomeUnknown } refused })
-            {
-                Post(new ReplicaInput.ProposalRefused(token, refused.Error));
-            }
-        },
-        CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     private void Answer(ulong token, string? error)
     {
@@ -432,6 +254,4 @@ public sealed class ReplicaDriver : IDisposable
 
         waiting?.TrySetResult(error);
     }
-
-    private sealed record Place(Topology Topology, NodeId Self);
 }

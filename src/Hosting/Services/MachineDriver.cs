@@ -38,6 +38,8 @@ internal sealed class MachineDriver : IFrameReader, IDisposable
             Deadline = () => node.Deadline,
             Round = Round,
             Late = _ => warn("a round of Raft took over 200 ms: the disk, the CPU or the state machine is slow"),
+            Counters = () => node.Raft.Counters,
+            Refused = warn,
             Fatal = error =>
             {
                 _hasFailed = true;
@@ -103,7 +105,7 @@ internal sealed class MachineDriver : IFrameReader, IDisposable
 
             _node.Tick(now, _effects);
         }
-        catch (Exception error) when (error is not (IOException or UnknownFormat))
+        catch (Exception error) when (error is not (IOException or UnknownFormat or InvariantViolation))
         {
             // Snapshot or Restore threw, so the state cannot be trusted.
             throw new IOException($"The state machine failed: {error.Message}", error);

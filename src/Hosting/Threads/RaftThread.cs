@@ -1,3 +1,4 @@
+using Trefoil.Consensus;
 using Trefoil.Primitives;
 
 namespace Trefoil.Hosting.Threads;
@@ -14,6 +15,7 @@ internal sealed class RaftThread<TInput>(string name, TimeProvider time)
     private readonly Inbox<TInput> _inbox = new(MaxInbox);
     private readonly long _start = time.GetTimestamp();
     private Thread? _thread;
+    private ulong _reportedRefusals;
 
     /// <summary>When the core next needs a round without an input.</summary>
     public required Func<TimeSpan> Deadline { get; init; }
@@ -24,7 +26,16 @@ internal sealed class RaftThread<TInput>(string name, TimeProvider time)
     /// <summary>A round took this long, which others may take for a failure.</summary>
     public required Action<TimeSpan> Late { get; init; }
 
-    /// <summary>A write is not durable, or a committed entry cannot be applied. No round follows.</summary>
+    /// <summary>The counters of the core's Raft; null while it has none.</summary>
+    public required Func<RaftCounters?> Counters { get; init; }
+
+    /// <summary>Gets a warning about invalid messages, each time that their number has doubled.</summary>
+    public required Action<string> Refused { get; init; }
+
+    /// <summary>Raft messages that were refused as invalid. Any thread.</summary>
+    public long RefusedMessages { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>A write or an invariant has failed, or a committed entry cannot be applied. No round follows.</summary>
     public required Action<Exception> Fatal { get; init; }
 
     public TimeSpan Now => time.GetElapsedTime(_start);
@@ -54,15 +65,32 @@ internal sealed class RaftThread<TInput>(string name, TimeProvider time)
             {
                 var began = Now;
                 Round(began, batch);
+                ReportRefusals();
                 if (Now - began is var took && took > LateAfter)
                 {
                     Late(took);
                 }
             }
         }
-        catch (Exception failure) when (failure is IOException or UnknownFormat)
+        catch (Exception failure) when (failure is IOException or UnknownFormat or InvariantViolation)
         {
             Fatal(failure);
+        }
+    }
+
+    private void ReportRefusals()
+    {
+        if (Counters() is not { Refused: > 0 and var refused } counters)
+        {
+            return;
+        }
+
+        RefusedMessages = (long)refused;
+        if (refused >= 2 * _reportedRefusals)
+        {
+            _reportedRefusals = refused;
+            Refused($"Raft has refused {refused} invalid messages, of which {counters.CommittedContradicted} contradict "
+                + "committed entries. Another member is faulty or has damaged data: look at the leader's log");
         }
     }
 }

@@ -63,11 +63,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
     {
         lock (_lock)
         {
-            if (lsn != _nextLsn)
-            {
-                throw new InvalidOperationException($"Record {lsn} does not follow {_nextLsn - 1}.");
-            }
-
+            Invariant.Check(lsn == _nextLsn, "a record of the backlog follows the last one", lsn, _nextLsn - 1);
             var length = LengthBytes + record.Length;
             if (_chunks.Count == 0 || _chunks[^1].Room < length)
             {
@@ -87,7 +83,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
     {
         lock (_lock)
         {
-            while (maxBytes > 0 && from.Lsn <= lastLsn && Find(from.Lsn) is { } chunk)
+            while (maxBytes > 0 && from.Lsn <= lastLsn && Find(from.Lsn) is { } chunk && chunk.Has(from))
             {
                 var bytes = chunk.Read(ref from, lastLsn, maxBytes);
                 target.Raw(bytes);
@@ -261,6 +257,9 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
             record.CopyTo(bytes.AsSpan(Length + LengthBytes));
             Length += LengthBytes + record.Length;
         }
+
+        /// <summary>A cursor comes from a replica, so its offset may lie outside the record.</summary>
+        public bool Has(LogCursor cursor) => cursor.Offset == 0 || cursor.Offset < FrameAt(PlaceOf(cursor.Lsn));
 
         public ReadOnlySpan<byte> Read(ref LogCursor cursor, ulong lastLsn, int maxBytes)
         {

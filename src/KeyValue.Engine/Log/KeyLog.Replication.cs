@@ -157,13 +157,11 @@ internal sealed partial class KeyLog
     }
 
     /// <summary>Call before applying the record.</summary>
-    /// <exception cref="InvalidOperationException">The LSN is not next, or the log is not following.</exception>
+    /// <exception cref="InvariantViolation">The LSN is not next, or the log is not following.</exception>
     public void CheckNext(ulong lsn)
     {
-        if (lsn != _nextLsn || !_following)
-        {
-            throw new InvalidOperationException($"Record {lsn} cannot follow {LastLsn}{(_following ? "" : ", in the log of a primary")}.");
-        }
+        Invariant.Check(_following, "a primary's log takes no record from another node");
+        Invariant.Check(lsn == _nextLsn, "a shipped record follows the last one", lsn, _nextLsn - 1);
     }
 
     /// <summary>Appends the next record of another node's log (<see cref="CheckNext"/>). The caller holds the locks of

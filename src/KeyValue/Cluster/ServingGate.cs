@@ -16,7 +16,8 @@ public sealed class ServingGate
     private readonly Lock _lock = new();
     private readonly Func<long> _clock;
     private readonly ParkedCommands _parked = new();
-    private TaskCompletionSource _changed = NewSource();
+    private readonly TaskCreationOptions _completions;
+    private TaskCompletionSource _changed;
     private long _leaseUntil;
     private long _replicasPromise = Forever;
     private long _leaderPromise;
@@ -33,7 +34,14 @@ public sealed class ServingGate
     }
 
     /// <summary>Creates a closed gate that uses the given clock instead of <see cref="BootTicks"/>.</summary>
-    internal ServingGate(Func<long> clock) => _clock = clock;
+    /// <remarks>The simulator runs the continuations of <see cref="Changed"/> inline, to stay on one thread.</remarks>
+    internal ServingGate(
+        Func<long> clock, TaskCreationOptions completions = TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        _clock = clock;
+        _completions = completions;
+        _changed = NewSource();
+    }
 
     /// <summary>The epoch for which the gate was last opened.</summary>
     public ulong Epoch { get; private set; }
@@ -238,5 +246,5 @@ public sealed class ServingGate
         Woken();
     }
 
-    private static TaskCompletionSource NewSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource NewSource() => new(_completions);
 }

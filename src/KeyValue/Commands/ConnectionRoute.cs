@@ -9,7 +9,7 @@ internal enum RouteState
     /// <summary>On this node, in either mode, because the client began with TREFOIL.LOCAL.</summary>
     Local,
 
-    /// <summary>On this node, in either mode: a server without a port (the simulator) never relays.</summary>
+    /// <summary>On this node, in either mode: a server without a port never relays.</summary>
     Unrouted,
 
     /// <summary>On this node, while the cluster is not standalone.</summary>

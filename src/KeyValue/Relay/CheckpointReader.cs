@@ -3,18 +3,18 @@ using System.Buffers;
 namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Separates a primary's checkpoints from its replies, however the stream is cut into reads.</summary>
-/// <remarks>One thread calls <see cref="Take"/>. Others may read <see cref="Answered"/> meanwhile.</remarks>
-internal sealed class CheckpointReader(byte[] token)
+/// <param name="token">Marks the checkpoints.</param>
+/// <param name="silent">The number of commands at the start of the input that get no reply.</param>
+internal sealed class CheckpointReader(byte[] token, int silent = 0)
 {
     private readonly ArrayBufferWriter<byte> _partial = new();
-    private long _answered;
     private byte[] _script = [];
 
     /// <summary>The number of input bytes whose replies have all arrived.</summary>
-    public long Answered => Volatile.Read(ref _answered);
+    public long Answered { get; private set; }
 
     /// <summary>The last checkpoint; null if replies have followed it.</summary>
-    public Checkpoint? Last { get; private set; } = new(CheckpointKind.Movable, 0, 0, 0);
+    public Checkpoint? Last { get; private set; } = new(CheckpointKind.Movable, 0, silent, 0);
 
     /// <summary>The commands that rebuild the session as of <see cref="Last"/>.</summary>
     public ReadOnlySpan<byte> Script => _script;
@@ -67,7 +67,7 @@ internal sealed class CheckpointReader(byte[] token)
 
         var next = Checkpoint.Read(bytes);
         if (next is not { Kind: <= CheckpointKind.Final, Silent: >= 0, ScriptBytes: >= -1 }
-            || next.Answered < _answered)
+            || next.Answered < Answered)
         {
             throw new InvalidDataException("The primary sent a malformed checkpoint.");
         }
@@ -81,7 +81,7 @@ internal sealed class CheckpointReader(byte[] token)
         _script = next.ScriptBytes < 0 ? _script : rest[..next.ScriptBytes].ToArray();
         bytes = rest[Math.Max(0, next.ScriptBytes)..];
         Last = next;
-        Volatile.Write(ref _answered, next.Answered);
+        Answered = next.Answered;
         return true;
     }
 

@@ -1,34 +1,35 @@
-using Trefoil.KeyValue.Cluster;
+using Trefoil.Security;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Predicts whether a client of this node could write a key. Thread-safe.</summary>
 /// <remarks>A trial connection decides if the primary may not be serving (<paramref name="isInDoubt"/>).</remarks>
-internal sealed class KeyReadiness(ShardMember member, PrimaryWatch watch, Func<bool> isInDoubt) : IAsyncDisposable
+internal sealed class KeyReadiness(
+    PrimaryWatch watch, RelayDialer dialer, AccessControl access, TimeProvider time, Func<bool> isInDoubt)
+    : IAsyncDisposable
 {
     private const string NoClient = "0.0.0.0:0";
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
-    private long _servedAt = member.Time.GetTimestamp();
+    private long _servedAt = time.GetTimestamp();
 
     /// <summary>Longer than an ordinary failover, which would otherwise make all nodes unready at once.</summary>
     public TimeSpan Tolerance { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Why no key can be written through this node; null if one can, or could a moment ago.</summary>
     public string? Problem =>
-        IsServed || (member.Time.GetElapsedTime(Volatile.Read(ref _servedAt)) <= Tolerance && !watch.Paths.IsStranded)
+        IsServed || (time.GetElapsedTime(Volatile.Read(ref _servedAt)) <= Tolerance && !watch.Paths.IsStranded)
             ? null
             : $"no key can be written: {(watch.IsStandalone ? watch.Obstacle : "no shard has a primary")}";
 
     /// <summary>Outside standalone mode clients connect to primaries directly, so links do not matter.</summary>
     private bool IsServed => watch.IsStandalone
         ? watch.IsServing || (watch.Paths.Direct is not null && !isInDoubt())
-        : member.View.Topology is var topology && (!topology.IsManaged() || topology.Shards.Any(shard =>
-            !shard.IsElecting && topology.HoldsKeys(shard)
-            && member.Cluster.HealthOf(shard.Primary).State != NodeLiveness.Dead));
+        : watch.View.Topology is var topology && (!topology.IsManaged() || topology.Shards.Any(shard =>
+            !shard.IsElecting && topology.HoldsKeys(shard) && !watch.Paths.IsDead(shard.Primary)));
 
     public void Start() => _running = RunAsync();
 
@@ -41,12 +42,12 @@ internal sealed class KeyReadiness(ShardMember member, PrimaryWatch watch, Func<
 
     private async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(Interval, member.Time);
+        using var timer = new PeriodicTimer(Interval, time);
         while (await timer.WaitForNextTickAsync(_stop.Token))
         {
             if (IsServed || await ReachesPrimaryAsync())
             {
-                Volatile.Write(ref _servedAt, member.Time.GetTimestamp());
+                Volatile.Write(ref _servedAt, time.GetTimestamp());
             }
         }
     }
@@ -54,7 +55,8 @@ internal sealed class KeyReadiness(ShardMember member, PrimaryWatch watch, Func<
     private async Task<bool> ReachesPrimaryAsync()
     {
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        var search = watch.Search(NoClient, NoClient, isForNode: false, closed.Token);
+        var search = new PrimarySearch(
+            watch, time, dialer, hop => Preamble.For(access, hop, NoClient, NoClient), closed.Token);
         await search.RunAsync();
         await closed.CancelAsync();
         return search.Found is not null || IsServed;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Net.Sockets;
-using Trefoil.Client;
 
 namespace Trefoil.KeyValue.Relay;
 
@@ -18,25 +17,26 @@ internal sealed class RelayLink
     private const int SmallBytes = 4096;
 
     private readonly Connection _client;
-    private readonly RespSocket _socket;
+    private readonly IRelaySocket _socket;
     private readonly CancellationTokenSource _closed;
-    private readonly CheckpointReader? _checkpoints;
-    private readonly SentInput? _sent;
+    private readonly Lock _ledgerLock = new();
+    private readonly RelayLedger _ledger;
     private volatile TaskCompletionSource? _room;
     private int _unsent;
     private bool _isShut;
 
     /// <summary>Owns the socket, which <paramref name="closed"/> disposes unless the other end closes first.</summary>
     /// <remarks>
-    /// With a <paramref name="token"/> it follows the primary's checkpoints, so that the client can move.
+    /// With <paramref name="keep"/> it follows the primary's checkpoints, so that the client can move.
     /// </remarks>
-    public RelayLink(Connection client, Hop hop, RespSocket socket, CancellationTokenSource closed, byte[]? token)
+    public RelayLink(Connection client, FoundPrimary primary, CancellationTokenSource closed, KeepRequest? keep)
     {
-        (_client, Hop, _socket, _closed, _unsent) = (client, hop, socket, closed, (int)client.Pending);
-        if (token is not null)
-        {
-            (_checkpoints, _sent) = (new(token), new());
-        }
+        _client = client;
+        _socket = primary.Socket;
+        _closed = closed;
+        _ledger = new RelayLedger(keep, primary.Epoch);
+        _unsent = (int)client.Pending;
+        Hop = primary.Hop;
     }
 
     public Hop Hop { get; }
@@ -44,18 +44,8 @@ internal sealed class RelayLink
     /// <summary>Completes once the primary's last bytes are in the client's inbox.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
 
-    /// <summary>After the end: whether the primary closed the link without handing the client back.</summary>
-    public bool WasDropped => !_closed.IsCancellationRequested && _checkpoints?.Last?.Kind != CheckpointKind.Final;
-
-    /// <summary>
-    /// After the end: what the next primary must run first. Null if an outcome is unknown or state is lost.
-    /// </summary>
-    public Replay? ToReplay() =>
-        _checkpoints?.Last is { Kind: not CheckpointKind.Pinned } last
-        && (last.Kind == CheckpointKind.Final || last.Answered == _sent!.Length)
-        && _sent!.From(last.Answered) is { } unanswered
-            ? new([.. _checkpoints.Script, .. unanswered], last.Silent)
-            : null;
+    /// <summary>What becomes of the client. Call it on the client's loop, after <see cref="Ended"/>.</summary>
+    public LinkEnd Decide() => _ledger.Decide(wasStopped: _closed.IsCancellationRequested);
 
     /// <summary>Ends the link. Any thread.</summary>
     public void Stop() => _closed.Cancel();
@@ -63,14 +53,18 @@ internal sealed class RelayLink
     public void Start()
     {
         Ended = ReceiveAsync();
-        Ended.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(_client.Wake);
+        Ended.GetAwaiter().UnsafeOnCompleted(_client.Wake);
     }
 
     /// <summary>Copies the bytes before returning. Drops them on failure, which the receive task reports.</summary>
     public Task SendAsync(ReadOnlySpan<byte> bytes)
     {
         var copy = bytes.ToArray();
-        _sent?.Add(copy);
+        lock (_ledgerLock)
+        {
+            _ledger.Sending(copy);
+        }
+
         return WriteAsync(copy);
     }
 
@@ -116,25 +110,18 @@ internal sealed class RelayLink
         var small = new byte[SmallBytes];
         try
         {
-            for (var count = 0; _checkpoints?.Last?.Kind != CheckpointKind.Final;)
+            var (count, hasEnded) = (0, false);
+            while (!hasEnded)
             {
                 var large = count >= SmallBytes ? ArrayPool<byte>.Shared.Rent(ChunkBytes) : null;
                 count = await _socket.ReadAsync(large ?? small);
-                var bytes = _checkpoints?.Take((large ?? small).AsSpan(0, count)) ?? (large ?? small)[..count];
+                hasEnded = Take((large ?? small).AsSpan(0, count));
                 if (large is not null)
                 {
                     ArrayPool<byte>.Shared.Return(large);
                 }
 
-                if (count == 0)
-                {
-                    Post(_checkpoints?.Finish() ?? []);
-                    return;
-                }
-
-                Post(bytes);
-                _sent?.DropBefore(_checkpoints!.Answered);
-                while (Volatile.Read(ref _unsent) >= WindowBytes)
+                while (!hasEnded && Volatile.Read(ref _unsent) >= WindowBytes)
                 {
                     await RoomAsync();
                 }
@@ -150,13 +137,24 @@ internal sealed class RelayLink
         }
     }
 
-    private void Post(byte[] bytes)
+    /// <summary>Posts the replies among the primary's bytes to the client. True if no more will come.</summary>
+    private bool Take(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length > 0)
+        byte[] replies;
+        LinkState state;
+        lock (_ledgerLock)
         {
-            Interlocked.Add(ref _unsent, bytes.Length);
-            _client.Post(bytes);
+            replies = _ledger.Received(bytes);
+            state = _ledger.State;
         }
+
+        if (replies.Length > 0)
+        {
+            Interlocked.Add(ref _unsent, replies.Length);
+            _client.Post(replies);
+        }
+
+        return bytes.IsEmpty || state == LinkState.HandedBack;
     }
 
     private Task RoomAsync()

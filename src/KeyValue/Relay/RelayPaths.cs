@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Relay;
 internal sealed record Hop(NodeRecord Node, bool IsDetour);
 
 /// <summary>The paths from this node to the primary, given broken links and a hung disk. Thread-safe.</summary>
-internal sealed class RelayPaths(ShardMember member, PrimaryWatch watch)
+internal sealed class RelayPaths(IClusterSource cluster, Func<ClusterView> view)
 {
     /// <summary>Whether this node's disk hangs. It then cannot store a new topology, and keeps an old one.</summary>
     public Func<bool> DiskHangs { get; set; } = static () => false;
@@ -19,50 +19,91 @@ internal sealed class RelayPaths(ShardMember member, PrimaryWatch watch)
     /// <summary>The rotation index of the last detour that worked. The next search starts there.</summary>
     public uint Turn { get; set; }
 
+    /// <summary>The primary of a standalone cluster; null if there is none, or it is dead or being replaced.</summary>
+    public NodeRecord? Primary
+    {
+        get
+        {
+            if (view() is not { IsStandalone: true, Topology: var topology } || topology.OwnerOf(0) is not { } owner)
+            {
+                return null;
+            }
+
+            var isBeingReplaced = topology.ShardOf(owner.Id) is { IsElecting: true };
+            return isBeingReplaced || IsLost(owner) ? null : owner;
+        }
+    }
+
     /// <summary>Null if no other node is known as the primary, or the link to it is broken.</summary>
     public Hop? Direct =>
-        watch.Primary is { } primary && primary.Id != member.Cluster.Self && !IsCutOff(primary)
-            ? new(primary, IsDetour: false)
-            : null;
+        Primary is { } primary && primary.Id != cluster.Self && !IsCutOff(primary) ? new(primary, IsDetour: false) : null;
 
     /// <summary>The primary, if the link to it is broken.</summary>
-    public NodeRecord? CutOffPrimary => watch.Primary is { } primary && IsCutOff(primary) ? primary : null;
+    public NodeRecord? CutOffPrimary => Primary is { } primary && IsCutOff(primary) ? primary : null;
 
     public bool NeedsDetour => DiskHangs() || CutOffPrimary is not null;
 
     /// <summary>This node is cut off from at least as many members as are on its side, itself included.</summary>
-    public bool IsIsolated => member.View.Topology.Machines is var nodes && nodes.Count(IsCutOff) is > 0 and var cutOff
-        && cutOff >= nodes.Count(node => !IsCutOff(node) && StateOf(node) != NodeLiveness.Dead);
+    public bool IsIsolated
+    {
+        get
+        {
+            var nodes = view().Topology.Machines;
+            var cutOff = nodes.Count(IsCutOff);
+            return cutOff > 0 && cutOff >= nodes.Count(node => !IsCutOff(node) && !IsDead(node.Id));
+        }
+    }
 
     /// <summary>Waiting for a failover would not help. A primary that others suspect too will be replaced.</summary>
-    public bool IsStranded => IsIsolated
-        || ((DiskHangs() || (CutOffPrimary is { } primary && StateOf(primary) == NodeLiveness.Alive))
-            && Detour(0) is null);
+    public bool IsStranded
+    {
+        get
+        {
+            var lacksDirectPath = DiskHangs() || (CutOffPrimary is { } primary && IsAlive(primary));
+            return IsIsolated || (lacksDirectPath && Detour(0) is null);
+        }
+    }
 
     /// <summary>Picks an intermediate node round-robin; null if none is needed, allowed or reachable.</summary>
     public Hop? Detour(uint turn)
     {
-        var topology = member.View.Topology;
+        var topology = view().Topology;
         if (!NeedsDetour || FeatureLevel.Of(topology) < FeatureLevel.RelayDetours)
         {
             return null;
         }
 
-        var thirds = topology.Machines.Where(node => node.Id != member.Cluster.Self && !topology.Owns(node.Id, 0))
+        var thirds = topology.Machines.Where(node => node.Id != cluster.Self && !topology.Owns(node.Id, 0))
             .Select(node => new Hop(node, IsDetour: true)).Where(hop => !IsBroken(hop)).ToList();
         return thirds.Count == 0 ? null : thirds[(int)(turn % thirds.Count)];
     }
 
     /// <summary>Whether connections over a hop must close. An intermediate node closes them on failover.</summary>
-    public bool IsBroken(Hop hop) => IsCutOff(hop.Node) || (hop.IsDetour
-        ? StateOf(hop.Node) == NodeLiveness.Dead || member.View.Topology.IsRemoved()
-        : watch.IsLost(hop.Node));
+    public bool IsBroken(Hop hop)
+    {
+        var isGone = hop.IsDetour ? IsDead(hop.Node.Id) || view().Topology.IsRemoved() : IsLost(hop.Node);
+        return isGone || IsCutOff(hop.Node);
+    }
 
     /// <summary>Whether a replaced primary is in sync with its successor, and so will end its links itself.</summary>
-    public bool IsHandingOver(Hop hop) => !hop.IsDetour && !IsCutOff(hop.Node) && member.View.Topology is var topology
-        && !topology.Owns(hop.Node.Id, 0) && topology.ShardOf(hop.Node.Id)?.ReplicaSet.Contains(hop.Node.Id) == true;
+    public bool IsHandingOver(Hop hop)
+    {
+        var (topology, id) = (view().Topology, hop.Node.Id);
+        var isInSyncReplica = !topology.Owns(id, 0) && topology.ShardOf(id)?.ReplicaSet.Contains(id) == true;
+        return isInSyncReplica && !hop.IsDetour && !IsCutOff(hop.Node);
+    }
 
-    private bool IsCutOff(NodeRecord node) => member.Cluster.HealthOf(node.Id).IsCutOff;
+    public bool IsAlive(NodeRecord node) => cluster.HealthOf(node.Id).State == NodeLiveness.Alive;
 
-    private NodeLiveness StateOf(NodeRecord node) => member.Cluster.HealthOf(node.Id).State;
+    public bool IsDead(NodeId node) => cluster.HealthOf(node).State == NodeLiveness.Dead;
+
+    /// <summary>Whether this primary was replaced or is dead, or this node was removed.</summary>
+    private bool IsLost(NodeRecord primary)
+    {
+        var topology = view().Topology;
+        var wasReplaced = topology.OwnerOf(0)?.Id != primary.Id;
+        return wasReplaced || topology.IsRemoved() || (primary.Id != cluster.Self && IsDead(primary.Id));
+    }
+
+    private bool IsCutOff(NodeRecord node) => cluster.HealthOf(node.Id).IsCutOff;
 }

@@ -1,7 +1,4 @@
-using System.Globalization;
-using Trefoil.Client;
 using Trefoil.KeyValue.Acl;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Relay;
@@ -10,7 +7,8 @@ namespace Trefoil.KeyValue.Relay;
 /// <remarks>Used only on the connection's event loop, except <see cref="Sweep"/> and <see cref="Close"/>.</remarks>
 #pragma warning disable CA1001 // A token source without a timer holds nothing, and other threads may still cancel it.
 internal sealed class RelayRoute(
-    Connection client, ShardMember member, Guard guard, PrimaryWatch watch) : ConnectionRoute
+    Connection client, Guard guard, PrimaryWatch watch, ServingGate gate, RelayDialer dialer, TimeProvider time)
+    : ConnectionRoute
 #pragma warning restore CA1001
 {
     /// <summary>How long a preamble waits on a node that may be about to learn that it is the primary.</summary>
@@ -21,18 +19,14 @@ internal sealed class RelayRoute(
     private volatile RelayLink? _link;
     private CheckpointWriter? _checkpoints;
     private KeepRequest? _keep;
-    private ulong _linkEpoch;
     private bool _isReleased;
     private long? _preambleAt;
-    private int _preambleBytes; // of a detour: they stay in the buffer until it is accepted
+    private int _detourBytes; // a detour's preamble stays in the buffer until the primary has accepted this node's
     private bool _inputEnded;
     private int _term;
 
     /// <summary>Whether the route must run when woken, even without new input.</summary>
     public bool WantsTurn => _link?.Ended.IsCompleted ?? (!_isReleased && IsMisplaced);
-
-    /// <inheritdoc cref="RespSocket.Connector"/>
-    public SocketConnector? Connector { get; set; }
 
     /// <summary>Input from before the last move; null once it is used up.</summary>
     public Backlog? Backlog { get; set; }
@@ -43,11 +37,14 @@ internal sealed class RelayRoute(
     /// <summary>What <see cref="LoopState.Deferred"/> waits for.</summary>
     public Task Work { get; private set; } = Task.CompletedTask;
 
+    /// <summary>This node is the third node of another node's detour.</summary>
+    private bool IsDetour => _detourBytes > 0;
+
     private bool IsMisplaced => State switch
     {
         RouteState.Direct or RouteState.Incoming => !watch.StillServes(_term),
-        RouteState.Cluster => member.View.IsStandalone,
-        RouteState.Replica => member.View is not { IsStandalone: true, IsReplica: true },
+        RouteState.Cluster => watch.View.IsStandalone,
+        RouteState.Replica => watch.View is not { IsStandalone: true, IsReplica: true },
         _ => false,
     };
 
@@ -77,9 +74,21 @@ internal sealed class RelayRoute(
 
     public override void Sweep(bool isOverdue)
     {
+        if (_link is { } link)
+        {
+            SweepLink(link, isOverdue);
+        }
+        else if (IsMisplaced)
+        {
+            SweepMisplaced(isOverdue);
+        }
+    }
+
+    private void SweepLink(RelayLink link, bool isOverdue)
+    {
         // When standalone mode ends, the primary closes first, after replying to the command that ended it.
-        var link = _link;
-        if (link is null ? !IsMisplaced : member.View.IsStandalone ? !watch.Paths.IsBroken(link.Hop) : !isOverdue)
+        var mustEnd = watch.View.IsStandalone ? watch.Paths.IsBroken(link.Hop) : isOverdue;
+        if (!mustEnd)
         {
             return;
         }
@@ -88,21 +97,28 @@ internal sealed class RelayRoute(
         {
             client.Abort();
         }
-        else if (link is null)
-        {
-            client.Blocked?.Abandon();
-            client.Wake();
-        }
         else if (!watch.Paths.IsHandingOver(link.Hop))
         {
             link.Stop();
         }
     }
 
+    private void SweepMisplaced(bool isOverdue)
+    {
+        if (isOverdue)
+        {
+            client.Abort();
+            return;
+        }
+
+        client.Blocked?.Abandon();
+        client.Wake();
+    }
+
     private LoopState? Open(byte[] buffer, ref int start, int end)
     {
         if (watch.DataPort != 0 && client.LocalPort == watch.DataPort
-            && member.View is { IsStandalone: true, IsReplica: true })
+            && watch.View is { IsStandalone: true, IsReplica: true })
         {
             State = RouteState.Replica;
             return null;
@@ -130,26 +146,21 @@ internal sealed class RelayRoute(
     {
         if (!_isReleased)
         {
-            // After a crash, StackExchange.Redis learns of a promotion soonest when it has to reconnect.
-            if (State == RouteState.Cluster || (State == RouteState.Replica && !member.WasHandedOver)
-                || !watch.KeepsConnections || Session.Of(client, guard) is not { } session)
+            var session = watch.KeepsConnections ? Session.Of(client, guard) : null;
+            var departure = new Departure(
+                State, MayKeep: session is not null, watch.WasHandedOver(), HasCheckpoints: _checkpoints is not null);
+            switch (departure.Kind)
             {
-                return LoopState.Closing;
+                case DepartureKind.Move:
+                    var script = session!.Value.ToReplay(client.Transaction);
+                    return Move(script with { Silent = script.Silent + client.SilentCommands }, after: 0);
+                case DepartureKind.HandBack:
+                    _checkpoints!.Release(session!.Value);
+                    _isReleased = true;
+                    break;
+                default:
+                    return LoopState.Closing;
             }
-
-            if (State != RouteState.Incoming)
-            {
-                var script = session.ToReplay(client.Transaction);
-                return Move(script with { Silent = script.Silent + client.SilentCommands }, after: 0);
-            }
-
-            if (_checkpoints is null)
-            {
-                return LoopState.Closing;
-            }
-
-            _checkpoints.Release(session);
-            _isReleased = true;
         }
 
         // Closing with unread input would reset the link and could destroy the checkpoint, so the relay closes it.
@@ -170,7 +181,7 @@ internal sealed class RelayRoute(
 
     private LoopState? Place()
     {
-        _term = member.Gate.Term; // before the gate is asked
+        _term = gate.Term; // before the gate is asked
         if (!watch.IsStandalone && Moves > 0)
         {
             return LoopState.Closing;
@@ -190,10 +201,13 @@ internal sealed class RelayRoute(
     private LoopState Search()
     {
         _closed ??= new();
-        _search = watch.Search(client.Address, client.LocalAddress, _preambleBytes > 0, _closed.Token, _keep);
+        _search = new PrimarySearch(watch, time, dialer, PreambleFor, _closed.Token) { IsForNode = IsDetour };
         State = RouteState.Waiting;
-        return Wait(_search.RunAsync(Connector));
+        return Wait(_search.RunAsync());
     }
+
+    private Preamble PreambleFor(Hop hop) =>
+        Preamble.For(guard.Access, hop, client.Address, client.LocalAddress) with { Keep = _keep };
 
     private LoopState? EndSearch(byte[] buffer, ref int start, int end)
     {
@@ -206,23 +220,24 @@ internal sealed class RelayRoute(
         }
 
         // The primary may have changed since it replied. Nothing has been sent to it yet.
-        if (_search.Found is not var (hop, socket) || watch.Paths.IsBroken(hop))
+        if (_search.Found is not { } primary || watch.Paths.IsBroken(primary.Hop))
         {
             Close();
             _closed = null;
-            return _preambleBytes > 0 ? Accept(buffer, ref start, end) : Place();
+            return IsDetour ? Accept(buffer, ref start, end) : Place();
         }
 
-        if (_preambleBytes > 0)
+        if (IsDetour)
         {
-            start += _preambleBytes;
-            client.Output.Simple(_search.Acceptance);
+            start += _detourBytes;
+            client.Output.Simple(primary.Acceptance);
         }
 
         // The primary handles logins, so this node must not close the connection when its own users change.
         client.Authenticated = false;
-        _ = ulong.TryParse(_search.Acceptance.Split(' ')[^1], CultureInfo.InvariantCulture, out _linkEpoch);
-        var link = new RelayLink(client, hop, socket, _closed!, _preambleBytes > 0 ? null : _keep?.Token);
+
+        // On a detour the first relay reads the checkpoints.
+        var link = new RelayLink(client, primary, _closed!, IsDetour ? null : _keep);
         link.Start();
         (_link, _search) = (link, null);
         State = RouteState.Outgoing;
@@ -232,13 +247,11 @@ internal sealed class RelayRoute(
     private LoopState? Forward(RelayLink link, byte[] buffer, ref int start, int end)
     {
         var hasEnded = link.Ended.IsCompleted;
-        client.LastInteractionMs = member.NowMs;
+        client.LastInteractionMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         client.TakeMail();
         if (hasEnded)
         {
-            return !client.IsClosing && watch.KeepsConnections && link.ToReplay() is { } replay
-                ? Move(replay, after: link.WasDropped ? _linkEpoch : 0)
-                : LoopState.Closing;
+            return EndLink(link);
         }
 
         if (Backlog is { } backlog && Send(link, backlog.Bytes, ref backlog.Start, backlog.Bytes.Length) is { } wait)
@@ -258,6 +271,21 @@ internal sealed class RelayRoute(
         }
 
         return _inputEnded ? Wait(link.Ended) : LoopState.Hungry;
+    }
+
+    private LoopState? EndLink(RelayLink link)
+    {
+        if (client.IsClosing || !watch.KeepsConnections)
+        {
+            return LoopState.Closing;
+        }
+
+        return link.Decide() switch
+        {
+            LinkEnd.Keep keep => Move(keep.Session, keep.After),
+            LinkEnd.Resend resend => Move(resend.Input, after: 0),
+            _ => LoopState.Closing,
+        };
     }
 
     /// <summary>Null once everything is sent.</summary>
@@ -293,14 +321,19 @@ internal sealed class RelayRoute(
             return Refuse($"ERR {Preamble.Name} is only for nodes, and they must have the same cluster secret");
         }
 
-        var (changed, isMeant) = (watch.Changed, preamble.Receiver == member.Cluster.Self);
-        _term = member.Gate.Term;
-        var isServing = watch.IsServing;
-        if (!isMeant || !(isServing || (preamble.IsDetour && watch.IsStandalone)))
+        if (preamble.Receiver != watch.Self)
         {
-            return isMeant && member.Time.GetElapsedTime(_preambleAt ??= member.Time.GetTimestamp()) < PreambleWait
-                ? Wait(changed)
-                : Refuse(Preamble.NotPrimary);
+            return Refuse(Preamble.NotPrimary);
+        }
+
+        var changed = watch.Changed;
+        _term = gate.Term;
+        var isServing = watch.IsServing;
+        var mayForward = preamble.IsDetour && watch.IsStandalone;
+        if (!isServing && !mayForward)
+        {
+            _preambleAt ??= time.GetTimestamp();
+            return time.GetElapsedTime(_preambleAt.Value) < PreambleWait ? Wait(changed) : Refuse(Preamble.NotPrimary);
         }
 
         if (preamble.IsBelieved(guard))
@@ -310,22 +343,31 @@ internal sealed class RelayRoute(
 
         if (!isServing)
         {
-            (_preambleBytes, _keep) = (length, preamble.Keep);
+            _detourBytes = length;
+            _keep = preamble.Keep;
             return Search();
         }
 
         start += length;
-        if (preamble.Keep is { } keep)
+        return Serve(preamble.Keep);
+    }
+
+    /// <summary>Accepts a relayed client on the serving primary.</summary>
+    private LoopState? Serve(KeepRequest? keep)
+    {
+        if (keep is not null)
         {
-            if (keep.After > 0 && keep.After >= member.Gate.Epoch)
+            var wasClosedInThisEpoch = keep.After > 0 && keep.After >= gate.Epoch;
+            if (wasClosedInThisEpoch)
             {
                 return Refuse(Preamble.Closed);
             }
 
-            (_checkpoints, client.SilentCommands) = (new(client, guard, keep.Token), keep.Silent);
+            _checkpoints = new(client, guard, keep.Token);
+            client.SilentCommands = keep.Silent;
         }
 
-        client.Output.Simple(preamble.Keep is null ? "OK" : $"OK {member.Gate.Epoch}");
+        client.Output.Simple(keep is null ? "OK" : $"OK {gate.Epoch}");
         State = RouteState.Incoming;
         return null;
     }

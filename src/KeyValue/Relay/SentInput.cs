@@ -1,9 +1,8 @@
 namespace Trefoil.KeyValue.Relay;
 
-/// <summary>The input that a relay has sent and that is not answered yet, up to a limit. Thread-safe.</summary>
+/// <summary>The input that a relay has sent and that is not answered yet, up to a limit.</summary>
 internal sealed class SentInput
 {
-    private readonly Lock _lock = new();
     private readonly Queue<byte[]> _chunks = new();
     private long _first; // the offset of the oldest chunk
 
@@ -12,46 +11,37 @@ internal sealed class SentInput
 
     public void Add(byte[] chunk)
     {
-        lock (_lock)
+        _chunks.Enqueue(chunk);
+        Length += chunk.Length;
+        while (Length - _first > Session.MaxMovedBytes)
         {
-            _chunks.Enqueue(chunk);
-            Length += chunk.Length;
-            while (Length - _first > Session.MaxMovedBytes)
-            {
-                _first += _chunks.Dequeue().Length;
-            }
+            _first += _chunks.Dequeue().Length;
         }
     }
 
     public void DropBefore(long offset)
     {
-        lock (_lock)
+        while (_chunks.TryPeek(out var chunk) && _first + chunk.Length <= offset)
         {
-            while (_chunks.TryPeek(out var chunk) && _first + chunk.Length <= offset)
-            {
-                _first += _chunks.Dequeue().Length;
-            }
+            _first += _chunks.Dequeue().Length;
         }
     }
 
     /// <summary>The input from this offset on; null if some of it is no longer kept.</summary>
     public byte[]? From(long offset)
     {
-        lock (_lock)
+        if (offset < _first || offset > Length)
         {
-            if (offset < _first || offset > Length)
-            {
-                return null;
-            }
-
-            var (kept, at) = (new byte[Length - _first], 0);
-            foreach (var chunk in _chunks)
-            {
-                chunk.CopyTo(kept, at);
-                at += chunk.Length;
-            }
-
-            return kept[(int)(offset - _first)..];
+            return null;
         }
+
+        var (kept, at) = (new byte[Length - _first], 0);
+        foreach (var chunk in _chunks)
+        {
+            chunk.CopyTo(kept, at);
+            at += chunk.Length;
+        }
+
+        return kept[(int)(offset - _first)..];
     }
 }

@@ -1,3 +1,5 @@
+using Trefoil.Client;
+using Trefoil.Http;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
@@ -57,7 +59,7 @@ public sealed class KeyValueServer : IDisposable
         Tracking = new(member, Clients, Guard.MayRead);
         Publishes = new(member, Statistics, access);
         Events = new(store, PubSub);
-        Primary = new(member, Clients, Statistics, access);
+        Primary = WatchPrimary();
         Handover = new(member);
         Unowned = new(member);
         Dispatcher = new(
@@ -99,7 +101,15 @@ public sealed class KeyValueServer : IDisposable
     public MigrationView Moves => Member.Moves;
 
     /// <summary>Whether this node may answer for its slots.</summary>
-    public ServingGate Gate { get => Member.Gate; init => Member.Gate = value; }
+    public ServingGate Gate
+    {
+        get => Member.Gate;
+        init
+        {
+            Member.Gate = value;
+            Primary = WatchPrimary();
+        }
+    }
 
     public CommandTable Table { get; }
 
@@ -187,7 +197,7 @@ public sealed class KeyValueServer : IDisposable
 
     internal TrackingTable Tracking { get; }
 
-    internal PrimaryWatch Primary { get; }
+    internal PrimaryWatch Primary { get; private init; }
 
     internal BusyScripts Busy { get; }
 
@@ -244,13 +254,26 @@ public sealed class KeyValueServer : IDisposable
     }
 
     /// <summary>Creates a client and its command loop. The caller adds it to <see cref="Clients"/>.</summary>
-    internal CommandLoop Open(string address, string localAddress, Action abort)
+    /// <remarks>If the client must be relayed, <paramref name="dialer"/> makes the socket; by default TCP.</remarks>
+    internal CommandLoop Open(string address, string localAddress, Action abort, RelayDialer? dialer = null)
     {
         var client = Connect(address, localAddress, abort);
-        var route = new RelayRoute(client, Member, Guard, Primary);
+        var route = new RelayRoute(client, Guard, Primary, Gate, dialer ?? TcpDialer(), Time);
         client.Route = route;
         return new(client, Member, Guard, Statistics, Memory, Monitors, Busy, Dispatcher, route);
     }
+
+    /// <summary>Makes the sockets of relays, with <paramref name="connector"/> or else the runtime's sockets.</summary>
+    internal RelayDialer TcpDialer(SocketConnector? connector = null) => () =>
+    {
+        if (Descriptors.MayConnect())
+        {
+            return new TcpRelaySocket(Time, Tls?.Dialer, connector);
+        }
+
+        Statistics.RejectedConnections++;
+        return null;
+    };
 
     /// <summary>While the disk hangs, no I/O thread writes to it, and one that is stuck is replaced.</summary>
     internal void SetDiskStalled(bool isStalled)
@@ -327,6 +350,9 @@ public sealed class KeyValueServer : IDisposable
         Statistics.Faults++;
         Faulted?.Invoke(fault);
     }
+
+    private PrimaryWatch WatchPrimary() =>
+        new(Cluster, () => Member.View, Gate, Clients, Time) { WasHandedOver = () => Member.WasHandedOver };
 
     private Connection Connect(string address, string localAddress, Action abort) =>
         new(address, localAddress, abort, Member, Clients, Statistics, Busy)

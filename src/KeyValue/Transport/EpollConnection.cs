@@ -27,12 +27,11 @@ internal sealed unsafe class EpollConnection : IDisposable
     {
         (_loop, _server) = (loop, server);
         Descriptor = descriptor;
-        _commands = server.Open(address, localAddress, Abort);
+        _commands = server.Open(address, localAddress, Abort, server.TcpDialer(loop.Dialer.ConnectAsync));
         Client = _commands.Client;
         (Client.Descriptor, Client.Loops, Client.Parking.Completions) =
             (descriptor, loop.Lock, TaskCreationOptions.None);
         Client.Wake = () => loop.Post(this, Posted.Mail);
-        _commands.Route.Connector = loop.Dialer.ConnectAsync;
         _admission = server.Tls is { } tls ? new(tls, descriptor, loop, () => loop.Post(this, Posted.Handshake)) : null;
     }
 

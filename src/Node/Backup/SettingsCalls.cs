@@ -1,5 +1,6 @@
 using System.Text;
 using Trefoil.Assertions.Http;
+using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Node.Context;
 using Trefoil.Security;
@@ -8,7 +9,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Node.Backup;
 
 /// <summary>Serves the topology to a backup, and restores users, cluster settings and the restore mark.</summary>
-internal sealed class SettingsCalls(NodeContext node)
+internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
 {
     /// <summary>The restore mark of a static cluster, which stores no settings.</summary>
     private string _mark = "";
@@ -73,9 +74,7 @@ internal sealed class SettingsCalls(NodeContext node)
 
     private async Task SetAsync(string key, string value, CancellationToken cancellation)
     {
-        var problem = node.Probes.Keys is { } server
-            ? ConfigTable.All.FirstOrDefault(parameter => parameter.ClusterKey == key)?.Check(server, value)
-            : null;
+        var problem = ConfigTable.All.FirstOrDefault(parameter => parameter.ClusterKey == key)?.Check(keys, value);
         if (problem is not null)
         {
             throw BackupRefusal.Malformed($"the setting {key} cannot be restored: {problem}");

@@ -233,6 +233,7 @@ internal sealed class ControlHosting(
         MemberLeased = (lease, promised, until) =>
             Roles.GetValueOrDefault(lease.Member)?.TakeLease(lease.Epoch, promised, until),
         Note = (what, detail) => NodeLog.Control(log, what.ToString(), detail),
+        Refused = warning => NodeLog.RaftRefused(log, warning),
         Late = late => NodeLog.Late(log, late.TotalMilliseconds),
         Fatal = error => Shutdown.AtOnce(log, error),
     };

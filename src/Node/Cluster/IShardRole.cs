@@ -20,5 +20,5 @@ internal interface IShardRole
     void ReportUnreachable(HostPort address);
 
     /// <summary>On a primary: hands the shard to a replica. Completes when that is done or refused.</summary>
-    Task HandOverToAsync(NodeId replica);
+    Task HandOverToAsync(NodeId successor);
 }

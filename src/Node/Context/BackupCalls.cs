@@ -3,7 +3,11 @@ using System.Net;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Http;
+using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Server;
 using Trefoil.Node.Backup;
+using Trefoil.Node.Lifetime;
+using Trefoil.Primitives;
 
 namespace Trefoil.Node.Context;
 
@@ -42,23 +46,24 @@ internal sealed class BackupCalls
     public BackupMetrics Metrics { get; } = new();
 
     /// <summary>Serves the routes. The data models must have started.</summary>
-    public void Serve(NodeContext node)
+    public void Serve(NodeContext node, KeyValueServer keys)
     {
-        new SettingsCalls(node).Register();
+        new SettingsCalls(node, keys).Register();
         Reads["cluster/report"] = Metrics.ReportAsync;
-        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, exchange, Reads);
-        node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(node, exchange, Writes);
+        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, keys.Guard, exchange, Reads);
+        node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(node, keys.Guard, exchange, Writes);
     }
 
     /// <summary>A <c>requirepass</c> from CONFIG SET leaves the API port open, but must still guard the keys.</summary>
-    private static bool IsAdmitted(NodeContext node, Exchange exchange) =>
-        exchange.Identity.Caller is { IsProven: true } || node.Probes.Keys!.Guard.AdmitsByPortPassword(
+    private static bool IsAdmitted(Guard guard, Exchange exchange) =>
+        exchange.Identity.Caller is { IsProven: true } || guard.AdmitsByPortPassword(
             Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false)?.Secret,
             exchange.Identity.Address);
 
-    private async Task AnswerAsync(NodeContext node, Exchange exchange, ConcurrentDictionary<string, BackupCall> calls)
+    private async Task AnswerAsync(
+        NodeContext node, Guard guard, Exchange exchange, ConcurrentDictionary<string, BackupCall> calls)
     {
-        if (!IsAdmitted(node, exchange))
+        if (!IsAdmitted(guard, exchange))
         {
             await exchange.RefuseAsync(ProblemCodes.Unauthenticated, "send the node's requirepass");
             return;
@@ -92,6 +97,10 @@ internal sealed class BackupCalls
         catch (BackupRefusal refusal)
         {
             await exchange.RefuseAsync(refusal.Code, refusal.Message);
+        }
+        catch (InvariantViolation violation)
+        {
+            Shutdown.AtOnce(node.Log, violation); // A restore writes the WAL of keys on this thread.
         }
     }
 

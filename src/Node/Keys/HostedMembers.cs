@@ -14,8 +14,8 @@ namespace Trefoil.Node.Keys;
 
 /// <summary>Runs the key members that the topology lists for this node, beside its own.</summary>
 /// <remarks>A member enters the topology only once its port was found free, so that no shard waits for it.</remarks>
-internal sealed class HostedMembers(NodeContext node, ControlHosting control, Prng random, Action stopRequested)
-    : IAsyncDisposable
+internal sealed class HostedMembers(
+    NodeContext node, ControlHosting control, KeyValueServer own, Prng random, Action stopRequested) : IAsyncDisposable
 {
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(2);
 
@@ -137,6 +137,7 @@ internal sealed class HostedMembers(NodeContext node, ControlHosting control, Pr
         var start = new MemberStart(source, new Keyspace(), topology, PortsOf(record.Ordinal)!.Value.Bound)
         {
             Hosted = record.Id,
+            Host = own,
             FirstNumber = _starts++ << 24,
         };
         try

@@ -16,6 +16,9 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
     private Func<string?> _unwritable = static () => null;
     private Func<string?> _hostedUnready = static () => null;
 
+    /// <summary>The server of the node's own key member; null until it has recovered.</summary>
+    public KeyValueServer? Server { get; private set; }
+
     public string? Unready() => node.Cluster.AcceptsWrites
         ? _unwritable() ?? _hostedUnready()
         : node.Cluster.RefusalReason ?? "writes are refused";
@@ -39,15 +42,10 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             return failure;
         }
 
-        (node.Probes.Keys, node.Password) = (server, () => settings.PeerPassword);
+        Server = server;
+        node.Probes.Keys = server;
+        node.Password = () => settings.PeerPassword;
         server.Primary.ExpectsStandalone = config.MustJoin && !config.IsSharded;
-        node.Status.Disk.Changed += isStalled =>
-        {
-            foreach (var each in node.Probes.AllKeys)
-            {
-                each.SetDiskStalled(isStalled);
-            }
-        };
         if (HeapLimit.Given > 0)
         {
             KeyNotices.MemoryLimited(
@@ -59,7 +57,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
             control.Source.Password = node.Password;
             control.Source.HandOverThrough(own.Replication!.TakeOverAsync);
             WatchPrimary(own, control);
-            var hosted = new HostedMembers(node, control, node.Random.Fork(), stopRequested);
+            var hosted = new HostedMembers(node, control, server, node.Random.Fork(), stopRequested);
             node.Stops.Push(hosted.DisposeAsync);
             _hostedUnready = hosted.Unready;
             failure = await hosted.StartAsync();
@@ -118,7 +116,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
 
         // Without a Raft leader the primary loses its lease, and no topology change reports that.
         var readiness = new KeyReadiness(
-            server.Member, server.Primary,
+            server.Primary, server.TcpDialer(), node.Security.Access, node.Time,
             () => own.Replication!.MissedPrimary is not null || hosting.Control.Status.Leader.IsNone);
         readiness.Start();
         node.Stops.Push(readiness.DisposeAsync);

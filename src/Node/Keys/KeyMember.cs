@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Trefoil.Http;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
@@ -25,7 +26,8 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         NodeContext node, MemberStart start, Prng random, Action stopRequested, Stack<Func<ValueTask>> stops)
     {
         var (config, log, time) = (node.Config, node.Log, node.Time);
-        var (store, own) = (ModelStore.Keys with { Hosted = start.Hosted }, node.Probes.Keys);
+        var store = ModelStore.Keys with { Hosted = start.Hosted };
+        var own = start.Host;
         var disk = own is null ? node.Disk : new Subdirectory(node.Disk, store.Root);
         var used = own?.Member.Group.KeyBytes ?? 0;
         if (KeyRecovery.Open(node, disk, start.Keys, start.Cluster, used, random, out var failure) is not { } storage)
@@ -49,8 +51,10 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         };
         server.Member.HasSystemTimestamps = SteadyClock.WallOf(time) == TimeProvider.System;
         server.Scripts.Log.Sink = (level, line) => KeyNotices.FromScript(log, level, line);
-        server.Faulted += fault => NodeLog.CommandFaulted(log, fault);
+        server.Faulted += fault => Report(log, fault);
         stops.Push(Shutdown.Step(server.Dispose));
+        node.Status.Disk.Changed += server.SetDiskStalled;
+        stops.Push(Shutdown.Step(() => node.Status.Disk.Changed -= server.SetDiskStalled));
 
         // All members have the same settings, so only the first warns of them.
         server.Warn = own is null ? Warn : _ => { };
@@ -71,6 +75,17 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         return (new(server, node.Control is null ? null : StartShard(node, server, start, stops)), null);
 
         void Warn(string warning) => KeyNotices.Warning(log, KeyNotices.About(server, warning));
+    }
+
+    /// <summary>A fault in a command costs only its connection, unless it shows that shared state is broken.</summary>
+    private static void Report(ILogger log, Exception fault)
+    {
+        if (fault is InvariantViolation)
+        {
+            Shutdown.AtOnce(log, fault);
+        }
+
+        NodeLog.CommandFaulted(log, fault);
     }
 
     private static ShardReplication StartShard(

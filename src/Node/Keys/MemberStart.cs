@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -14,6 +15,9 @@ internal sealed record MemberStart(IClusterSource Cluster, Keyspace Keys, Topolo
 {
     /// <summary>Its id if it is hosted; none for the node's own member.</summary>
     public NodeId Hosted { get; init; }
+
+    /// <summary>For a hosted member, the server of the node's own member, whose settings it shares.</summary>
+    public KeyValueServer? Host { get; init; }
 
     /// <summary>Above the session numbers of the members that this process has started before.</summary>
     public uint FirstNumber { get; init; }

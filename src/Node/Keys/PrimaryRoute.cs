@@ -10,7 +10,7 @@ internal static class PrimaryRoute
     public static Task AnswerAsync(Exchange exchange, KeyValueServer server)
     {
         var (watch, isServing) = (server.Primary, server.Primary.IsServing);
-        var primary = watch.Primary is { } known && (isServing || known.Id != server.Cluster.Self) ? known : null;
+        var primary = watch.Paths.Primary is { } known && (isServing || known.Id != server.Cluster.Self) ? known : null;
         exchange.Context.Response.Headers.CacheControl = "no-store";
         return exchange.AnswerAsync(isServing ? 200 : 503, json =>
         {

@@ -212,6 +212,12 @@ internal static partial class NodeLog
     [LoggerMessage(33, LogLevel.Critical, "stopping: {Reason}")]
     public static partial void Unsupported(ILogger log, string reason);
 
+    [LoggerMessage(304, LogLevel.Critical, "stopping at a broken invariant")]
+    public static partial void InvariantBroken(ILogger log, Exception violation);
+
+    [LoggerMessage(305, LogLevel.Warning, "control: {Warning}")]
+    public static partial void RaftRefused(ILogger log, string warning);
+
     [LoggerMessage(34, LogLevel.Warning,
         "cannot read {What} from {Peer}: it was dropped. If that node runs a newer release, upgrade this one")]
     public static partial void PeerUnreadable(ILogger log, string what, string? peer);

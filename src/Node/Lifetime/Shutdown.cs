@@ -8,6 +8,12 @@ internal static class Shutdown
     /// <summary>After a failed write or sync the disk's state is unknown: nothing more may be acknowledged.</summary>
     public static void AtOnce(ILogger log, Exception error)
     {
+        if (error is InvariantViolation)
+        {
+            NodeLog.InvariantBroken(log, error);
+            Environment.FailFast($"trefoil: {error.Message}", error);
+        }
+
         if (error is UnknownFormat)
         {
             NodeLog.Unsupported(log, error.Message);

@@ -26,6 +26,13 @@ internal static class NodeMetrics
         metrics.Gauge(
             "trefoil_hint_bytes", "Bytes of hints that this node keeps for unreachable nodes.", ["model"],
             () => node.Probes.Leaderless.Select(model => new Reading(model.HintBytes(), model.Name)));
+        metrics.Counter(
+            "trefoil_invalid_peer_messages_total", "Messages that no correct peer sends, which this node has refused.",
+            ["protocol"], () =>
+            [
+                new(node.Control?.Control?.RefusedMessages ?? 0, "raft"),
+                new(node.Probes.AllKeys.Sum(keys => keys.Replication.Status?.Malformed ?? 0), "replication"),
+            ]);
         BackupMetrics.Register(metrics, node);
         KeyMetrics.Register(metrics, node);
         metrics.Durations(

@@ -55,13 +55,21 @@ internal sealed class ClaimTraffic
             return;
         }
 
+        // A batch may span ranges.
+        List<SentRecord> request = [new(record, subject)];
+        while (_random.Chance(0.15))
+        {
+            var (more, about) = Draw(new HybridTime(node.Clock.WallMs, 0, node.Identity.Node));
+            request.Add(new(more, Encoding.UTF8.GetBytes(about)));
+        }
+
         if (range.IsOwnedBy(node.Identity.Node))
         {
-            node.Claims.After(TimeSpan.Zero, () => node.Claims.Write(level, record, subject));
+            node.Claims.After(TimeSpan.Zero, () => node.Claims.Write(level, request));
         }
         else if (topology.Find(range.Preferred(_random.Below(range.Owners.Count)).Node) is { } member && _world.NodeAt(member.Endpoints.Host) is { } owner)
         {
-            _world.Network.Send(_world.Now, node.Index, owner.Index, () => owner.Claims.After(TimeSpan.Zero, () => owner.Claims.Write(level, record, subject)));
+            _world.Network.Send(_world.Now, node.Index, owner.Index, () => owner.Claims.After(TimeSpan.Zero, () => owner.Claims.Write(level, request)));
         }
     }
 

@@ -9,11 +9,29 @@ namespace Trefoil.Simulator.Clients;
 /// names, and only the last reply of a transaction counts.</remarks>
 internal sealed record ClientRequest(int Slot, bool ChangesNothing, IReadOnlyList<IReadOnlyList<string>> Commands)
 {
+    public ClientSession Session { get; init; }
+
     public static ClientRequest Read(int slot, params string[] command) => new(slot, true, [command]);
 
     public static ClientRequest Write(int slot, params string[] command) => new(slot, false, [command]);
 
     public override string ToString() => string.Join("; ", Commands.Select(command => string.Join(' ', command)));
+}
+
+/// <summary>What a connection is set up for. A client keeps one of each kind to a node.</summary>
+internal enum ClientSession : byte
+{
+    /// <summary>Nothing. In a standalone cluster it is relayed to the primary.</summary>
+    Plain,
+
+    /// <summary>It stays on the node that was dialed.</summary>
+    Local,
+
+    /// <summary>As <see cref="Local"/>, and a replica answers its reads.</summary>
+    ReadOnly,
+
+    /// <summary>As <see cref="Plain"/>, in a database that no other kind uses. It selects that only once.</summary>
+    OwnDatabase,
 }
 
 /// <summary>The final outcome of a request, as the client sees it.</summary>
@@ -31,7 +49,7 @@ internal enum AnswerKind : byte
 
 /// <summary>The last attempt at a request. Earlier attempts certainly did not run.</summary>
 /// <remarks><c>Reply</c> is the last command's reply, if known. <c>Returned</c> is the time of the reply or of giving
-/// up. <c>CalledWallMs</c> is the target node's wall clock when the attempt was sent.</remarks>
+/// up. <c>CalledWallMs</c> is <see cref="ClusterClient.OwnerWallMs"/> when the attempt was sent.</remarks>
 internal sealed record ClientAnswer(AnswerKind Kind, RespReply? Reply, TimeSpan Called, TimeSpan Returned, SimulatedNode? Node, long CalledWallMs)
 {
     public override string ToString() => string.Create(

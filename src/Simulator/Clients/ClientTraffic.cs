@@ -38,7 +38,7 @@ internal sealed class ClientTraffic
         Operators = new Operators(world, new ClusterClient(world, Clients, random.Fork()), random.Fork());
         Registers = new RegisterWorkload(this);
         Workloads = world.Churns ? [new ChurnWorkload(this)]
-            : world.Atomicity is { } oracle ? [new SpanningWorkload(world, oracle)]
+            : world.Atomicity is { } oracle ? [new SpanningWorkload(world, oracle), Registers]
             : [Registers, new PairWorkload(this), new CollectionWorkload(this), new ExpiryWorkload(this)];
     }
 

@@ -17,7 +17,7 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
     /// <summary>Errors that guarantee that the command has not run and will not run.</summary>
     private static readonly string[] Refusals = ["MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN ", "NOREPLICAS ", "READONLY ", "MASTERDOWN ", "LOADING ", "EXECABORT ", "CROSSSLOT "];
 
-    private readonly SortedDictionary<(int Node, bool IsReadOnly), VirtualConnection> _connections = [];
+    private readonly SortedDictionary<(int Node, ClientSession Session), VirtualConnection> _connections = [];
     private readonly SortedDictionary<int, SimulatedMember> _owners = [];
 
     /// <summary>This client is machine <c>nodes + index</c> of the network.</summary>
@@ -28,15 +28,19 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
     /// <summary>Sends a request to its slot's owner until it has run, its outcome is unknown, or time is up.</summary>
     public void Do(ClientRequest request, TimeSpan patience, Action<ClientAnswer> told) => new Attempts(this, request, world.Now + patience, told).Send();
 
+    /// <summary>A lower bound of the wall clock that answers a call to this node, which may relay it.</summary>
+    public long OwnerWallMs(SimulatedNode called) =>
+        world.Lifecycle is { IsStandalone: true } ? world.Nodes.Min(node => node.Clock.WallMs) : called.Clock.WallMs;
+
     /// <summary>Sends a command to this node and no other, once.</summary>
     public void Ask(SimulatedNode node, Action<ClientAnswer> told, params string[] command) =>
-        new Attempts(this, ClientRequest.Write(-1, command), world.Now, told).SendTo(node.Members.Own, asking: false);
+        new Attempts(this, ClientRequest.Write(-1, command) with { Session = ClientSession.Local }, world.Now, told)
+            .SendTo(node.Members.Own, asking: false);
 
     /// <summary>Reads from a possibly stale replica over a dedicated connection.</summary>
     public void AskReplica(SimulatedNode node, Action<RespReply?> told, params string[] command)
     {
-        var connection = To(node.Members.Own, isReadOnly: true);
-        connection.Call(["READONLY"], _ => { });
+        var connection = To(node.Members.Own, ClientSession.ReadOnly);
         var waits = true;
         connection.Call(command, reply =>
         {
@@ -54,11 +58,31 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
 
     private static bool IsRefusal(string? error) => error is not null && Array.Exists(Refusals, start => error.StartsWith(start, StringComparison.Ordinal));
 
-    private VirtualConnection To(SimulatedMember node, bool isReadOnly = false)
+    private static string[][] OpeningOf(ClientSession session) => session switch
     {
-        if (!_connections.TryGetValue((node.Index, isReadOnly), out var connection) || !connection.IsOpen)
+        ClientSession.Local => [["TREFOIL.LOCAL"]],
+        ClientSession.ReadOnly => [["TREFOIL.LOCAL"], ["READONLY"]],
+        ClientSession.OwnDatabase => [["SELECT", "5"]],
+        _ => [],
+    };
+
+    private VirtualConnection To(SimulatedMember node, ClientSession session)
+    {
+        if (_connections.TryGetValue((node.Index, session), out var open) && open.IsOpen)
         {
-            _connections[(node.Index, isReadOnly)] = connection = VirtualConnection.Open(world, index, node);
+            return open;
+        }
+
+        var connection = _connections[(node.Index, session)] = VirtualConnection.Open(world, index, node);
+        foreach (var command in OpeningOf(session))
+        {
+            connection.Call(command, reply =>
+            {
+                if (reply is { IsError: true })
+                {
+                    connection.Close();
+                }
+            });
         }
 
         return connection;
@@ -88,8 +112,8 @@ internal sealed class ClusterClient(Simulation world, int index, Prng random)
 
         public void SendTo(SimulatedMember node, bool asking)
         {
-            (_node, _called, _calledWallMs) = (node, _world.Now, node.Node.Clock.WallMs);
-            var (attempt, connection) = (++_attempt, client.To(node));
+            (_node, _called, _calledWallMs) = (node, _world.Now, client.OwnerWallMs(node.Node));
+            var (attempt, connection) = (++_attempt, client.To(node, request.Session));
             var (replies, expected) = (new List<RespReply>(), request.Commands.Count + (asking ? 1 : 0));
             void Heard(RespReply? reply)
             {

@@ -22,6 +22,9 @@ internal sealed class ClusterLifecycle
     /// <summary>A standalone cluster is founded, and then its primaries are killed or replaced.</summary>
     public const string Standalone = "standalone";
 
+    /// <summary>A standalone cluster is founded, and then an operator keeps handing its keys over.</summary>
+    public const string Relay = "relay";
+
     /// <summary>A standalone cluster is founded, and then one machine after another fails.</summary>
     public const string Outages = "outages";
 
@@ -47,7 +50,7 @@ internal sealed class ClusterLifecycle
     {
         var (seed, nodes) = (world.Options.Seed, world.Nodes.Count);
         (_world, _random, _isScaling) = (world, new Prng(seed + (1UL << 45)), kind == Scaling);
-        (_isOperated, _isStandalone, _hasOutages) = (kind == Operations, kind is Standalone or Outages, kind == Outages);
+        (_isOperated, _isStandalone, _hasOutages) = (kind == Operations, kind is Standalone or Relay or Outages, kind == Outages);
         IsLarge = kind == Large;
         _shards = world.Options.Scenario?.Shards ?? "";
         _isManaged = _shards.Length > 0 || IsLarge || _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
@@ -56,6 +59,9 @@ internal sealed class ClusterLifecycle
     }
 
     public bool IsLarge { get; }
+
+    /// <summary>One shard has all keys, and the other nodes relay their clients to its primary.</summary>
+    public bool IsStandalone => _isManaged && !_isSharded;
 
     public SimulatedNode? Leader => Present.Where(node => node.Up && node.Control.Raft is { Role: Role.Leader })
         .MaxBy(node => node.Control.Topology.Version);

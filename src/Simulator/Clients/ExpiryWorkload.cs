@@ -121,7 +121,7 @@ internal sealed class ExpiryWorkload(ClientTraffic traffic) : IWorkload
             if (answer.Kind == AnswerKind.Done)
             {
                 key.Node = answer.Node;
-                Judge(key, answer.Reply!, Math.Min(answer.CalledWallMs, answer.Node!.Clock.WallMs));
+                Judge(key, answer.Reply!, Math.Min(answer.CalledWallMs, client.OwnerWallMs(answer.Node!)));
             }
 
             done();

@@ -24,9 +24,11 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
     /// <summary>Slots still served whose moved keys were lost with a single-copy shard, which is unavoidable.</summary>
     public SortedSet<int> Halved { get; } = [];
 
+    private bool HandsOverOften => world.Options.Scenario?.Lifecycle == ClusterLifecycle.Relay;
+
     public void Start()
     {
-        if (world.Atomicity is not null)
+        if (world.Atomicity is not null || HandsOverOften)
         {
             ChangePrimary();
         }
@@ -94,9 +96,10 @@ internal sealed class Operators(Simulation world, ClusterClient client, Prng ran
             return;
         }
 
-        world.Queue.At(world.Now + random.Between(TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(20)), ChangePrimary);
+        var longest = TimeSpan.FromSeconds(HandsOverOften ? 6 : 20);
+        world.Queue.At(world.Now + random.Between(TimeSpan.FromSeconds(3), longest), ChangePrimary);
         var node = world.Nodes[random.Below(world.Nodes.Count)];
-        if (node.Up && !node.Keys.Answers && random.Chance(0.4))
+        if (node.Up && !node.Keys.Answers && random.Chance(HandsOverOften ? 0.9 : 0.4))
         {
             Tell(node, "CLUSTER", "FAILOVER");
         }

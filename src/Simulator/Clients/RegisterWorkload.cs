@@ -21,6 +21,10 @@ internal sealed class RegisterWorkload(ClientTraffic traffic) : IWorkload
 
     public int Weight => 6;
 
+    /// <summary>A relay that rebuilds the session wrongly then reads and writes another database.</summary>
+    private ClientSession Session =>
+        traffic.World.Lifecycle is { IsStandalone: true } ? ClientSession.OwnDatabase : ClientSession.Plain;
+
     public void Act(ClusterClient client, Action done)
     {
         var history = Pick(traffic.PickSlot(client), client.Random.Chance(0.8) ? 0 : 1 + client.Random.Below(KeysPerSlot - 1));
@@ -93,7 +97,8 @@ internal sealed class RegisterWorkload(ClientTraffic traffic) : IWorkload
     {
         var value = ++_values;
         history.Tried(value);
-        client.Do(ClientRequest.Write(history.Slot, "SET", history.Key, value.ToString(CultureInfo.InvariantCulture)), TimeSpan.FromSeconds(5), answer =>
+        var request = ClientRequest.Write(history.Slot, "SET", history.Key, value.ToString(CultureInfo.InvariantCulture));
+        client.Do(request with { Session = Session }, TimeSpan.FromSeconds(5), answer =>
         {
             history.Wrote(client.Index, value, answer);
             traffic.World.Counts.Add(SimulationCounts.Progress.Acknowledged(traffic.Mode), answer.Kind == AnswerKind.Done ? 1 : 0);
@@ -103,7 +108,7 @@ internal sealed class RegisterWorkload(ClientTraffic traffic) : IWorkload
     }
 
     private void Read(ClusterClient client, RegisterHistory history, TimeSpan patience, Action<bool> done) =>
-        client.Do(ClientRequest.Read(history.Slot, "GET", history.Key), patience, answer =>
+        client.Do(ClientRequest.Read(history.Slot, "GET", history.Key) with { Session = Session }, patience, answer =>
         {
             ClientTraffic.Require(answer, patience, history.Key);
             if (answer.Kind == AnswerKind.Done)

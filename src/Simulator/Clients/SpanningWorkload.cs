@@ -21,7 +21,7 @@ internal sealed class SpanningWorkload(Simulation world, AtomicityOracle oracle)
     private int _openFlushes; // an unanswered one stays open
     private int _names;
 
-    public int Weight => 1;
+    public int Weight => 12;
 
     public void Act(ClusterClient client, Action done)
     {
@@ -196,8 +196,10 @@ internal sealed class SpanningWorkload(Simulation world, AtomicityOracle oracle)
         return Text(world.Nodes.FirstOrDefault(IsServing)?.Keys.Store.Layout.Logical(physical) ?? physical);
     }
 
-    /// <summary>A node that has just joined is a primary too, of a shard without slots.</summary>
-    private static bool IsServing(SimulatedNode node) => node.Keys.Answers && node.Migrations.Executes(0);
+    /// <summary>A node that has just joined is a primary too, of a shard without slots. A primary whose promises have
+    /// ended sends no reply, and may have a successor while its lease lasts.</summary>
+    private static bool IsServing(SimulatedNode node) =>
+        node.Keys is { Answers: true, IsFresh: true } && node.Migrations.Executes(0);
 
     private string Name(string kind) => kind + Text(++_names);
 

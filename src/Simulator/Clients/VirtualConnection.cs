@@ -49,6 +49,9 @@ internal sealed class VirtualConnection
     /// <summary>Receives the replies to <see cref="Send"/>, and null when the connection closes.</summary>
     public Action<RespReply?>? Unasked { get; set; }
 
+    /// <summary>If set, receives the server's bytes unparsed.</summary>
+    public Action<byte[]>? Raw { get; set; }
+
     /// <summary>The number of calls that await a reply.</summary>
     public int Waiting => _waiting.Count;
 
@@ -92,18 +95,21 @@ internal sealed class VirtualConnection
     {
         if (IsOpen)
         {
-            _up.Send(() =>
-            {
-                if (_server is { } server)
-                {
-                    Connections.End(server);
-                }
-
-                _up.Stop();
-            });
+            EndInput();
             End(false);
         }
     }
+
+    /// <summary>Half-closes the connection: replies still arrive.</summary>
+    public void EndInput() => _up.Send(() =>
+    {
+        if (_server is { } server)
+        {
+            Connections.End(server);
+        }
+
+        _up.Stop();
+    });
 
     private static byte[] Encode(IReadOnlyList<string> arguments)
     {
@@ -121,6 +127,12 @@ internal sealed class VirtualConnection
     {
         if (!IsOpen)
         {
+            return;
+        }
+
+        if (Raw is not null)
+        {
+            Raw(bytes);
             return;
         }
 

@@ -94,7 +94,7 @@ internal sealed class CoordinatedWrite
     private void Send(NodeId to)
     {
         var bytes = new StorePointsRequest { Placement = PlacementCodec.Describe(_node.Points.Map.Placement), Writes = { _message } }.ToByteArray();
-        _node.Points.Ask<StorePointsResponse>(_node.Points.Map.Find(to), Take, answer =>
+        _node.Points.Ask<StorePointsResponse>(_node.Points.Map.Find(to), bytes.Length, Take, answer =>
         {
             _node.Points.Hints.Heard(to, answer is not null);
             Answered(to, answer is null ? new ReplicationError.Network("there was no answer in time") : PointMessages.Read(answer.Outcomes[0]).Error);

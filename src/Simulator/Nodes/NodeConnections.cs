@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
@@ -35,6 +36,9 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
 
     /// <summary>Overrides how many reply bytes a connection may send.</summary>
     public Func<Connection, int, int> Sendable { get; init; } = (_, bytes) => bytes;
+
+    /// <summary>Makes the sockets of relayed clients.</summary>
+    public RelayDialer Dialer { get; init; } = static () => null;
 
     public int Count => _connections.Count;
 

@@ -57,7 +57,7 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
         else
         {
             node.Points.Ask<ShardAnswer>(
-                comparison.Peer, (peer, reply) => peer.Comparisons.Asked(node, step.Request, reply),
+                comparison.Peer, SyncSizes.Of(step.Request), (peer, reply) => peer.Comparisons.Asked(node, step.Request, reply),
                 answer => Take(answer ?? new ShardAnswer.Refused("There was no answer in time.")));
         }
 

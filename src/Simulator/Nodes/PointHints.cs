@@ -67,7 +67,7 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
             return;
         }
 
-        node.Points.Ask<StorePointsResponse>(map.Find(to), (peer, reply) => peer.Take(request, reply), answer =>
+        node.Points.Ask<StorePointsResponse>(map.Find(to), SyncSizes.Of(request), (peer, reply) => peer.Take(request, reply), answer =>
         {
             Heard(to, answer is not null);
             End(send, map, answer);

@@ -21,7 +21,7 @@ internal sealed class ServerConnection : IDisposable
     public ServerConnection(NodeConnections all, KeyValueServer server, string address, Action<byte[]> send, Action closed)
     {
         (_all, _server, _send, _closed) = (all, server, send, closed);
-        _commands = server.Open(address, "10.0.0.0:7000", () => all.Post(this, Posted.Close));
+        _commands = server.Open(address, "10.0.0.0:7000", Abort, all.Dialer);
         (Client.Wake, Client.Parking.Completions) = (() => all.Post(this, Posted.Mail), TaskCreationOptions.None);
     }
 
@@ -93,6 +93,10 @@ internal sealed class ServerConnection : IDisposable
         {
             Close();
         }
+        else if (!IsClosed && _state == LoopState.Hungry && _commands.Route.WantsTurn)
+        {
+            Continue(_query.Run(_commands));
+        }
         else if (!IsClosed && Client.TakeMail())
         {
             _all.MarkDirty(this);
@@ -145,10 +149,22 @@ internal sealed class ServerConnection : IDisposable
 
     private void Settle()
     {
-        if (_ended && !IsClosed && (_state == LoopState.Hungry || Client.Blocked is not null))
+        if (!_ended || IsClosed)
+        {
+            return;
+        }
+
+        var isDone = _state == LoopState.Hungry && !_commands.Route.OutlivesInput();
+        if (isDone || Client.Blocked is not null)
         {
             Close();
         }
+    }
+
+    private void Abort()
+    {
+        Client.IsClosing = true;
+        _all.Post(this, Posted.Close);
     }
 
     private void Continue(LoopState state)

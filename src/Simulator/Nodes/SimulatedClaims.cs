@@ -70,7 +70,7 @@ internal sealed class SimulatedClaims
     public void Start()
     {
         var options = new AssertionStoreOptions { SegmentBytes = 4000, TrimBytes = 2000, MaxUnflushedBytes = 12_000, Salt = (uint)_random.Next() };
-        var opened = AssertionStore.Open(_world.Sabotage.ClaimDisk(_node, Disk), Directory, _ordered, options);
+        var opened = AssertionStore.Open(_world.Sabotage.ClaimDisk(_node, _node.Space.Limit(Disk)), Directory, _ordered, options);
         if (opened is not StoreOpenResult.Opened { Store: var store })
         {
             throw Refused(((StoreOpenResult.Refused)opened).Refusal);
@@ -85,7 +85,7 @@ internal sealed class SimulatedClaims
             }
         }
 
-        Hints.Start(Disk, _world.Sabotage.HintDisk(_node, Disk));
+        Hints.Start(Disk, _world.Sabotage.HintDisk(_node, _node.Space.Limit(Disk)));
         Comparisons.Start();
     }
 
@@ -99,14 +99,9 @@ internal sealed class SimulatedClaims
     /// <summary>True if a store has a record, or a newer state of it.</summary>
     public static bool Has(AssertionReader reader, Record record) => reader.Find(record.Key) is { } found && RecordMerge.Merge(found, record).Equals(found);
 
-    /// <summary>Handles a client write for a subject that this node should own.</summary>
-    public void Write(AckLevel level, Record record, byte[] subject)
-    {
-        if (record is Record.Claim || Knows(record))
-        {
-            ClaimWrite.Begin(_node, _world, level, record, subject);
-        }
-    }
+    /// <summary>Handles a client's request for subjects that this node should own.</summary>
+    public void Write(AckLevel level, IEnumerable<SentRecord> request) =>
+        SimulatedClaimWrite.Begin(_node, level, request.Where(sent => sent.Record is Record.Claim || Knows(sent.Record)));
 
     /// <summary>True if this node acknowledged the record as durable.</summary>
     public bool HasSaid(Record record) => _held.Contains(record);
@@ -136,9 +131,11 @@ internal sealed class SimulatedClaims
     public void Ask(SimulatedNode peer, SyncRequest request, Action<SyncAnswer> answered, NodeId keptFor = default)
     {
         var (life, isOpen) = (_node.Life, true);
-        _world.Network.Send(_world.Now, _node.Index, peer.Index, () => peer.Claims.After(TimeSpan.Zero, () => peer.Claims.Answer(
-            request, keptFor, answer => _world.Network.Send(_world.Now, peer.Index, _node.Index, () => Once(answer)))));
+        _world.Network.Call(_node.Index, peer.Index, SyncSizes.Of(request), () => peer.Claims.After(
+            TimeSpan.Zero, () => peer.Claims.Answer(request, keptFor, Reply)));
         After(Patience, () => Once(new SyncAnswer.Refused("There was no answer in time.")));
+
+        void Reply(SyncAnswer answer) => _world.Network.Call(peer.Index, _node.Index, SyncSizes.Of(answer), () => Once(answer));
 
         void Once(SyncAnswer answer)
         {

@@ -12,8 +12,10 @@ namespace Trefoil.Simulator.Nodes;
 /// stays on one thread.</remarks>
 internal sealed class SimulatedCluster(SimulatedMember member, Topology first) : IClusterSource
 {
-    private readonly Dictionary<ulong, TaskCompletionSource<CommandResult>> _asked = [];
+    private readonly Dictionary<ulong, Action<CommandResult>> _asked = [];
     private readonly List<(ulong Version, TaskCompletionSource<bool> Shown)> _awaited = [];
+    private List<NodeId> _cutOff = [];
+    private List<NodeId> _dead = [];
     private Action? _changed;
     private bool _offered;
 
@@ -61,11 +63,26 @@ internal sealed class SimulatedCluster(SimulatedMember member, Topology first) :
         {
             if (peer.Id == id)
             {
-                return new NodeHealth(peer.IsLive ? NodeLiveness.Alive : NodeLiveness.Dead);
+                return new(peer.IsLive ? NodeLiveness.Alive : NodeLiveness.Dead) { IsCutOff = _cutOff.Contains(id) };
             }
         }
 
         return new NodeHealth(member.Node.Swim.Expected.HasFailed(id) ? NodeLiveness.Dead : NodeLiveness.Unknown);
+    }
+
+    /// <summary>Finds the broken links, as a node's <c>LinkWatch</c> does by dialing, and announces changes of health.</summary>
+    public void WatchLinks()
+    {
+        var (world, self) = (member.Node.World, member.Node.Index);
+        var cutOff = world.Nodes.Where(peer => world.Network.IsCut(self, peer.Index) || world.Network.IsCut(peer.Index, self))
+            .Select(peer => peer.Identity.Node).ToList();
+        var dead = Topology.Machines.Select(peer => peer.Id).Where(id => HealthOf(id).State == NodeLiveness.Dead).ToList();
+        if (!cutOff.SequenceEqual(_cutOff) || !dead.SequenceEqual(_dead))
+        {
+            _cutOff = cutOff;
+            _dead = dead;
+            _changed?.Invoke();
+        }
     }
 
     public void Publish(Topology topology)
@@ -94,9 +111,12 @@ internal sealed class SimulatedCluster(SimulatedMember member, Topology first) :
             return false;
         }
 
-        asked.SetResult(result);
+        asked(result);
         return true;
     }
+
+    public void Propose(Func<RequestId, TopologyCommand> build, Action<CommandResult> answered) =>
+        member.Post(new ControlInput.Propose(Expect(answered), build));
 
     public ValueTask<CommandResult> ProposeAsync(Func<RequestId, TopologyCommand> build, CancellationToken cancellation) =>
         Ask(token => member.Post(new ControlInput.Propose(token, build)));
@@ -141,10 +161,15 @@ internal sealed class SimulatedCluster(SimulatedMember member, Topology first) :
 
     private ValueTask<CommandResult> Ask(Action<ulong> post)
     {
-        var token = member.Keys.NextToken();
         var asked = new TaskCompletionSource<CommandResult>();
-        _asked.Add(token, asked);
-        post(token);
+        post(Expect(asked.SetResult));
         return new(asked.Task);
+    }
+
+    private ulong Expect(Action<CommandResult> answered)
+    {
+        var token = member.Keys.NextToken();
+        _asked.Add(token, answered);
+        return token;
     }
 }

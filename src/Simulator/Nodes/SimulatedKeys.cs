@@ -4,7 +4,6 @@ using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.KeyValue.Store;
-using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
@@ -21,10 +20,11 @@ namespace Trefoil.Simulator.Nodes;
 internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Prng random)
 #pragma warning restore CA1001
 {
-    /// <summary>First token of the engine's requests to the control core; above the migration tokens.</summary>
+    /// <summary>First token of a member's requests to the control core; above the operators' tokens.</summary>
     public const ulong FirstToken = 1UL << 62;
 
     private static readonly TimeSpan SyncEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WatchLinksEvery = TimeSpan.FromSeconds(1.5);
 
     private readonly SimulatedNode _node = member.Node;
     private readonly MachineTime _time = new(() => member.Node.Clock.Now, () => member.Node.Clock.WallMs, member.After);
@@ -38,7 +38,6 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
     private int _boots;
     private bool _inWork;
     private bool _syncWanted;
-    private bool _grew;
 
     /// <summary>Outlives every process.</summary>
     public MemoryDisk Disk { get; } = new();
@@ -73,7 +72,7 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
     /// <exception cref="OracleViolation">The disk is unusable although no damage was injected.</exception>
     public void Start(Topology first, bool offered)
     {
-        (_saved, _inWork, _syncWanted, _grew) = (0, false, false, false);
+        (_saved, _inWork, _syncWanted) = (0, false, false);
 
         // One key per slice, so that writes fall between the slices of a migration.
         var keys = new Keyspace(random.Next()) { SliceLimits = new(Work: 1, LargeBytes: 64, Pauses: false) };
@@ -85,7 +84,7 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
             Background = Background,
             PageCache = $"boot {_boots}",
         };
-        var opened = KeyStorage.Open(world.Sabotage.KeyDisk(_node, Disk), options, keys, random.Fork(), _time);
+        var opened = KeyStorage.Open(world.Sabotage.KeyDisk(_node, _node.Space.Limit(Disk)), options, keys, random.Fork(), _time);
         if (opened is not KeyStorageResult.Opened { Storage: var storage })
         {
             throw _node.Refused(((KeyStorageResult.Refused)opened).Refusal);
@@ -100,17 +99,29 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
         _cluster.Fence(offered);
         _cluster.HandOver = token => member.Replica.Post(new ReplicaInput.HandOverAsked(token, member.Id));
         var settings = new ServerSettings { SavePoints = [], ReplicationBacklogBytes = world.Plan.BacklogBytes, RequireFullCoverage = false };
-        var gate = new ServingGate(() => world.Sabotage.LeaseClock(_node, _node.Clock.Now).Ticks);
+        var gate = new ServingGate(() => world.Sabotage.LeaseClock(_node, _node.Clock.Now).Ticks, TaskCreationOptions.None);
         _server = new KeyValueServer(keys, _cluster, _time, settings, random.Fork(), storage) { Gate = gate, DiskFailed = Fail };
         storage.Log.Wanted = SyncWanted;
-        _replica = new KeyReplica(_server, input => Later(() => member.Replica.Post(input)), (name, work) => Background(name, work));
+        _replica = new KeyReplica(_server, member.Replica.Post, (name, work) => Background(name, work));
         _slots = new KeyMigration(_server);
-        _replica.OnAppended(Grew);
+        Relay(_server);
         _server.Migrations.Links.Connector = (host, port) => new VirtualTargetLink(world, _node, host, port);
         member.Connections.Started(_server);
         world.Atomicity?.CheckAll(_node, isServing: false);
         Repeat(SyncEvery, () => Sync(isDue: true));
         Repeat(world.Plan.SnapshotEvery, Save);
+    }
+
+    /// <summary>Lets the server relay its clients, as a node's does.</summary>
+    private void Relay(KeyValueServer server)
+    {
+        server.Primary.HasPort = true;
+        if (world.Lifecycle is { IsStandalone: true })
+        {
+            server.Primary.ExpectsStandalone = true;
+            server.Primary.Paths.DiskHangs = () => server.Store.Log!.IsStalled;
+            Repeat(WatchLinksEvery, Cluster.WatchLinks);
+        }
     }
 
     /// <summary>Takes a snapshot only if something changed, as save points do.</summary>
@@ -249,29 +260,12 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
         }
     }
 
-    /// <summary>Notifies both cores, in a separate event, that records were written or synced.</summary>
-    private void Grew()
-    {
-        if (!_grew)
-        {
-            _grew = true;
-            Later(() =>
-            {
-                _grew = false;
-                member.Replica.Post(new ReplicaInput.Appended());
-                member.Migrations.Post(new MigrationInput.Appended());
-            });
-        }
-    }
-
     private void Fail(IOException failure)
     {
         world.Note("disk", _node.Index, -1, 0, failure.Message);
         world.Counts.Add(SimulationCounts.Fault.DiskFailure);
         world.Faults.CrashAndRestart(_node);
     }
-
-    private void Later(Action action) => After(TimeSpan.Zero, action);
 
     private void Repeat(TimeSpan every, Action action) => After(every, () =>
     {

@@ -26,6 +26,7 @@ internal sealed class SimulatedMember
         Connections = new NodeConnections(world.Queue, () => world.Now, delays)
         {
             PostponedWhilePaused = node.PostponedWhilePaused,
+            Dialer = () => new VirtualRelaySocket(this),
             Sendable = (client, bytes) => world.Sabotage.Sendable(node, client, bytes),
         };
     }
@@ -64,9 +65,8 @@ internal sealed class SimulatedMember
     {
         (_startedIn, _starts) = (Node.Life, Hosted.IsNone ? 0 : _starts + 1);
         Keys.Start(first, isOffered);
-        Migrations.Start();
+        Migrations.Start(first);
         Replica.Start(first);
-        Migrations.Show(first);
     }
 
     /// <summary>Stops a hosted member that the topology no longer lists.</summary>

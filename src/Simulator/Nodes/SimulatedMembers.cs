@@ -30,19 +30,17 @@ internal sealed class SimulatedMembers(SimulatedNode node, Prng random)
         Follow(node.Control.Topology);
     }
 
-    /// <summary>Commands see a topology at once, and the cores in a later event.</summary>
+    /// <summary>Commands see a topology at once, and the cores in their next round.</summary>
     public void Publish(Topology topology)
     {
-        var running = Running.Select(member => (member, member.Life)).ToList();
-        running.ForEach(each => each.member.Keys.Cluster.Publish(topology));
-        node.World.Queue.At(node.World.Now, () =>
+        var running = Running.ToList();
+        foreach (var member in running)
         {
-            foreach (var (member, _) in running.Where(each => each.member.Up && each.member.Life == each.Life))
-            {
-                member.Replica.Show(topology);
-                member.Migrations.Show(topology);
-            }
-        });
+            member.Keys.Cluster.Publish(topology);
+            member.Replica.Follow(topology);
+            member.Migrations.Follow(topology);
+        }
+
         if (topology.HasHostedMembers() || running.Count > 1)
         {
             var delay = random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(50));
@@ -53,23 +51,10 @@ internal sealed class SimulatedMembers(SimulatedNode node, Prng random)
     /// <summary>Passes on the result of a member's proposal.</summary>
     public void Answer(ControlEffect.Answer answer)
     {
-        if (_all[(int)((answer.Token % SimulatedReplica.FirstToken) >> SimulatedMember.TokenShift)]
-            is not { Up: true } member)
-        {
-            return;
-        }
-
-        if (answer.Token >= SimulatedKeys.FirstToken)
+        var member = _all[(int)((answer.Token - SimulatedKeys.FirstToken) >> SimulatedMember.TokenShift)];
+        if (member.Up)
         {
             member.Keys.Cluster.Answered(answer.Token, answer.Result);
-        }
-        else if (answer.Token >= SimulatedMigrations.FirstToken)
-        {
-            member.Migrations.Answered(answer);
-        }
-        else
-        {
-            member.Replica.Answered(answer);
         }
     }
 

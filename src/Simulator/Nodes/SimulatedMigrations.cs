@@ -1,212 +1,128 @@
-using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Replicas;
 using Trefoil.Migration;
 using Trefoil.Primitives;
+using Trefoil.Replication;
 using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>A machine's migration core, slots and command gate, wired as in the production driver.</summary>
-internal sealed class SimulatedMigrations
+/// <summary>A member's <see cref="MigrationRound"/>, with the world in place of its driver's thread and sockets.</summary>
+internal sealed class SimulatedMigrations(SimulatedMember member, Simulation world, Prng random) : IMigrationPort
 {
-    /// <summary>First proposal token; above the workload and replication tokens.</summary>
-    public const ulong FirstToken = 1UL << 61;
+    private readonly SimulatedNode _node = member.Node;
+    private MigrationRound? _round;
+    private SimulatedDriver<MigrationInput>? _driver;
+    private ulong _taken; // the LSN of the last import's records
 
-    private readonly SimulatedMember _member;
-    private readonly SimulatedNode _node;
-    private readonly Simulation _world;
-    private readonly Prng _random;
-    private readonly List<MigrationEffect> _effects = [];
-    private readonly Dictionary<ulong, ulong> _proposals = [];
-    private MigrationNode? _core;
-    private NodeId _self;
-    private ulong _taken;
-    private ulong _lastToken;
-    private TimeSpan _wakeAt;
-    private bool _ticking;
+    TimeSpan IMigrationPort.Now => _node.Clock.Now;
 
-    public SimulatedMigrations(SimulatedMember member, Simulation world, Prng random) =>
-        (_member, _node, _world, _random, _lastToken) =
-            (member, member.Node, world, random, FirstToken + member.FirstToken);
+    long IMigrationPort.WallMs => _node.Clock.WallMs;
 
     /// <summary>True if a command on this slot would run here now.</summary>
-    public bool Executes(int slot) => _member.Keys.Answers && _member.Keys.Server.Member.View.Owns(slot) && !_member.Keys.Store.Table(slot).IsHeld && !_member.Keys.Store.Table(slot).IsFenced;
+    public bool Executes(int slot) => member.Keys.Answers && member.Keys.Server.Member.View.Owns(slot)
+        && member.Keys.Store.Table(slot) is { IsHeld: false, IsFenced: false };
 
-    public void Start()
+    public void Start(Topology first)
     {
-        (_wakeAt, _ticking) = (TimeSpan.MaxValue, false);
-        _effects.Clear();
-        _proposals.Clear();
-        Create();
-    }
-
-    /// <summary>Applies a topology. If the node's id has changed, the core starts afresh.</summary>
-    public void Show(Topology topology)
-    {
-        if (_self != _member.Id)
+        var round = _round = new MigrationRound(Create, first, member.Id, this);
+        _driver = new(member, random, batch =>
         {
-            _member.Keys.Slots.Forget();
-            Create();
-        }
-
-        Post(new MigrationInput.TopologyChanged(topology));
-    }
-
-    private void Create()
-    {
-        _self = _member.Id;
-        var slots = new PassingSlots(_member.Keys.Slots) { AfterCommit = lsn => _taken = lsn };
-        _core = new MigrationNode(_self, _world.Plan.Migration, _world.Sabotage.Slots(_node, slots), _node.Clock.Now);
-        Post(new MigrationInput.Settings(_world.Plan.CopyRate));
-    }
-
-    public void Post(MigrationInput input)
-    {
-        if (!_member.Up || _node.PostponedWhilePaused(() => Post(input)))
-        {
-            return;
-        }
-
-        if (_world.Sabotage.Told(_node, input) is { } told && !_member.Keys.Guarded(() => _core!.Handle(_node.Clock.Now, told, _effects)))
-        {
-            return;
-        }
-
-        Perform();
-        if (!_ticking && _member.Up)
-        {
-            _ticking = true;
-            Wake(_random.Between(TimeSpan.Zero, TimeSpan.FromMicroseconds(300)));
-        }
-    }
-
-    /// <summary>Handles a proposal's result. Only a definite refusal is passed on.</summary>
-    public void Answered(ControlEffect.Answer answer)
-    {
-        if (_proposals.Remove(answer.Token, out var token) && answer.Result is CommandResult.Refused { Error: not Refusals.OutcomeUnknown } refused)
-        {
-            Post(new MigrationInput.Refused(token, refused.Error));
-        }
-    }
-
-    private void Wake(TimeSpan delay)
-    {
-        var life = _member.Life;
-        _world.Queue.At(_world.Now + delay, () =>
-        {
-            if (life == _member.Life && _member.Up)
-            {
-                Tick();
-            }
+            round.Run(batch);
+            return round.WakesAt;
         });
+        _driver.Ring();
     }
 
-    private void Tick()
+    public void Follow(Topology topology) => RingIf(_round!.Follow(topology, member.Id));
+
+    public void Report(ReplicaStatus status) => RingIf(_round!.Report(status.MigratingEpoch, status.HeldLsn));
+
+    public void LogGrew() => RingIf(_round!.LogGrew());
+
+    void IMigrationPort.Propose(Func<RequestId, TopologyCommand> build, Func<CommandResult, MigrationInput?> translate) =>
+        _driver!.Propose(build, translate);
+
+    void IMigrationPort.Note(MigrationEvent what, string detail)
     {
-        if (_node.PostponedWhilePaused(Tick))
+        world.Note("move", _node.Index, -1, (ulong)what, $"{what}: {detail}");
+        world.Counts.Add(SimulationCounts.Progress.SlotsFrozen, what == MigrationEvent.Frozen ? 1 : 0);
+        world.Counts.Add(SimulationCounts.Progress.SlotsCleared, what == MigrationEvent.Cleared ? 1 : 0);
+    }
+
+    void IMigrationPort.Reported(MigrationStatus status, TimeSpan now) => member.Keys.Server.Moves.Publish(status, now);
+
+    MigrationInput? IMigrationPort.Inspect(MigrationInput input) => world.Sabotage.Told(_node, input);
+
+    void IMigrationPort.Inspect(List<MigrationEffect> effects) => world.Sabotage.Wanted(_node, effects);
+
+    /// <summary>The process may crash between any two effects.</summary>
+    void IMigrationPort.Performed(MigrationEffect effect)
+    {
+        if (effect is MigrationEffect.Propose propose)
         {
-            return;
+            world.Note("move", _node.Index, -1, propose.Token, $"propose {propose.Proposal}");
+            JudgeCompletion(propose.Proposal);
         }
 
-        _ticking = false;
-        if (!_member.Keys.Guarded(() => _core!.Tick(_node.Clock.Now, _effects)))
+        world.Steps.Reached(_node, effect);
+        if (!member.Up)
         {
-            return;
-        }
-
-        Perform();
-        if (!_member.Up)
-        {
-            return;
-        }
-
-        _member.Keys.Server.Moves.Publish(_core!.Status(), _node.Clock.Now);
-        var deadline = _node.Clock.WorldAt(_core.Deadline);
-        if (deadline != TimeSpan.MaxValue && (deadline < _wakeAt || _wakeAt <= _world.Now))
-        {
-            _wakeAt = deadline > _world.Now ? deadline : _world.Now + TimeSpan.FromMicroseconds(100);
-            Wake(_wakeAt - _world.Now);
+            throw new IOException("The process has ended.");
         }
     }
 
-    /// <summary>Performs the effects. The process may crash between any two.</summary>
-    private void Perform()
+    void IMigrationPort.Send(Topology topology, NodeId from, NodeId to, MigrationMessage message)
     {
-        _world.Sabotage.Wanted(_node, _effects);
-        MigrationEffect[] effects = [.. _effects];
-        _effects.Clear();
-        var life = _member.Life;
-        foreach (var effect in effects)
+        if (MemberRoute.In(topology, from, to) is not { } route || world.NodeAt(route.Address.Host) is not { } target)
         {
-            Perform(effect);
-            _world.Steps.Reached(_node, effect);
-            if (life != _member.Life)
+            return;
+        }
+
+        var writer = new ByteWriter();
+        MigrationCodec.Write(writer, message);
+        var bytes = writer.ToArray();
+        world.Note("move", _node.Index, target.Index, Trace.HashOf(bytes), message);
+        world.Network.Send(world.Now, _node.Index, target.Index, bytes, whole =>
+        {
+            if (target.Members.Find(route.Hosted) is { Up: true } receiver)
             {
-                return;
+                receiver.Migrations.Receive(route, whole);
             }
+        }, channel: Channel.Bulk);
+    }
+
+    private void Receive(MemberRoute route, ReadOnlyMemory<byte> bytes)
+    {
+        if (_round!.IsMember(route.Cluster, route.From))
+        {
+            var message = MigrationCodec.Read(bytes) ?? throw new OracleViolation($"n{_node.Index} cannot read a message");
+            _driver!.Post(new MigrationInput.Peer(route.From, message));
         }
     }
 
-    private void Perform(MigrationEffect effect)
+    private MigrationNode Create(NodeId self, TimeSpan now)
     {
-        switch (effect)
+        member.Keys.Slots.Forget();
+        var slots = new PassingSlots(member.Keys.Slots) { AfterCommit = lsn => _taken = lsn };
+        return new MigrationNode(self, world.Plan.Migration, world.Sabotage.Slots(_node, slots), now);
+    }
+
+    private void RingIf(bool isRoundDue)
+    {
+        if (isRoundDue)
         {
-            case MigrationEffect.Send send:
-                Send(send);
-                break;
-            case MigrationEffect.Propose propose:
-                _proposals[++_lastToken] = propose.Token;
-                var now = _node.Clock.WallMs;
-                _world.Note("move", _node.Index, -1, propose.Token, $"propose {propose.Proposal}");
-                JudgeCompletion(propose.Proposal);
-                _member.Post(new ControlInput.Propose(_lastToken, request => CommandFor(request, propose.Proposal, now)));
-                break;
-            case MigrationEffect.Note note:
-                _world.Note("move", _node.Index, -1, (ulong)note.Event, $"{note.Event}: {note.Detail}");
-                _world.Counts.Add(SimulationCounts.Progress.SlotsFrozen, note.Event == MigrationEvent.Frozen ? 1 : 0);
-                _world.Counts.Add(SimulationCounts.Progress.SlotsCleared, note.Event == MigrationEvent.Cleared ? 1 : 0);
-                break;
+            _driver!.Ring();
         }
     }
 
     /// <summary>Skips concurrent imports, because the log's end may belong to another one.</summary>
     private void JudgeCompletion(MigrationProposal proposal)
     {
-        var topology = _member.Replica.Topology;
-        if (proposal is MigrationProposal.Complete && _member.Replica.Shard is { } shard
+        var topology = member.Replica.Topology;
+        if (proposal is MigrationProposal.Complete && member.Replica.Shard is { } shard
             && topology.Migrations.Count(record => record.State == MigrationState.Running && record.Target == shard.Id) == 1)
         {
-            _world.Oracles.Shards.Completes(_member, shard, _taken);
+            world.Oracles.Shards.Completes(member, shard, _taken);
         }
-    }
-
-    private static TopologyCommand CommandFor(RequestId request, MigrationProposal proposal, long nowMs) => proposal switch
-    {
-        MigrationProposal.Restart restart => new TopologyCommand.RestartMigration(request, restart.Migration, restart.Attempt, restart.Reason, nowMs),
-        MigrationProposal.Complete complete => new TopologyCommand.CompleteMigration(request, complete.Migration, complete.Attempt, nowMs),
-        MigrationProposal.Abort abort => new TopologyCommand.AbortMigration(request, abort.Migration, abort.Reason, nowMs),
-        MigrationProposal.Clean clean => new TopologyCommand.CleanMigration(request, clean.Migration, clean.Epoch),
-        _ => throw new ArgumentException($"Nobody proposes {proposal}.", nameof(proposal)),
-    };
-
-    private void Send(MigrationEffect.Send send)
-    {
-        if (MemberDirectory.RouteTo(_member.Replica.Topology, send.To) is not var (address, hosted)
-            || _world.NodeAt(address.Host) is not { } to)
-        {
-            return;
-        }
-
-        var writer = new ByteWriter();
-        MigrationCodec.Write(writer, send.Message);
-        var (bytes, cluster, self) = (writer.ToArray(), _member.Replica.Cluster, _member.Id);
-        _world.Note("move", _node.Index, to.Index, Trace.HashOf(bytes), send.Message);
-        _world.Network.Send(_world.Now, _node.Index, to.Index, bytes, whole =>
-        {
-            if (to.Members.Find(hosted) is { Up: true } member && member.Replica.Cluster == cluster
-                && member.Replica.Topology.Find(self) is not null)
-            {
-                member.Migrations.Post(new MigrationInput.Peer(self, MigrationCodec.Read(whole) ?? throw new OracleViolation($"unreadable: {send.Message}")));
-            }
-        }, channel: Channel.Bulk);
     }
 }

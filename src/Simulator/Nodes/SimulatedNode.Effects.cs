@@ -59,7 +59,7 @@ internal sealed partial class SimulatedNode
             case ControlEffect.Fence fence:
                 FenceKeys(fence.On);
                 break;
-            case ControlEffect.Answer { Token: >= SimulatedReplica.FirstToken } answer:
+            case ControlEffect.Answer { Token: >= SimulatedKeys.FirstToken } answer:
                 Members.Answer(answer);
                 break;
             case ControlEffect.Answer answer:

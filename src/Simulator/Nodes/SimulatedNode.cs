@@ -41,6 +41,7 @@ internal sealed partial class SimulatedNode
         Zone = random.Chance(0.5) || isLarge ? $"zone-{index % 3}" : "";
         Clock = new SimulatedClock(() => world.Now, world.Plan, new Prng(world.Options.Seed + (ulong)index));
         Hang = new DiskHang(this, world);
+        Space = new DiskSpace(this, world);
         Members = new SimulatedMembers(this, random);
         Claims = new SimulatedClaims(this, world);
         Points = new SimulatedPoints(this, world);
@@ -92,6 +93,8 @@ internal sealed partial class SimulatedNode
 
     public DiskHang Hang { get; }
 
+    public DiskSpace Space { get; }
+
     public NodeConnections Connections => Members.Own.Connections;
 
     public bool IsPaused => _world.Now < _pausedUntil;
@@ -132,7 +135,7 @@ internal sealed partial class SimulatedNode
 
     private void Run()
     {
-        var opened = ControlStore.Open(_world.Sabotage.Disk(this, _disk), Simulation.ClusterName, _random.Fork());
+        var opened = ControlStore.Open(_world.Sabotage.Disk(this, Space.Limit(_disk)), Simulation.ClusterName, _random.Fork());
         if (opened is not ControlOpenResult.Opened(var store, var restore))
         {
             throw Refused(((ControlOpenResult.Refused)opened).Refusal);
@@ -195,6 +198,8 @@ internal sealed partial class SimulatedNode
     {
         _world.Note("crash", Index, -1, (ulong)mode, mode.ToString());
         CheckSyncs();
+        var wasCopying = _world.Options.Shards && Members.Running.Any(member => member.Replica.IsCopying);
+        _world.Counts.Add(SimulationCounts.Fault.CrashInCopy, wasCopying ? 1 : 0);
         Up = false;
         Life++;
         _wakeAt = TimeSpan.MaxValue;

@@ -70,7 +70,7 @@ internal sealed class SimulatedPoints
     /// <exception cref="OracleViolation">A point that was acknowledged as durable is missing.</exception>
     public void Start()
     {
-        var disk = _world.Sabotage.PointDisk(_node, Disk);
+        var disk = _world.Sabotage.PointDisk(_node, _node.Space.Limit(Disk));
         var salt = (uint)_random.Next();
 
         // // Frequent flushes overlap with crashes; rare ones leave more points only in the WAL.
@@ -167,13 +167,13 @@ internal sealed class SimulatedPoints
     }
 
     /// <summary>Calls another node. Exactly one reply arrives: null on a timeout or if no node is there.</summary>
-    public void Ask<T>(ShardNode? peer, Action<SimulatedPoints, Action<T?>> question, Action<T?> answered)
+    public void Ask<T>(ShardNode? peer, long bytes, Action<SimulatedPoints, Action<T?>> question, Action<T?> answered)
         where T : class
     {
         var (life, isOpen, asked) = (_node.Life, true, peer is null ? null : _world.Points.Map.At(peer));
         if (asked is not null)
         {
-            _world.Network.Send(_world.Now, _node.Index, asked.Index, Arrive);
+            _world.Network.Call(_node.Index, asked.Index, bytes, Arrive);
         }
 
         After(Patience, () => Once(null));
@@ -190,7 +190,7 @@ internal sealed class SimulatedPoints
             }
         }
 
-        void Reply(T? answer) => _world.Network.Send(_world.Now, asked.Index, _node.Index, () => Once(answer));
+        void Reply(T? answer) => _world.Network.Call(asked.Index, _node.Index, SyncSizes.Of(answer), () => Once(answer));
 
         void Once(T? answer)
         {

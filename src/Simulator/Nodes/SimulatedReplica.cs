@@ -1,34 +1,23 @@
 using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Replicas;
 using Trefoil.KeyValue.Replication;
-using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>The replica core over the engine's WAL and gate, wired as in ReplicaDriver and ShardReplication.</summary>
-internal sealed class SimulatedReplica(SimulatedMember member, Simulation world, Prng random)
+/// <summary>A member's <see cref="ReplicaRound"/>, with the world in place of its driver's thread and sockets.</summary>
+internal sealed class SimulatedReplica(SimulatedMember member, Simulation world, Prng random) : IReplicaPort
 {
-    /// <summary>First proposal token; above the workload tokens.</summary>
-    public const ulong FirstToken = 1UL << 60;
-
-    private static readonly TimeSpan TellAgain = TimeSpan.FromMilliseconds(500);
-
     private readonly SimulatedNode _node = member.Node;
-    private readonly List<ReplicaEffect> _effects = [];
-    private readonly Dictionary<ulong, ulong> _proposals = [];
-    private ReplicaNode? _core;
-    private ReplicaInput.ShardChanged? _view;
-    private ReplicaInput.Settings? _settings;
-    private (ulong Epoch, LogPosition Position, TimeSpan At) _told;
-    private ulong _lastToken = FirstToken + member.FirstToken;
-    private TimeSpan _wakeAt = TimeSpan.MaxValue;
-    private bool _ticking;
-    private ulong _toldServing;
-    private (ulong, ulong) _toldHeld;
+    private ReplicaRound? _round;
+    private ServedKeys? _keys;
+    private SimulatedDriver<ReplicaInput>? _driver;
+    private Topology _newest = Topology.Empty;
+    private bool _isBehind; // a topology that concerns the round waits for it
 
-    public ReplicaNode Core => _core ?? throw new InvalidOperationException("The node was never started.");
+    public ReplicaNode Core => _round?.Core ?? throw new InvalidOperationException("The node was never started.");
 
     /// <summary>True if the gate is open and the lease is valid now.</summary>
     public bool Answers => member.Keys.Answers;
@@ -38,316 +27,164 @@ internal sealed class SimulatedReplica(SimulatedMember member, Simulation world,
 
     public ClusterId Cluster => Topology.ClusterId;
 
-    /// <summary>The topology that decides slot ownership on this node.</summary>
+    /// <summary>The newest topology whose shard the core has seen.</summary>
     public Topology Topology { get; private set; } = Topology.Empty;
 
-    private ServingGate Gate => member.Keys.Server.Gate;
+    /// <summary>True while it sends or receives a snapshot.</summary>
+    public bool IsCopying => _round?.Status is { } status
+        && (status.Syncing || status.Followers.Any(follower => follower.State == FollowerState.SendSnapshot));
+
+    TimeSpan IReplicaPort.Now => _node.Clock.Now;
 
     public void Start(Topology first)
     {
-        (_toldServing, _toldHeld) = (0, default);
-        (_view, _told, _wakeAt, _ticking) = (null, default, TimeSpan.MaxValue, false);
-        _effects.Clear();
-        _proposals.Clear();
-        _core = Create();
-        Show(first);
-    }
-
-    /// <summary>Applies a topology. In an election, the gate closes before the log position is reported.</summary>
-    public void Show(Topology topology)
-    {
-        Topology = topology;
-        var self = member.Id;
-        if (self != _core!.Self)
-        {
-            Gate.Depose();
-            (_core, _view) = (_core.As(self), null);
-        }
-
-        // // As in ShardReplication: the settings may change without any change to the shard.
-        if (ReplicaInput.Settings.Of(topology) is var settings && (_view is null || settings != _settings))
-        {
-            member.Keys.Replica.SyncsAtOnce = settings.Ack == AckKind.Durable;
-            Post(_settings = settings);
-        }
-
-        var view = ShardView.Of(topology, self);
-        var changed = new ReplicaInput.ShardChanged(topology.ClusterId, view, topology.WantedMode, topology.Version);
-        if (_view is { } before && before.Cluster == changed.Cluster && before.Wanted == changed.Wanted && ShardView.Same(before.Shard, view))
-        {
-            return;
-        }
-
-        _view = changed;
-        member.Keys.Replica.HasPeers = view is { Members.Count: > 1 };
-        Post(changed);
-    }
-
-    public void Lease(ControlEffect.Lease lease)
-    {
-        Gate.PromisedByLeader(lease.Promised.Ticks);
-        Gate.Lease(lease.Until.Ticks);
-        if (_node.Clock.Now < lease.Until && Core.Status().NeedsLease(lease.Epoch))
-        {
-            Post(new ReplicaInput.Leased(lease.Epoch));
-        }
-    }
-
-    public void Post(ReplicaInput input)
-    {
-        if (!member.Up || _node.PostponedWhilePaused(() => Post(input)))
-        {
-            return;
-        }
-
-        if (!member.Keys.Guarded(() =>
-        {
-            if (world.Sabotage.Told(_node, input) is { } told)
-            {
-                _core!.Handle(_node.Clock.Now, told, _effects);
-            }
-
-            Perform();
-        }))
-        {
-            return;
-        }
-
-        if (!_ticking)
-        {
-            _ticking = true;
-            Wake(random.Between(TimeSpan.Zero, TimeSpan.FromMicroseconds(300)));
-        }
-    }
-
-    /// <summary>Handles a proposal's result. Only a definite refusal is passed on.</summary>
-    public void Answered(ControlEffect.Answer answer)
-    {
-        if (_proposals.Remove(answer.Token, out var token) && answer.Result is CommandResult.Refused { Error: not Refusals.OutcomeUnknown } refused)
-        {
-            Post(new ReplicaInput.ProposalRefused(token, refused.Error));
-        }
-    }
-
-    private ReplicaNode Create()
-    {
-        var log = world.Sabotage.Log(_node, world.Oracles.Shards.Watch(member, member.Keys.Replica));
+        var (server, replica) = (member.Keys.Server, member.Keys.Replica);
+        var log = world.Sabotage.Log(_node, world.Oracles.Shards.Watch(member, replica));
         var config = world.Plan.Replication.ForNode(_node.Identity.BootEpoch) with
         {
             NearRoundTrip = TimeSpan.FromMilliseconds(4), // about half of the simulated links
             FirstNumber = member.FirstNumber,
         };
-        return new ReplicaNode(member.Id, config, log, _node.Clock.Now);
-    }
-
-    private void Wake(TimeSpan delay)
-    {
-        var life = member.Life;
-        world.Queue.At(world.Now + delay, () =>
+        _keys = new ServedKeys(server.Gate, replica, server.Replication);
+        var watched = world.Sabotage.Keys(member, new WatchedKeys(_keys, member, world));
+        var round = _round = new ReplicaRound(new(member.Id, config, log, _node.Clock.Now), first, watched, this);
+        var driver = _driver = new(member, random, Run);
+        replica.OnAppended(() =>
         {
-            if (life == member.Life && member.Up)
+            if (member.Up && !round.TryShip())
             {
-                Tick();
+                driver.Ring();
             }
+
+            member.Migrations.LogGrew();
         });
+        Topology = _newest = first;
+        _isBehind = true;
+        driver.Ring();
     }
 
-    private void Tick()
+    public void Follow(Topology topology)
     {
-        if (_node.PostponedWhilePaused(Tick))
+        _newest = topology;
+        if (_round!.Follow(topology, member.Id))
+        {
+            _isBehind = true;
+            _driver!.Ring();
+        }
+        else if (!_isBehind)
+        {
+            Topology = topology;
+        }
+    }
+
+    public void Lease(ControlEffect.Lease lease)
+    {
+        if (_keys!.TakeLease(lease.Epoch, lease.Promised.Ticks, lease.Until.Ticks, _round!.Status) is { } input)
+        {
+            Post(input);
+        }
+    }
+
+    public void Post(ReplicaInput input)
+    {
+        if (member.Up)
+        {
+            _driver!.Post(input);
+        }
+    }
+
+    long IReplicaPort.TimestampOf(TimeSpan time) => time.Ticks;
+
+    void IReplicaPort.Control(ControlInput input) => member.Post(input);
+
+    void IReplicaPort.Propose(Func<RequestId, TopologyCommand> build, Func<CommandResult, ReplicaInput?> translate) =>
+        _driver!.Propose(build, translate);
+
+    void IReplicaPort.HandedOver(ulong token, string? error)
+    {
+        world.Counts.Add(SimulationCounts.Progress.HandedOver, error is null ? 1 : 0);
+        member.Keys.Cluster.Answered(token, error is null ? CommandResult.Ok : new CommandResult.Refused("ERR " + error));
+    }
+
+    void IReplicaPort.Note(ReplicaEvent what, string detail)
+    {
+        world.Counts.Add(SimulationCounts.Progress.Dropped, what == ReplicaEvent.Dropped ? 1 : 0);
+        world.Note("replica", member.Index, -1, (ulong)what, $"{what}: {detail}");
+    }
+
+    void IReplicaPort.Fatal(string reason) => throw new OracleViolation($"n{_node.Index} cannot follow: {reason}");
+
+    ReplicaInput? IReplicaPort.Inspect(ReplicaInput input) => world.Sabotage.Told(_node, input);
+
+    void IReplicaPort.Inspect(List<ReplicaEffect> effects) => world.Sabotage.Wanted(_node, effects);
+
+    void IReplicaPort.Send(MemberRoute route, ReplicaMessage message)
+    {
+        if (world.NodeAt(route.Address.Host) is not { } to)
         {
             return;
         }
 
-        _ticking = false;
-        if (!member.Keys.Guarded(() =>
+        if (HeldAccordingTo(message, route.Cluster) is { } held)
         {
-            _core!.Tick(_node.Clock.Now, _effects);
-            Perform();
-        }))
-        {
-            return;
+            world.Oracles.Shards.Said(member, held);
         }
 
-        var status = _core!.Status();
-        TellMigrations(status);
-        member.Keys.Server.Replication.Publish(status, _node.Clock.Now);
-        TellPosition(status);
-        var deadline = _node.Clock.WorldAt(_core.WakesAt);
-        if (deadline != TimeSpan.MaxValue && (deadline < _wakeAt || _wakeAt <= world.Now))
+        if (message is ReplicaMessage.SnapshotPart { Offset: 0 })
         {
-            _wakeAt = deadline;
-            Wake(deadline > world.Now ? deadline - world.Now : TimeSpan.FromMicroseconds(100));
-        }
-    }
-
-    private void TellPosition(ReplicaStatus status)
-    {
-        var now = _node.Clock.Now;
-        if (_view is { Shard: { IsElecting: false } led } && led.Primary == member.Id && status.Declines(led.Epoch))
-        {
-            if (_told.Epoch != led.Epoch || now - _told.At >= TellAgain)
-            {
-                _told = (led.Epoch, default, now);
-                member.Post(new ControlInput.EpochDeclined(_view.Cluster, led.Epoch));
-            }
-
-            return;
-        }
-
-        if (_view is not { Shard: { IsElecting: true } shard } || !status.Fenced)
-        {
-            return;
-        }
-
-        var position = new LogPosition(status.LastEpoch, status.LastLsn, status.Consistent) { IsIncomplete = status.IsIncomplete };
-        if (_told.Epoch != shard.Epoch || _told.Position != position || now - _told.At >= TellAgain)
-        {
-            _told = (shard.Epoch, position, now);
-            member.Post(new ControlInput.LogFenced(_view.Cluster, shard.Epoch, position));
-        }
-    }
-
-    private void Perform()
-    {
-        world.Sabotage.Wanted(_node, _effects);
-        for (var i = 0; i < _effects.Count; i++)
-        {
-            Perform(_effects[i]);
-        }
-
-        _effects.Clear();
-    }
-
-    /// <summary>As in the driver, a handover suspends migrations: records logged during it may be lost.</summary>
-    private void TellMigrations(ReplicaStatus status)
-    {
-        var serving = status is { Serving: true, Paused: false } ? status.Epoch : 0;
-        if (_toldServing != serving)
-        {
-            _toldServing = serving;
-            Later(() => member.Migrations.Post(new MigrationInput.Serving(serving)));
-        }
-
-        var held = (status.Epoch, status.HeldLsn);
-        if (_toldHeld != held)
-        {
-            _toldHeld = held;
-            Later(() => member.Migrations.Post(new MigrationInput.Held(held.Epoch, held.HeldLsn)));
-        }
-    }
-
-    /// <summary>Notifies another core in a separate event, as through its inbox.</summary>
-    private void Later(Action action)
-    {
-        var life = member.Life;
-        world.Queue.At(world.Now, () =>
-        {
-            if (life == member.Life && member.Up)
-            {
-                action();
-            }
-        });
-    }
-
-    private void Perform(ReplicaEffect effect)
-    {
-        switch (effect)
-        {
-            case ReplicaEffect.Send send:
-                Send(send);
-                break;
-            case ReplicaEffect.Acked acked:
-                world.Oracles.Shards.Acknowledged(member, _core!.Status().Epoch, acked.Lsn);
-                member.Keys.Replica.Acked(acked.Lsn);
-                break;
-            case ReplicaEffect.Promised promised:
-                Gate.PromisedByReplicas(promised.Until.Ticks);
-                world.Oracles.Leases.CheckPromised(member);
-                break;
-            case ReplicaEffect.Unpromised:
-                Later(() => member.Post(new ControlInput.RenewLease()));
-                break;
-            case ReplicaEffect.Missed missed:
-                var report = new ControlInput.PrimaryMissed(_view!.Cluster, missed.Epoch);
-                Later(() => member.Post(report));
-                break;
-            case ReplicaEffect.Drained:
-                Gate.Drain();
-                break;
-            case ReplicaEffect.Serve { On: true } serve:
-                world.Counts.Add(SimulationCounts.Progress.Served);
-                Gate.Open(serve.Epoch);
-                break;
-            case ReplicaEffect.Serve:
-                Gate.Close();
-                break;
-            case ReplicaEffect.Deposed:
-                Gate.Depose();
-                break;
-            case ReplicaEffect.PauseForHandOver:
-                member.Keys.Replica.Pause();
-                break;
-            case ReplicaEffect.ResumeAfterHandOver:
-                Gate.Open(_view!.Shard!.Epoch);
-                break;
-            case ReplicaEffect.Propose propose:
-                var id = _view!.Shard!.Id;
-                Propose(propose.Token, request => new TopologyCommand.ChangeReplicaSet(request, id, propose.ConfigVersion, propose.Set, propose.Mode));
-                break;
-            case ReplicaEffect.ProposeHandOver over:
-                id = _view!.Shard!.Id;
-                Propose(over.Token, request => new TopologyCommand.BeginElection(request, id, over.Epoch, over.To, IsForced: false));
-                break;
-            case ReplicaEffect.HandOverDone done:
-                world.Counts.Add(SimulationCounts.Progress.HandedOver, done.Error is null ? 1 : 0);
-                member.Keys.Cluster.Answered(done.Token, done.Error is { } error ? new CommandResult.Refused("ERR " + error) : CommandResult.Ok);
-                break;
-            case ReplicaEffect.Dropped:
-                world.Counts.Add(SimulationCounts.Progress.Dropped);
-                break;
-            case ReplicaEffect.Fatal fatal:
-                throw new OracleViolation($"n{_node.Index} cannot follow: {fatal.Reason}");
-            case ReplicaEffect.Note note:
-                world.Note("replica", member.Index, -1, (ulong)note.Event, $"{note.Event}: {note.Detail}");
-                break;
-        }
-    }
-
-    private void Propose(ulong token, Func<RequestId, TopologyCommand> build)
-    {
-        var own = ++_lastToken;
-        _proposals[own] = token;
-        Later(() => member.Post(new ControlInput.Propose(own, build)));
-    }
-
-    private void Send(ReplicaEffect.Send send)
-    {
-        if (MemberDirectory.RouteTo(Topology, send.To) is not var (address, hosted)
-            || world.NodeAt(address.Host) is not { } to)
-        {
-            return;
-        }
-
-        if (send.Message is ReplicaMessage.Ack ack)
-        {
-            world.Oracles.Shards.Said(member, world.Plan.AckDurable ? ack.DurableLsn : ack.ReceivedLsn);
+            world.Faults.CopyBegins(_node, to);
         }
 
         var writer = new ByteWriter();
-        ReplicaCodec.Write(writer, send.Message);
-        var (life, cluster, self) = (member.Life, Cluster, member.Id);
+        ReplicaCodec.Write(writer, message);
+        var (life, from) = (member.Life, new PeerIdentity(route.From, route.Cluster, _node.ControlAddress));
         world.Network.Send(world.Now, _node.Index, to.Index, writer.ToArray(), bytes =>
         {
-            if (to.Members.Find(hosted) is { Up: true, Replica: var replica } && replica.Cluster == cluster
-                && replica.Topology.Find(self) is not null)
+            if (to.Members.Find(route.Hosted) is { Up: true } receiver)
             {
-                replica.Post(new ReplicaInput.Peer(self, ReplicaCodec.Read(bytes) ?? throw new OracleViolation($"unreadable: {send.Message}")));
+                receiver.Replica.Receive(from, bytes);
             }
             else if (!to.Up && life == member.Life)
             {
-                Post(new ReplicaInput.Unreachable(send.To));
+                Post(new ReplicaInput.Unreachable(route.To));
             }
         }, channel: Channel.Bulk);
+    }
+
+    /// <summary>How far a message says that this member holds its primary's log. A hello says nothing of syncs.</summary>
+    private ulong? HeldAccordingTo(ReplicaMessage message, ClusterId cluster) => (message, world.Plan.AckDurable) switch
+    {
+        (ReplicaMessage.Ack ack, true) => ack.DurableLsn,
+        (ReplicaMessage.Ack ack, false) => ack.ReceivedLsn,
+        (ReplicaMessage.Hello hello, false) when hello.History.LastEpoch(cluster) == hello.Epoch => hello.LastLsn,
+        _ => null,
+    };
+
+    /// <summary>A reader thread runs a round at once, unless more messages come in the same read.</summary>
+    private void Receive(PeerIdentity from, ReadOnlyMemory<byte> bytes)
+    {
+        if (!_round!.IsMember(from))
+        {
+            return;
+        }
+
+        var message = ReplicaCodec.Read(bytes) ?? throw new OracleViolation($"n{_node.Index} cannot read a message");
+        var input = new ReplicaInput.Peer(from.Node, message);
+        if (random.Chance(0.8))
+        {
+            _driver!.Handle(input);
+        }
+        else
+        {
+            _driver!.Post(input);
+        }
+    }
+
+    private TimeSpan Run(List<ReplicaInput> batch)
+    {
+        Topology = _newest;
+        _isBehind = false;
+        _round!.Run(batch);
+        return _round.WakesAt;
     }
 }

@@ -10,9 +10,9 @@ public static class PlantedBugs
         new("rename-without-directory-fsync", "a file is renamed and its directory not synced", "disk of the control plane", "`Oracles`: a member knows that it is one", 10, 2) { Plant = _ => new DiskBugs.NoDirectorySync() },
         new("ballot-not-saved", "a vote leaves before it is on the disk", "disk of Raft", "`SimulatedNode`: a start refuses a log that is ahead of its ballot", 10, 1) { Plant = _ => new ConsensusBugs.BallotNotSaved() },
         new("vote-twice", "a vote is forgotten by a restart, and can be given twice in a term", "start of a process", "`ClusterHistory`: votes outlive a process", 10, 2) { Plant = _ => new ConsensusBugs.VotesAgain() },
-        new("refused-votes-count", "an election is won by refusals: a quorum less than a majority", "messages of Raft", "`ClusterHistory`: one vote per term, leader completeness", 30, 2) { Plant = _ => new ConsensusBugs.RefusedVotesCount() },
+        new("refused-votes-count", "an election is won by refusals: a quorum less than a majority", "messages of Raft", "`ClusterHistory`: one vote per term, leader completeness", 30, 27) { Plant = _ => new ConsensusBugs.RefusedVotesCount() },
         new("entries-not-saved", "entries are acknowledged and never written", "disk of Raft", "`ClusterHistory`: leader completeness", 10, 2) { Plant = _ => new ConsensusBugs.EntriesNotSaved() },
-        new("answer-before-write", "messages leave before what they acknowledge is written", "control driver", "`ClusterHistory`, `Oracles`: absorption", 10, 2) { Plant = _ => new ConsensusBugs.AnswersBeforeWriting() },
+        new("answer-before-write", "messages leave before what they acknowledge is written", "control driver", "`ClusterHistory`, `Oracles`: absorption", 10, 3) { Plant = _ => new ConsensusBugs.AnswersBeforeWriting() },
         new("old-term-by-counting", "a leader commits an entry of an earlier term because a majority holds it", "messages of Raft", "`ClusterHistory`: the commit index rises to an entry of the leader's term", 40, 11) { Plant = world => new ConsensusBugs.EarlierTermsByCounting(world) },
         new("offer-not-saved", "a node offers itself to a cluster and does not write it down", "disk of the control plane", "`Oracles`: absorption", 10, 1) { Plant = _ => new ControlBugs.OfferNotSaved() },
         new("member-id-again", "a join is given a Raft member id that was used before", "answer to a join", "`Oracles`: a member id is taken up once", 10, 1) { Plant = _ => new ControlBugs.MemberIdAgain() },
@@ -25,13 +25,13 @@ public static class PlantedBugs
         new("thaw-by-clock", "a source lets its clients in again by its clock", "slots", "`CopyOracle`: one server per slot", 10, 10) { Plant = world => new MigrationBugs.ThawByClock(world) },
         new("no-freeze", "slots are not frozen before they change hands", "slots", "`CopyOracle`: one server per slot", 24, 10) { Plant = _ => new MigrationBugs.NoFreeze() },
         new("no-changes", "what is written after a slot was copied does not follow it", "slots", "`RegisterHistory`, `Collection`", 30, 12) { Plant = _ => new MigrationBugs.NoChanges() },
-        new("complete-in-another-epoch", "what one attempt copied is taken for the next one's", "slots", "`RegisterHistory`, `Collection`", 20, 6) { Plant = _ => new MigrationBugs.CompletionInAnotherEpoch() },
+        new("complete-in-another-epoch", "what one attempt copied is taken for the next one's", "slots", "`RegisterHistory`, `Collection`", 20, 20) { Plant = _ => new MigrationBugs.CompletionInAnotherEpoch() },
         new("complete-too-early", "a target completes with what it alone holds", "migration driver", "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 20, 14) { Plant = _ => new MigrationBugs.CompletionTooEarly() },
         new("no-clean-up", "nobody empties the slots that it gave away", "slots", "`CopyOracle`: keys are where their slot is owned", 10, 2) { Plant = _ => new MigrationBugs.NoCleanUp() },
         new("key-fsync-skipped", "the keys' log is said to be durable without asking the disk", "disk of the engine", "`ShardOracle`: what was said to be held is there after a crash", 40, 2) { Plant = _ => new KeyBugs.NoSync() },
         new("answer-before-wal", "records are acknowledged while they are in a buffer of the process",
             "disk of the engine, in scenario `disks`",
-            "`ShardOracle`: what was said to be held is there after a crash", 16, 6)
+            "`ShardOracle`: what was said to be held is there after a crash", 60, 40)
         {
             Plant = _ => new KeyBugs.WritesBehind(),
             Scenario = "disks",
@@ -60,12 +60,12 @@ public static class PlantedBugs
             Scenario = "partitions",
         },
         new("copied-unlocked", "a slot is copied while commands run in it", "slots, in scenario `moves`",
-            "`RegisterHistory`, `Collection`", 200, 11)
+            "`RegisterHistory`, `Collection`", 200, 6)
         {
             Plant = _ => new MigrationBugs.CopiedUnlocked(),
             Scenario = "moves",
         },
-        new("read-without-lease", "a lease is never looked at again once it was given", "gate", "`CopyOracle`: one server per shard", 140, 40) { Plant = _ => new KeyBugs.LeaseNotAsked() },
+        new("read-without-lease", "a lease is never looked at again once it was given", "gate", "`CopyOracle`: one server per shard", 140, 74) { Plant = _ => new KeyBugs.LeaseNotAsked() },
         new("split-off-by-one", "who hears of a split of a range puts the border one key too far", "inbox of the control plane", "`ClusterHistory`: one topology per version", 40, 3) { Plant = _ => new RangeBugs.SplitOffByOne() },
         new("claim-before-sync", "an owner acknowledges a claim that its disk can still lose",
             "disk of the assertions, in scenario `ranges`",
@@ -76,7 +76,7 @@ public static class PlantedBugs
         },
         new("hint-before-sync", "a member says that it keeps a write for another one, and its disk can still lose it",
             "disk of the hints, in scenario `ranges`",
-            "`SimulatedNode`: a start refuses the disk, or `SimulatedHints`", 40, 37)
+            "`SimulatedNode`: a start refuses the disk, or `SimulatedHints`", 40, 3)
         {
             Plant = _ => new RangeBugs.HintsNotSynced(),
             Scenario = "ranges",
@@ -136,7 +136,19 @@ public static class PlantedBugs
             Plant = _ => new ControlBugs.LeaseAsPromise(),
             Scenario = "partitions",
         },
-        new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 6) { Plant = _ => new ControlBugs.ShortestLogWins() },
+        new("report-before-fence", "a member's position goes to an election before its log is fenced",
+            "round of replication, in scenario `partitions`", "`LeaseOracle`", 60, 10)
+        {
+            Plant = _ => new ReplicationBugs.ReportBeforeFence(),
+            Scenario = "partitions",
+        },
+        new("resend-unknown", "a relay resends input whose outcome is unknown", "relay, in scenario `relay`",
+            "`RegisterHistory`, `Collection`", 60, 2)
+        {
+            Plant = _ => new RelayBugs.ResendsUnknown(),
+            Scenario = "relay",
+        },
+        new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 14) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 
     /// <summary>The one of this name; null if there is none.</summary>

@@ -1,4 +1,5 @@
 using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Replicas;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
@@ -154,6 +155,28 @@ internal static class ReplicationBugs
     {
         public override void Wanted(SimulatedNode node, List<ReplicaEffect> effects) => Replace(effects, effect =>
             effect is ReplicaEffect.Promised ? new ReplicaEffect.Promised(TimeSpan.MaxValue) : effect);
+    }
+
+    /// <summary>A round reports to an election as soon as it hears of it, without waiting for the core's fence.</summary>
+    internal sealed class ReportBeforeFence : Sabotage
+    {
+        public override IServedKeys Keys(SimulatedMember member, IServedKeys keys) => new Hasty(member, keys);
+
+        private sealed class Hasty(SimulatedMember member, IServedKeys keys) : PassingKeys(keys)
+        {
+            private readonly ElectionReports _reports = new();
+
+            public override void Reported(ReplicaStatus status, TimeSpan now)
+            {
+                base.Reported(status, now);
+                if (member.Replica is { Cluster: var cluster, Topology: var topology }
+                    && ShardView.Of(topology, member.Id) is { } shard
+                    && _reports.Next(now, cluster, shard, status with { Fenced = true }) is { } report)
+                {
+                    member.Post(report);
+                }
+            }
+        }
     }
 
     /// <summary>The last part of a snapshot is truncated but reported as complete.</summary>

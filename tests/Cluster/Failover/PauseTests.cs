@@ -16,6 +16,7 @@ public sealed class PauseTests
     private static readonly LoadOptions Impatient = new() { ReplyTimeout = TimeSpan.FromMilliseconds(300), ConnectTimeout = TimeSpan.FromMilliseconds(200) };
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_primary_that_stops_for_five_seconds_is_replaced_and_acknowledges_nothing_when_it_wakes()
     {
         await using var cluster = await TrefoilCluster.UpAsync("quorum");

@@ -204,6 +204,30 @@ public sealed class MoveStormTests
         Assert.NotEqual(MigrationState.Completed, world.Cluster.Topology.FindMigration(id)!.State);
     }
 
+    [Fact]
+    public void No_number_in_a_message_breaks_an_invariant()
+    {
+        for (var seed = 1UL; seed <= 20; seed++)
+        {
+            var random = new Trefoil.Primitives.Prng(seed);
+            var world = new MoveWorld(seed, new MovePlan { CallEvery = TimeSpan.FromHours(1) })
+            {
+                Lie = (_, message) => message switch
+                {
+                    MigrationMessage.Ack ack => ack with { Received = Near(ack.Received), Held = Near(ack.Held) },
+                    MigrationMessage.Frozen frozen => frozen with { End = Near(frozen.End) },
+                    _ => message,
+                },
+            };
+            world.Run(TimeSpan.FromMilliseconds(300));
+            world.Begin(1, 2, new SlotRange(0, 7));
+
+            Assert.Null(Record.Exception(() => world.Run(TimeSpan.FromSeconds(5))));
+
+            long Near(long number) => random.Chance(0.3) ? Math.Max(0, number + random.Below(200) - 100) : number;
+        }
+    }
+
     private static int StepsOfOneMove()
     {
         var world = new MoveWorld(3, new MovePlan { CrashAt = (int.MaxValue, 1), Rate = 4000 });

@@ -85,6 +85,9 @@ internal sealed partial class ModelLog(int registers = ModelLog.Slots) : IReplic
         return LastLsn;
     }
 
+    /// <summary>Breaks the log, as only a bug could.</summary>
+    public void LoseLastRecord() => _records.RemoveAt(_records.Count - 1);
+
     /// <summary>fsync.</summary>
     public void Sync() => DurableLsn = LastLsn;
 
@@ -103,6 +106,11 @@ internal sealed partial class ModelLog(int registers = ModelLog.Slots) : IReplic
         {
             var record = _records[(int)(from.Lsn - _base - 1)];
             var framed = new byte[FrameHeader + record.Length];
+            if (from.Offset >= framed.Length)
+            {
+                break;
+            }
+
             BinaryPrimitives.WriteUInt32LittleEndian(framed, (uint)record.Length);
             record.CopyTo(framed, FrameHeader);
             var count = Math.Min(room, framed.Length - from.Offset);

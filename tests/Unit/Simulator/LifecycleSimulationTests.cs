@@ -13,7 +13,7 @@ public sealed class LifecycleSimulationTests
     [InlineData("founding", 12, 1)]
     [InlineData("scaling", 2, 10)]
     [InlineData("machines", 2, 6)]
-    [InlineData("machine-operations", 1, 8)]
+    [InlineData("machine-operations", 2, 8)]
     [Slow]
     public void Managed_clusters_form_and_converge_under_faults(string scenario, int seeds, int layouts) =>
         Run(scenario, seeds, layouts);

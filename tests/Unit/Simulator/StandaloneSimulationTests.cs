@@ -27,7 +27,8 @@ public sealed class StandaloneSimulationTests
         string[] expected =
         [
             Fault.KilledPrimary, Fault.CrashTorn, Progress.Replayed, Progress.KeySnapshotsInstalled, Progress.ReadsChecked,
-            Progress.SpanningRecordsJudged, Progress.StoresJudged, Progress.PrimariesJudged,
+            Progress.SpanningRecordsJudged, Progress.StoresJudged, Progress.PrimariesJudged, Progress.Relayed,
+            Progress.HistoriesJudged,
             .. Commands.Select(Progress.Spanned),
         ];
         Assert.All(expected, name => Assert.True(counts[name] > 0, $"never happened: {name}"));

@@ -47,6 +47,35 @@ public class WalTests
     }
 
     [Fact]
+    public void A_record_that_replaces_a_synced_one_is_not_durable_before_its_own_sync()
+    {
+        var options = new WalOptions { SegmentBytes = 4096 };
+        var opened = Assert.IsType<WalOpenResult.Opened>(Wal.Open(new MemoryDisk(), "log", options, (_, _, _) => { }));
+        var (wal, _) = opened;
+        wal.Append(new byte[5000]);
+        wal.Commit(sync: false);
+
+        wal.TruncateFrom(1);
+        wal.Append("b"u8);
+        wal.Commit(sync: false); // The full segment is synced and closed first.
+
+        Assert.Equal(0ul, wal.DurableLsn);
+    }
+
+    [Fact]
+    public void A_second_write_during_the_first_names_its_rule()
+    {
+        var wal = LogBook.Open(new MemoryDisk()).Wal;
+        wal.Append("a"u8);
+        wal.BeginWrite(preallocates: false);
+        wal.Append("b"u8);
+
+        var violation = Assert.Throws<InvariantViolation>(() => wal.Commit(sync: true));
+
+        Assert.Contains("the WAL writes one group at a time", violation.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_truncated_suffix_is_replaced()
     {
         var disk = new MemoryDisk();

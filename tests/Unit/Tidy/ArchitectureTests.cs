@@ -27,7 +27,7 @@ public sealed class ArchitectureTests
         ["Storage"] = ["Primitives", "Storage.Files"],
         ["Hosting"] = ["Consensus", "Membership", "Primitives", "Security", "Storage.Files", "Wire"],
         ["Hosting.Testing"] = ["Consensus", "Hosting", "Primitives", "Storage.Files"],
-        ["ControlPlane"] = ["Consensus", "Primitives", "Sharding", "Storage"],
+        ["ControlPlane"] = ["Consensus", "Primitives", "Replication", "Sharding", "Storage"],
         ["Drivers"] = ["ControlPlane", "Hosting", "Migration", "Primitives", "Replication", "Security", "Sharding", "Wire"],
         ["Client"] = ["Primitives", "Security", "Sharding", "Wire"],
         ["Admin"] = ["Client", "ControlPlane", "Primitives", "Sharding", "Wire"],
@@ -62,15 +62,15 @@ public sealed class ArchitectureTests
         "Membership: Hosting Node Simulator",
         "Migration: Drivers KeyValue Simulator",
         "Node: Cli",
-        "Primitives: Assertions Backup Cli Client Consensus ControlPlane Drivers Gateway Hosting KeyValue.Engine Node "
-            + "Sharding Storage Storage.Files",
-        "Replication: Assertions Drivers KeyValue KeyValue.Engine Node Simulator TimeSeries",
+        "Primitives: Assertions Backup Cli Client Consensus ControlPlane Gateway Hosting KeyValue.Engine Migration "
+            + "Node Replication Sharding Storage.Files",
+        "Replication: Assertions ControlPlane Drivers KeyValue KeyValue.Engine Node Simulator TimeSeries",
         "Rpc: Assertions Node TimeSeries",
         "Security: Assertions Cli Client Drivers Gateway Hosting Http KeyValue Node Rpc Sentinel TimeSeries",
         "Sentinel: Node",
         "Sharding: Admin Assertions Backup Cli Client ControlPlane Gateway KeyValue KeyValue.Engine Node "
             + "Replication Sentinel Simulator TimeSeries",
-        "Storage: Assertions Backup KeyValue.Engine Node TimeSeries",
+        "Storage: Assertions KeyValue.Engine Node TimeSeries",
         "TimeSeries: Backup Cli Gateway Node Simulator",
         "Storage.Files: Assertions Backup Consensus KeyValue.Engine Node Storage TimeSeries",
         "Wire: Cli Drivers Gateway Hosting KeyValue KeyValue.Engine",

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Sockets;
 using Trefoil.Cluster.Failover.Clusters;
@@ -13,14 +14,14 @@ internal sealed class RegisterLoad : IDisposable
     /// <summary>Each client may write one register at a new primary before it knows of the change: with fewer clients than this, one is surely read first.</summary>
     public const int Registers = 4;
 
-    private static readonly TimeSpan SlowestPause = TimeSpan.FromMilliseconds(20);
-
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _threads = [];
     private readonly List<LoadClient> _clients = [];
     private readonly Lock _lock = new();
     private readonly List<(string Key, RegisterOperation Operation)> _operations = []; // under _lock
-    private readonly ClusterMap _map;
+    private readonly ConcurrentDictionary<int, long> _lastWrites = [];
+    private readonly TimeSpan _slowestPause = TimeSpan.FromMilliseconds(20);
+    private readonly ClusterMap? _map;
     private readonly string _tag;
     private readonly int _slot;
     private long _value;
@@ -34,13 +35,18 @@ internal sealed class RegisterLoad : IDisposable
         for (var i = 0; ; i++)
         {
             _tag = $"register{i}";
-            _slot = HashSlot.Of(System.Text.Encoding.ASCII.GetBytes(_tag));
+            _slot = SlotOf(_tag);
             if (_map.OwnerOf(_slot) == cluster.At(node))
             {
                 break;
             }
         }
     }
+
+    /// <summary>Registers with this hash tag, for <see cref="StartBeside"/>.</summary>
+    public RegisterLoad(string tag, TimeSpan slowestPause) => (_tag, _slot, _slowestPause) = (tag, SlotOf(tag), slowestPause);
+
+    public int Slot => _slot;
 
     /// <summary>Who acknowledged writes, and when.</summary>
     public ShardHistory Writes { get; } = new(0);
@@ -49,15 +55,21 @@ internal sealed class RegisterLoad : IDisposable
     public void Start(int clients, Func<Socket> makeSocket, HostPort? pinned = null)
     {
         // Clients of different networks must not teach each other a map: what one reaches the other may not.
-        var map = pinned is null ? _map : new ClusterMap([pinned.Value], makeSocket, new LoadOptions());
+        var map = pinned is null ? _map! : new ClusterMap([pinned.Value], makeSocket, new LoadOptions());
         for (var i = 0; i < clients; i++)
         {
-            var number = _clients.Count;
-            var client = new LoadClient(map, makeSocket, pinned, new LoadOptions(), _stop.Token) { Failed = Writes.Fail };
-            _clients.Add(client);
-            _threads.Add(Task.Factory.StartNew(() => Work(client, number), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+            Start(map, makeSocket, pinned);
         }
     }
+
+    /// <summary>Adds a client that sends its commands to one node, or else learns the slots only from that node.</summary>
+    public void StartBeside(HostPort node, Func<Socket> makeSocket, bool followsRedirects) =>
+        Start(new ClusterMap([node], makeSocket, new LoadOptions()), makeSocket, followsRedirects ? null : node);
+
+    public static int SlotOf(string tag) => HashSlot.Of(System.Text.Encoding.ASCII.GetBytes(tag));
+
+    /// <summary>When a client, counted from 0, sent its last write that was acknowledged.</summary>
+    public long LastWriteOf(int client) => _lastWrites.GetValueOrDefault(client);
 
     /// <summary>Returns once so many writes that were sent from now on were acknowledged.</summary>
     public Task WritesAsync(int count, TimeSpan deadline)
@@ -101,23 +113,33 @@ internal sealed class RegisterLoad : IDisposable
         _stop.Dispose();
     }
 
+    private void Start(ClusterMap map, Func<Socket> makeSocket, HostPort? pinned)
+    {
+        var number = _clients.Count;
+        var client = new LoadClient(map, makeSocket, pinned, new LoadOptions(), _stop.Token) { Failed = Writes.Fail };
+        _clients.Add(client);
+        _threads.Add(Task.Factory.StartNew(
+            () => Work(client, number), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+    }
+
     private void Work(LoadClient client, int number)
     {
         var random = new Random(number);
         string[] keys = [.. Enumerable.Range(0, Registers).Select(register => $"{{{_tag}}}:{register}")];
-        HostPort? served = null;
+        (HostPort Node, bool WasDone) served = default;
         while (!_stop.IsCancellationRequested)
         {
             var key = keys[random.Next(Registers)];
             var answer = random.Next(2) == 0 ? Write(client, number, key) : Read(client, number, key);
-            if (answer.Outcome == Outcome.Done && answer.Node != served)
+            var (before, isDone) = (served, answer.Outcome == Outcome.Done);
+            served = (answer.Node, isDone);
+            if (isDone && served != before)
             {
                 // What a failover lost shows only until the register is written again.
-                served = answer.Node;
                 Array.ForEach(keys, each => Read(client, number, each));
             }
 
-            _stop.Token.WaitHandle.WaitOne(random.Next((int)SlowestPause.TotalMilliseconds));
+            _stop.Token.WaitHandle.WaitOne(random.Next((int)_slowestPause.TotalMilliseconds));
         }
     }
 
@@ -128,6 +150,7 @@ internal sealed class RegisterLoad : IDisposable
         if (answer.Outcome == Outcome.Done)
         {
             Writes.Acknowledge(answer);
+            _lastWrites[number] = answer.Call;
         }
 
         if (answer.Outcome != Outcome.NotDone)

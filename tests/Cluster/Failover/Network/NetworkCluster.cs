@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Trefoil.Cli.Local;
 using Trefoil.Cluster.Failover.Clusters;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Machines;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Planning;
 using Xunit;
@@ -16,6 +17,7 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
 
     private readonly ChildProcess?[] _processes;
     private readonly ShardPlan _plan;
+    private readonly List<LoopDisk> _disks = [];
 
     private readonly bool _isRedis;
 
@@ -28,6 +30,12 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
     private static string Managed => "Trefoil, managed";
 
     public string Name { get; }
+
+    /// <summary>The nodes whose last process has ended.</summary>
+    public IEnumerable<int> EndedNodes => Enumerable.Range(1, _plan.Nodes).Where(node => _processes[node - 1]!.HasExited);
+
+    /// <summary>Further flags of a managed cluster's nodes.</summary>
+    private string[] Flags { get; set; } = [];
 
     public IReadOnlyList<HostPort> Addresses => [.. Enumerable.Range(1, _plan.Nodes).Select(i => new HostPort(NetworkLab.AddressOf(i), Port))];
 
@@ -43,6 +51,18 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
     public static Task<NetworkCluster> ManagedUpAsync() =>
         UpAsync(new ShardPlan(3, 2), Managed, isRedis: false, _ => Task.CompletedTask);
 
+    /// <summary>A managed cluster in which each node has a <see cref="LoopDisk"/>.</summary>
+    public static Task<NetworkCluster> OnDisksUpAsync(int nodes, string[] flags) =>
+        UpAsync(new ShardPlan(nodes, nodes - 1), Managed, isRedis: false, _ => Task.CompletedTask, async cluster =>
+        {
+            cluster.Flags = flags;
+            await LoopDisk.RemoveAbandonedAsync();
+            foreach (var node in Enumerable.Range(1, nodes))
+            {
+                cluster._disks.Add(await LoopDisk.CreateAsync(Path.Combine(cluster.NodeDirectory(node), "data")));
+            }
+        });
+
     /// <summary>Six redis-servers in their place.</summary>
     public static Task<NetworkCluster> RedisUpAsync() =>
         UpAsync(new ShardPlan(6, 1), $"Redis 7.0.15, cluster-node-timeout {RedisCluster.NodeTimeoutMs}", isRedis: true, async cluster =>
@@ -51,12 +71,14 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
                 "ip", ["netns", "exec", cluster.Lab.NameOf(0), "redis-cli", "--cluster", "create", .. cluster.Addresses.Select(a => a.ToString()), "--cluster-replicas", "1", "--cluster-yes"])).Ok();
         });
 
-    private static async Task<NetworkCluster> UpAsync(ShardPlan plan, string name, bool isRedis, Func<NetworkCluster, Task> form)
+    private static async Task<NetworkCluster> UpAsync(
+        ShardPlan plan, string name, bool isRedis, Func<NetworkCluster, Task> form, Func<NetworkCluster, Task>? prepare = null)
     {
         var lab = await NetworkLab.CreateAsync(plan.Nodes + 1);
         var cluster = new NetworkCluster(lab, plan, name, isRedis);
         try
         {
+            await (prepare?.Invoke(cluster) ?? Task.CompletedTask);
             await Task.WhenAll(Enumerable.Range(1, plan.Nodes).Select(cluster.StartAsync));
             await form(cluster);
             await cluster.SettledAsync();
@@ -70,6 +92,23 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
     }
 
     public int Pid(int node) => _processes[node - 1]!.Pid;
+
+    public LoopDisk DiskOf(int node) => _disks[node - 1];
+
+    public void Kill(int node)
+    {
+        Assert.False(_processes[node - 1]!.HasExited, $"node {node} ended by itself");
+        _processes[node - 1]!.Kill();
+    }
+
+    /// <summary>The node that holds a slot's primary, in the first node's topology. The cluster need not be settled.</summary>
+    public async Task<int> PrimaryOfAsync(int slot)
+    {
+        var (topology, _) = await Eventually.See(
+            "the topology", $"an owner of slot {slot}", () => Settled.InspectAsync([.. Probes]),
+            seen => seen.Topology.OwnerOf(slot) is not null, DefaultDeadline);
+        return this.NodeAt(new HostPort(topology.OwnerOf(slot)!.Endpoints.Host, Port));
+    }
 
     public Task SettledAsync() => _isRedis ? RedisCluster.ReplicasSyncedAsync(this, null) : base.SettledAsync();
 
@@ -87,7 +126,9 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
 
     public async ValueTask DisposeAsync()
     {
+        _disks.ForEach(disk => disk.Thaw());
         Array.ForEach(_processes, process => process?.Dispose());
+        await Task.WhenAll(_disks.Select(disk => disk.DisposeAsync().AsTask()));
         await Lab.DisposeAsync();
         Remove();
     }
@@ -101,7 +142,7 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
         : Name == Managed ?
         [
             Tool.Trefoil, "start", "--data-dir", Path.Combine(directory, "data"), "--bind", "0.0.0.0", "--insecure",
-            "--seeds", string.Join(',', Addresses), "--stop-with-stdin",
+            "--seeds", string.Join(',', Addresses), "--stop-with-stdin", .. Flags,
         ]
         :
         [

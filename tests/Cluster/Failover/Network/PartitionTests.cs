@@ -24,6 +24,7 @@ public sealed class PartitionTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public Task A_primary_cut_off_from_everyone_but_its_own_clients_acknowledges_nothing_once_another_does() =>
         BreakAsync("isolated primary", (cluster, primary) => cluster.Lab.IsolateAsync(primary));
 

@@ -12,6 +12,9 @@ namespace Trefoil.Unit.KeyValue.Relay;
 /// <summary>The relay with broken links and hung disks: real sockets, and scripted knowledge of the faults.</summary>
 public sealed class DetourTests : IDisposable
 {
+    private static KeyReadiness ReadinessOf(KeyValueServer server, bool isInDoubt, TimeSpan tolerance) =>
+        new(server.Primary, server.TcpDialer(), server.Guard.Access, server.Time, () => isInDoubt) { Tolerance = tolerance };
+
     private static readonly TimeSpan Deadline = StandaloneNodes.Deadline;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-detour-").FullName;
@@ -108,8 +111,7 @@ public sealed class DetourTests : IDisposable
     {
         // Below the feature level of detours, one broken link leaves no path.
         await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: isIsolated);
-        await using var readiness =
-            new KeyReadiness(nodes[1].Server.Member, nodes[1].Server.Primary, () => false) { Tolerance = Deadline };
+        await using var readiness = ReadinessOf(nodes[1].Server, isInDoubt: false, Deadline);
         Cut(nodes[1], from: isIsolated ? [0, 2] : [0]);
         using var client = await nodes[1].ConnectAsync();
 
@@ -141,12 +143,8 @@ public sealed class DetourTests : IDisposable
     public async Task A_node_is_unready_once_a_doubted_primary_has_not_served_for_a_while()
     {
         await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: true);
-        await using var patient =
-            new KeyReadiness(nodes[1].Server.Member, nodes[1].Server.Primary, () => true) { Tolerance = 2 * Deadline };
-        await using var readiness =
-            new KeyReadiness(
-                nodes[1].Server.Member, nodes[1].Server.Primary, () => true)
-            { Tolerance = TimeSpan.FromSeconds(1) };
+        await using var patient = ReadinessOf(nodes[1].Server, isInDoubt: true, 2 * Deadline);
+        await using var readiness = ReadinessOf(nodes[1].Server, isInDoubt: true, TimeSpan.FromSeconds(1));
         Cut(nodes[1], from: 0);
         nodes[0].Server.Gate.Close();
         readiness.Start();

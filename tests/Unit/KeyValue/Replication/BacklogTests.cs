@@ -41,6 +41,17 @@ public sealed class BacklogTests
         }
     }
 
+    [Theory]
+    [InlineData(Framed)]
+    [InlineData(int.MaxValue)]
+    public void A_cursor_outside_its_record_reads_nothing(int offset)
+    {
+        var (cursor, read) = (new LogCursor(3, offset), new ByteWriter());
+
+        Assert.Equal(cursor, Filled(1, 10, limit: 1 << 20).Read(cursor, 7, 1 << 20, read));
+        Assert.Equal(0, read.Length);
+    }
+
     [Fact]
     public void Nothing_beyond_the_last_record_asked_for_is_given()
     {

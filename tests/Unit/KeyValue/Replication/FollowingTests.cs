@@ -95,14 +95,14 @@ public sealed class FollowingTests
     public void A_record_that_is_not_the_next_one_and_one_of_an_unknown_kind_are_not_taken()
     {
         using var copy = Copy.Open(new MemoryDisk());
-        Assert.Throws<InvalidOperationException>(() => copy.Replica.Append(2, [1, 0, 5, 2, 65]));
+        Assert.Throws<InvariantViolation>(() => copy.Replica.Append(2, [1, 0, 5, 2, 65]));
         Assert.False(copy.Replica.Append(1, [1, 0, 200, 2, 65]));
         Assert.Equal("effect kind 200", ((IReplicatedLog)copy.Replica).Refused);
         Assert.False(copy.Replica.Append(1, [253, 255]));
         Assert.Equal("record type 65533", ((IReplicatedLog)copy.Replica).Refused);
         Assert.Equal(0UL, copy.Replica.LastLsn);
         copy.Lead(Cluster, 1);
-        Assert.Throws<InvalidOperationException>(() => copy.Replica.Append(2, [1, 0, 5, 2, 65]));
+        Assert.Throws<InvariantViolation>(() => copy.Replica.Append(2, [1, 0, 5, 2, 65]));
     }
 
     [Fact]

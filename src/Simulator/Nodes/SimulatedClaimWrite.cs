@@ -1,0 +1,108 @@
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Records;
+using Trefoil.Replication.Merkle;
+
+namespace Trefoil.Simulator.Nodes;
+
+/// <summary>A record that a client sends, with the subject that decides its range.</summary>
+internal sealed record SentRecord(Record Record, byte[] Subject);
+
+/// <summary>One request's <see cref="ClaimWrite"/>, with the world in place of tasks and gRPC.</summary>
+internal sealed class SimulatedClaimWrite
+{
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
+
+    private readonly SimulatedNode _node;
+    private readonly Simulation _world;
+    private readonly List<Part> _parts;
+    private readonly ClaimWrite _write;
+    private bool _isAnswered;
+
+    private SimulatedClaimWrite(SimulatedNode node, List<Part> parts, ClaimWrite write)
+    {
+        _node = node;
+        _world = node.World;
+        _parts = parts;
+        _write = write;
+    }
+
+    /// <summary>Writes the records whose ranges this node owns, if the level can be reached for all of them.</summary>
+    public static void Begin(SimulatedNode node, AckLevel level, IEnumerable<SentRecord> request)
+    {
+        var map = node.Claims.Map;
+        var parts = (
+            from sent in request
+            group sent by map.RangeOf(sent.Subject) into inRange
+            where inRange.Key?.IsOwnedBy(map.Self) == true
+            let write = new RangeWrite(inRange.Key, (_, made) => made.AddRange(inRange.Select(each => each.Record)))
+            select new Part(write, [.. inRange])).ToList();
+        if (parts.Count == 0 || !parts.TrueForAll(part => ReplicatedWriter.CanReach(map, level, part.Write)))
+        {
+            return;
+        }
+
+        List<Record> records = [];
+        parts.ForEach(part => part.Write.Make(static () => default, records));
+        var claimWrite = new ClaimWrite(map, level, parts.ConvertAll(part => part.Write), records);
+        new SimulatedClaimWrite(node, parts, claimWrite).Start(records);
+    }
+
+    private void Start(List<Record> records)
+    {
+        _node.Claims.Hold(records, _ =>
+        {
+            _parts.ForEach(part => part.Holders.Add(_node));
+            Perform(_write.Stored());
+            _node.Claims.After(Deadline, () =>
+            {
+                _write.Expire();
+                Perform([]);
+            });
+        });
+        Perform(_write.Begin());
+    }
+
+    private void Perform(List<ClaimCopy> copies)
+    {
+        copies.ForEach(Send);
+        if (_isAnswered || !_write.IsDecided)
+        {
+            return;
+        }
+
+        _isAnswered = true;
+        foreach (var part in _parts.Where(part => part.Write.IsEnough))
+        {
+            part.Records.ForEach(sent => _world.Claims.Acknowledged(sent.Record, sent.Subject, part.Holders));
+        }
+    }
+
+    private void Send(ClaimCopy copy)
+    {
+        if (_world.NodeAt(copy.To.Rpc.Host) is not { } peer)
+        {
+            _node.Claims.After(TimeSpan.Zero, () => Perform(_write.Answered(copy, isStored: false)));
+            return;
+        }
+
+        var range = copy.Writes[0].Range!;
+        var encoded = copy.Records.Select(record => new ReadOnlyMemory<byte>(RecordCodec.Encode(record))).ToList();
+        _node.Claims.Ask(peer, new SyncRequest.StoreRecords(new SetName(range.Id, range.Generation), encoded), answer =>
+        {
+            var isStored = answer is SyncAnswer.Stored { Errors.Count: 0 };
+            foreach (var part in _parts.Where(part => isStored && copy.Writes.Contains(part.Write)))
+            {
+                part.Holders.Add(peer);
+            }
+
+            Perform(_write.Answered(copy, isStored));
+        }, copy.HintFor);
+    }
+
+    /// <summary>The records of one range.</summary>
+    private sealed record Part(RangeWrite Write, List<SentRecord> Records)
+    {
+        /// <summary>The nodes that have them on disk, also those that answer after the client was answered.</summary>
+        public List<SimulatedNode> Holders { get; } = [];
+    }
+}
