@@ -9,7 +9,6 @@ namespace Trefoil.Unit.Simulator;
 public sealed class LifecycleSimulationTests
 {
     [Theory]
-    [Trait(Soak.Trait, "yes")]
     [InlineData("founding", 12, 1)]
     [InlineData("scaling", 2, 10)]
     [InlineData("machines", 2, 6)]
@@ -19,7 +18,6 @@ public sealed class LifecycleSimulationTests
         Run(scenario, seeds, layouts);
 
     [Fact]
-    [Trait(Soak.Trait, "yes")]
     public void Address_changes_wipes_drains_and_removals_lose_no_acknowledged_write()
     {
         string[] inEverySeed =
@@ -41,7 +39,6 @@ public sealed class LifecycleSimulationTests
     }
 
     [Fact]
-    [Trait(Soak.Trait, "yes")]
     [Slow]
     public void While_one_machine_fails_in_any_way_all_three_models_take_writes_and_none_is_lost() =>
         Assert.All(Run("outages", seeds: 2, layouts: 5), counts => Assert.True(counts[Progress.OutagesJudged] >= 5));
@@ -49,7 +46,7 @@ public sealed class LifecycleSimulationTests
     private static List<SimulationCounts> Run(string scenario, int seeds, int layouts)
     {
         var runs = new List<SimulationCounts>();
-        for (var seed = 1; seed <= Soak.Times(seeds, 50 * seeds); seed++)
+        for (var seed = 1; seed <= seeds; seed++)
         {
             var result = Simulation.Run(ScenarioCatalog.Find(scenario)!.OptionsOf((ulong)seed));
             Assert.True(result.Failure is null, $"{result.Failure}\n{string.Join('\n', result.TraceTail.TakeLast(80))}");

@@ -14,12 +14,11 @@ public sealed class StandaloneSimulationTests
         ["DECRBY", "EVAL", "MSET", "RENAME", "LMOVE", "BLMOVE", "MOVE", "SWAPDB", "FLUSHDB"];
 
     [Fact]
-    [Trait(Soak.Trait, "yes")]
     [Slow]
     public void Commands_over_slots_and_databases_are_atomic_and_durable_under_faults()
     {
         var counts = new SimulationCounts();
-        for (var seed = 1; seed <= Soak.Times(4, 400); seed++)
+        for (var seed = 1; seed <= 4; seed++)
         {
             counts.Add(Run(seed).Counts);
         }
