@@ -78,8 +78,11 @@ internal static class FeatureLevel
     /// <summary>The index of contested subjects in the assertion store, and the route that reads it.</summary>
     public const int ContestedIndex = 3;
 
+    /// <summary>The messages that rewind a replica's diverged log, and that stream a full copy of keys.</summary>
+    public const int KeyRecovery = 4;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Newest = 3;
+    public const int Newest = 4;
 
     public static int Of(Topology topology) => Parse(topology.SettingOf(Key));
 

@@ -1,3 +1,5 @@
+using Trefoil.Sharding.Copies;
+
 namespace Trefoil.Node.Lifetime;
 
 /// <summary>One of a node's three data models, as <see cref="NodeHost"/> runs it.</summary>
@@ -12,4 +14,7 @@ internal interface IDataModel
 
     /// <summary>Hands off data that only this departing node has. Describes what is left; null if nothing.</summary>
     string? Drain();
+
+    /// <summary>The copies that this node lacks and is regaining. Any thread; it must not block.</summary>
+    IEnumerable<CopyProgress> Copies() => [];
 }
