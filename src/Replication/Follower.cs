@@ -4,7 +4,7 @@ namespace Trefoil.Replication;
 
 /// <summary>What a primary knows of another node of its shard, for one epoch.</summary>
 /// <remarks>Next ≤ Sent. What lies between is on its way, message by message, in <see cref="InFlight"/>.</remarks>
-internal sealed class Follower(NodeId id, TimeSpan now)
+internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config)
 {
     public NodeId Id => id;
 
@@ -61,6 +61,15 @@ internal sealed class Follower(NodeId id, TimeSpan now)
 
     public long PartsAcked { get; set; }
 
+    /// <summary>Parts that are on their way: the offset behind each, its bytes, and when it left.</summary>
+    public Queue<(long End, int Bytes, TimeSpan SentAt)> PartsInFlight { get; } = new();
+
+    /// <summary>Limits a streamed snapshot, and the records for a follower outside the replica set.</summary>
+    public SendWindow Window { get; } = new(config);
+
+    /// <summary>Its log has diverged after this LSN, and it is told to rewind. Its state is unknown meanwhile.</summary>
+    public ulong? RewindsTo { get; set; }
+
     /// <summary>In this epoch it has been outside the replica set, or has restarted.</summary>
     public bool HasReturned { get; set; }
 
@@ -72,6 +81,16 @@ internal sealed class Follower(NodeId id, TimeSpan now)
 
     /// <summary>It holds a state that counts.</summary>
     public bool Counts => State == FollowerState.Online && Received >= Consistent;
+
+    /// <summary>The oldest record that it may need, also after a power failure; 0 if nobody knows.</summary>
+    public ulong OldestNeeded => this switch
+    {
+        { Transfer.Ready: true } => Transfer.CoveredLsn + 1,
+        { RewindsTo: { } shared } => shared + 1,
+        { State: FollowerState.Online } => Durable > 0 ? Durable + 1 : Next.Lsn,
+        { State: FollowerState.Unknown } => 0,
+        _ => ulong.MaxValue,
+    };
 
     /// <summary>The end of what it holds, 0 while that does not count.</summary>
     public ulong Position(AckKind kind) =>
@@ -112,8 +131,15 @@ internal sealed class Follower(NodeId id, TimeSpan now)
         InFlightBytes = 0;
     }
 
+    /// <summary>Sends a snapshot's parts from this offset on.</summary>
+    public void SendPartsFrom(long offset)
+    {
+        PartsSent = PartsAcked = offset;
+        PartsInFlight.Clear();
+    }
+
     /// <summary>Another removal from the set: the next return waits twice as long.</summary>
-    public void Removed(TimeSpan now, ReplicationConfig config)
+    public void Removed(TimeSpan now)
     {
         Removals = Removals > 0 && now - RemovedAt < config.ForgetRemovals ? Removals + 1 : 1;
         RemovedAt = now;

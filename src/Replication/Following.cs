@@ -50,21 +50,38 @@ internal sealed class Following(NodeId primary, ulong epoch)
 
     public Receiving? Receiving { get; set; }
 
+    /// <summary>A rewind has failed, and no snapshot has been installed since.</summary>
+    public bool CannotRewind { get; set; }
+
+    /// <summary>See <see cref="Regaining.Restarts"/>.</summary>
+    public int Restarts { get; set; }
+
+    /// <summary>See <see cref="Regaining.Failure"/>.</summary>
+    public string? Failure { get; set; }
+
+    /// <summary>At the last heartbeat it lacked records that the primary had at the one before.</summary>
+    public bool IsBehind { get; set; } = true;
+
+    /// <summary>What it has appended since it fell behind.</summary>
+    public (long Records, long Bytes) Taken { get; set; }
+
     public bool IsAlive(TimeSpan now, TimeSpan timeout) => Linked && LastHeard is { } heard && now - heard <= timeout;
 }
 
 /// <summary>A snapshot on its way here.</summary>
 /// <param name="transfer">The primary's number of it.</param>
 /// <param name="local">This node's: two primaries may use the same numbers.</param>
-/// <param name="length">Bytes in all.</param>
 /// <param name="shared">How far the two logs agree, plus one; 0: nobody knows.</param>
-internal sealed class Receiving(ulong transfer, ulong local, long length, ulong shared)
+internal sealed class Receiving(ulong transfer, ulong local, ulong shared)
 {
     public ulong Transfer => transfer;
 
     public ulong Local => local;
 
-    public long Length => length;
+    /// <summary>Bytes in all.</summary>
+    public long Length { get; set; }
+
+    public bool IsLengthEstimated { get; set; } = true;
 
     public ulong Shared => shared;
 

@@ -36,6 +36,9 @@ public interface IReplicatedLog
     /// </summary>
     ulong ConsistentLsn { get; }
 
+    /// <summary>Null for a log that ships only from memory, and only replaces a diverged log whole.</summary>
+    internal IRecoverableLog? Recovery => null;
+
     /// <summary>The epochs of this log.</summary>
     EpochHistory History { get; }
 
@@ -99,7 +102,7 @@ public interface IReplicatedLog
     void Receive(ulong transfer, long offset, ReadOnlySpan<byte> part);
 
     /// <summary>
-    /// Checks what was received, loads it aside, swaps it in whole and lets the log start over behind it; answered by
+    /// Checks what was received, loads it in place of the state and lets the log start over behind it; answered by
     /// <see cref="ReplicaInput.Installed"/>. Nothing is appended in between.
     /// </summary>
     void Install(ulong transfer);

@@ -67,6 +67,9 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn)
 
     public bool Serving { get; set; }
 
+    /// <summary>The gate is open although the epoch is not acknowledged yet, for reads of what is known to be.</summary>
+    public bool ReadsOnly { get; set; }
+
     public List<Proposal> Proposals { get; } = [];
 
     public TimeSpan ProposeAfter { get; set; }

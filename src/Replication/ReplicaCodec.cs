@@ -20,6 +20,9 @@ public static class ReplicaCodec
     private const byte HandOverAnswer = 0x88;
     private const byte StampedHeartbeat = 0x89;
     private const byte StampedAck = 0x8A;
+    private const byte Rewind = 0x8B;
+    private const byte HelloForSnapshot = 0x8C;
+    private const byte StreamedPart = 0x8D;
 
     /// <summary>Appends the message.</summary>
     public static void Write(ByteWriter writer, ReplicaMessage message)
@@ -29,8 +32,12 @@ public static class ReplicaCodec
         switch (message)
         {
             case ReplicaMessage.Hello m:
-                Varints(writer, Hello, m.Epoch, m.Session, m.LastLsn, m.ConsistentLsn);
+                Varints(
+                    writer, m.WantsSnapshot ? HelloForSnapshot : Hello, m.Epoch, m.Session, m.LastLsn, m.ConsistentLsn);
                 m.History.Write(writer);
+                break;
+            case ReplicaMessage.Rewind m:
+                Varints(writer, Rewind, m.Epoch, m.Session, m.Lsn);
                 break;
             case ReplicaMessage.Records m:
                 Varints(writer, Records, m.Epoch, m.Session, m.From.Lsn, (ulong)m.From.Offset);
@@ -47,7 +54,9 @@ public static class ReplicaCodec
                 WriteStamp(writer, m.Stamp);
                 break;
             case ReplicaMessage.SnapshotPart m:
-                Varints(writer, SnapshotPart, m.Epoch, m.Session, m.Transfer, (ulong)m.Length, m.Shared, (ulong)m.Offset);
+                Varints(
+                    writer, m.IsLengthEstimated ? StreamedPart : SnapshotPart, m.Epoch, m.Session, m.Transfer,
+                    (ulong)m.Length, m.Shared, (ulong)m.Offset);
                 writer.Raw(m.Bytes.Span);
                 break;
             case ReplicaMessage.SnapshotAck m:
@@ -76,8 +85,10 @@ public static class ReplicaCodec
         var kind = reader.Byte();
         ReplicaMessage? message = kind switch
         {
-            Hello => new ReplicaMessage.Hello(
-                reader.Varint(), reader.Varint(), reader.Varint(), reader.Varint(), EpochHistory.Read(ref reader)),
+            Hello or HelloForSnapshot => new ReplicaMessage.Hello(
+                reader.Varint(), reader.Varint(), reader.Varint(), reader.Varint(), EpochHistory.Read(ref reader))
+            { WantsSnapshot = kind == HelloForSnapshot },
+            Rewind => new ReplicaMessage.Rewind(reader.Varint(), reader.Varint(), reader.Varint()),
             Records => new ReplicaMessage.Records(reader.Varint(), reader.Varint(), Cursor(ref reader), Rest(ref reader, bytes)),
             Heartbeat or StampedHeartbeat => new ReplicaMessage.Heartbeat(
                 reader.Varint(), reader.Varint(), reader.Varint(), reader.Varint())
@@ -85,8 +96,9 @@ public static class ReplicaCodec
             Ack or StampedAck => new ReplicaMessage.Ack(
                 reader.Varint(), reader.Varint(), Cursor(ref reader), reader.Varint(), reader.Varint(), reader.Varint())
             { Stamp = kind == Ack ? 0 : ReadStamp(ref reader) },
-            SnapshotPart => new ReplicaMessage.SnapshotPart(
-                reader.Varint(), reader.Varint(), reader.Varint(), Offset(ref reader), reader.Varint(), Offset(ref reader), Rest(ref reader, bytes)),
+            SnapshotPart or StreamedPart => new ReplicaMessage.SnapshotPart(
+                reader.Varint(), reader.Varint(), reader.Varint(), Offset(ref reader), reader.Varint(), Offset(ref reader), Rest(ref reader, bytes))
+            { IsLengthEstimated = kind == StreamedPart },
             SnapshotAck => new ReplicaMessage.SnapshotAck(reader.Varint(), reader.Varint(), reader.Varint(), Offset(ref reader)),
             Refused => new ReplicaMessage.Refused(reader.Varint()),
             HandOverRequest => new ReplicaMessage.HandOverRequest(reader.Varint(), reader.Varint()),

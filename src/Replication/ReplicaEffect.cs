@@ -17,7 +17,8 @@ public abstract record ReplicaEffect
     /// of mode may lower it from there.</summary>
     public sealed record Acked(ulong Lsn) : ReplicaEffect;
 
-    /// <summary>Open or close the gate: this node is the primary of this epoch, which its set has acknowledged. The lease is another matter.</summary>
+    /// <summary>Open or close the gate: this node is the primary of this epoch, which its set has acknowledged, or
+    /// cannot for lack of copies. The lease is another matter.</summary>
     public sealed record Serve(bool On, ulong Epoch) : ReplicaEffect;
 
     /// <summary>Replies that are made before this time are fresh. It may be earlier than the last one.</summary>
@@ -79,4 +80,5 @@ public enum ReplicaEvent : byte
     HandOver,
     Malformed,
     Dropped,
+    Rewound,
 }

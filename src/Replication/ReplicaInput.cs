@@ -34,8 +34,13 @@ public abstract record ReplicaInput
     /// <param name="Length">Bytes.</param>
     public sealed record SnapshotMade(ulong Transfer, bool Ok, ulong CoveredLsn, ulong ConsistentLsn, long Length) : ReplicaInput;
 
-    /// <summary>The answer to <see cref="IReplicatedLog.Install"/>; if not ok, log and state are what they were.</summary>
-    public sealed record Installed(ulong Transfer, bool Ok) : ReplicaInput;
+    /// <summary>The answer to <see cref="IReplicatedLog.Install"/>; if not ok, log and state are what they were, or
+    /// both empty if they were on no disk.</summary>
+    public sealed record Installed(ulong Transfer, bool Ok) : ReplicaInput
+    {
+        /// <summary>Why it is not ok, for the operator.</summary>
+        internal string? Problem { get; init; }
+    }
 
     /// <summary>A connection to this node was refused or could not be made.</summary>
     public sealed record Unreachable(NodeId Node) : ReplicaInput;
@@ -58,11 +63,15 @@ public abstract record ReplicaInput
         /// <summary>The cluster's feature level has promises.</summary>
         internal bool HasPromises { get; init; }
 
+        /// <summary>The cluster's feature level has rewinds and streamed snapshots.</summary>
+        internal bool HasRecovery { get; init; }
+
         internal static Settings Of(Topology topology) =>
             new(topology.SettingOf(PortableSettings.AckKey) == "durable" ? AckKind.Durable : AckKind.Received)
             {
                 KeepsMark = FeatureLevel.Of(topology) >= FeatureLevel.Witnesses,
                 HasPromises = FeatureLevel.Of(topology) >= FeatureLevel.Promises,
+                HasRecovery = FeatureLevel.Of(topology) >= FeatureLevel.KeyRecovery,
             };
     }
 }

@@ -9,7 +9,14 @@ namespace Trefoil.Replication;
 public abstract record ReplicaMessage(ulong Epoch)
 {
     /// <summary>Follower: this is my log. Repeated until something comes back under its session.</summary>
-    public sealed record Hello(ulong Epoch, ulong Session, ulong LastLsn, ulong ConsistentLsn, EpochHistory History) : ReplicaMessage(Epoch);
+    public sealed record Hello(ulong Epoch, ulong Session, ulong LastLsn, ulong ConsistentLsn, EpochHistory History) : ReplicaMessage(Epoch)
+    {
+        /// <summary>It is receiving a snapshot, or cannot rewind its log, so nothing but a snapshot helps it.</summary>
+        internal bool WantsSnapshot { get; init; }
+    }
+
+    /// <summary>Primary: your log is mine only up to here. Undo the rest and say hello again. Repeated until then.</summary>
+    internal sealed record Rewind(ulong Epoch, ulong Session, ulong Lsn) : ReplicaMessage(Epoch);
 
     /// <summary>Primary: framed records from a cursor on. The bytes may begin and end inside a record.</summary>
     public sealed record Records(ulong Epoch, ulong Session, LogCursor From, ReadOnlyMemory<byte> Bytes) : ReplicaMessage(Epoch);
@@ -38,7 +45,11 @@ public abstract record ReplicaMessage(ulong Epoch)
     /// <param name="Offset">Where the bytes belong.</param>
     /// <param name="Bytes">They.</param>
     public sealed record SnapshotPart(
-        ulong Epoch, ulong Session, ulong Transfer, long Length, ulong Shared, long Offset, ReadOnlyMemory<byte> Bytes) : ReplicaMessage(Epoch);
+        ulong Epoch, ulong Session, ulong Transfer, long Length, ulong Shared, long Offset, ReadOnlyMemory<byte> Bytes) : ReplicaMessage(Epoch)
+    {
+        /// <summary>The snapshot is still being made. A later part has the true <see cref="Length"/>.</summary>
+        internal bool IsLengthEstimated { get; init; }
+    }
 
     /// <summary>Follower: of this transfer I have everything up to here.</summary>
     public sealed record SnapshotAck(ulong Epoch, ulong Session, ulong Transfer, long Offset) : ReplicaMessage(Epoch);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.Replication;
 
@@ -38,6 +39,7 @@ public sealed partial class ReplicaNode
         follow.NextLsn = _log.LastLsn + 1;
         (follow.ToldHeld, follow.ToldDurable) = (0, 0);
         follow.AckDue = false;
+        (follow.IsBehind, follow.Taken) = (true, default);
         follow.Partial.Clear();
     }
 
@@ -64,17 +66,20 @@ public sealed partial class ReplicaNode
         switch (message)
         {
             case ReplicaMessage.Heartbeat heartbeat:
-                (follow.PrimaryLsn, follow.AckedLsn) = (heartbeat.LastLsn, heartbeat.AckedLsn);
-                _own.HeardPrimary(follow.Session, heartbeat.LastLsn);
-                _promises.Give(follow, heartbeat.Stamp, _now);
-                follow.AckDue = true;
+                TakeHeartbeat(follow, heartbeat);
+                break;
+            case ReplicaMessage.Rewind rewind:
+                BeginRewind(follow, rewind.Lsn, effects);
                 break;
             case ReplicaMessage.Records records when follow.Receiving is null && _installing is null && _log.HasRoom:
                 var next = follow.NextLsn;
                 if (TakeRecords(follow, records, effects))
                 {
-                    // New records are acknowledged when they count, which may take a sync.
-                    follow.AckDue |= _own.CountsUnsynced || follow.NextLsn == next;
+                    // New records are acknowledged when they count, which may take a sync. Old ones open the window.
+                    var isCatchingUp = _hasRecovery && follow.IsBehind;
+                    follow.AckDue |= _own.CountsUnsynced || follow.NextLsn == next || isCatchingUp;
+                    follow.Taken = (
+                        follow.Taken.Records + (long)(follow.NextLsn - next), follow.Taken.Bytes + records.Bytes.Length);
                 }
                 else
                 {
@@ -90,8 +95,26 @@ public sealed partial class ReplicaNode
         }
     }
 
+    private void TakeHeartbeat(Following follow, ReplicaMessage.Heartbeat heartbeat)
+    {
+        var isPrefix = _installing is null && _log.History.LastEpoch(_cluster) == follow.Epoch;
+        follow.IsBehind = !isPrefix || follow.NextLsn <= (follow.PrimaryLsn > 0 ? follow.PrimaryLsn : heartbeat.LastLsn);
+        follow.Taken = follow.IsBehind ? follow.Taken : default;
+        (follow.PrimaryLsn, follow.AckedLsn) = (heartbeat.LastLsn, heartbeat.AckedLsn);
+        var isEpochAcked = isPrefix && heartbeat.AckedLsn >= _log.History.Entries[^1].FirstLsn;
+        if (isEpochAcked && _view!.Mode != ReplicationMode.Asynchronous)
+        {
+            _knownAcked = Math.Max(_knownAcked, Math.Min(heartbeat.AckedLsn, _log.LastLsn));
+        }
+
+        _own.HeardPrimary(follow.Session, heartbeat.LastLsn);
+        _promises.Give(follow, heartbeat.Stamp, _now);
+        follow.AckDue = true;
+    }
+
     private static ulong SessionOf(ReplicaMessage message) => message switch
     {
+        ReplicaMessage.Rewind m => m.Session,
         ReplicaMessage.Heartbeat m => m.Session,
         ReplicaMessage.Records m => m.Session,
         ReplicaMessage.SnapshotPart m => m.Session,
@@ -269,7 +292,7 @@ public sealed partial class ReplicaNode
 
         if (due && follow.Linked && !follow.IsAlive(_now, _config.LinkTimeout))
         {
-            OpenSession(follow, _now); // One of the two may have forgotten what was said.
+            Relink(follow);
         }
 
         if (!follow.Linked)
@@ -280,6 +303,19 @@ public sealed partial class ReplicaNode
             || (follow.Receiving is null && (_own.Position > follow.ToldHeld || _log.DurableLsn > follow.ToldDurable)))
         {
             Acknowledge(follow, effects);
+        }
+    }
+
+    /// <summary>One of the two may have forgotten what was said. A snapshot goes on if the primary has not.</summary>
+    private void Relink(Following follow)
+    {
+        if (_hasRecovery && follow.Receiving is not null)
+        {
+            (follow.Linked, follow.HelloAt) = (false, _now);
+        }
+        else
+        {
+            OpenSession(follow, _now);
         }
     }
 
@@ -301,7 +337,10 @@ public sealed partial class ReplicaNode
         follow.HelloAt = _now + _config.HelloRetry;
         effects.Add(new ReplicaEffect.Send(
             follow.Primary,
-            new ReplicaMessage.Hello(follow.Epoch, follow.Session, _log.LastLsn, _log.ConsistentLsn, _log.History)));
+            new ReplicaMessage.Hello(follow.Epoch, follow.Session, _log.LastLsn, _log.ConsistentLsn, _log.History)
+            {
+                WantsSnapshot = follow.CannotRewind || follow.Receiving is not null,
+            }));
     }
 
     private void Acknowledge(Following follow, List<ReplicaEffect> effects)
@@ -319,8 +358,8 @@ public sealed partial class ReplicaNode
         effects.Add(new ReplicaEffect.Send(
             follow.Primary,
             new ReplicaMessage.Ack(
-                follow.Epoch, follow.Session, next, Math.Min(follow.ToldHeld, follow.NextLsn - 1), follow.ToldDurable,
-                _log.ConsistentLsn)
+                follow.Epoch, follow.Session, next, Math.Min(follow.ToldHeld, follow.NextLsn - 1),
+                Math.Min(follow.ToldDurable, follow.NextLsn - 1), _log.ConsistentLsn)
             { Stamp = follow.Stamp }));
         follow.Stamp = 0;
     }

@@ -75,7 +75,7 @@ public sealed partial class ReplicaNode
             _log.DropSnapshot(transfer.Id);
         }
 
-        if (lead.Serving)
+        if (lead.Serving || lead.ReadsOnly)
         {
             effects.Add(new ReplicaEffect.Serve(false, lead.Epoch));
         }
@@ -97,7 +97,7 @@ public sealed partial class ReplicaNode
         {
             if (id != Self && lead.Find(id) is null)
             {
-                lead.Followers.Add(new Follower(id, _now));
+                lead.Followers.Add(new Follower(id, _now, _config));
             }
         }
 
@@ -128,7 +128,7 @@ public sealed partial class ReplicaNode
                 TakeAck(follower, ack, effects);
                 break;
             case ReplicaMessage.SnapshotAck ack when ack.Session == follower.Session:
-                TakePartAck(follower, ack);
+                TakePartAck(lead, follower, ack);
                 break;
         }
     }
@@ -160,14 +160,31 @@ public sealed partial class ReplicaNode
             follower.Next = new LogCursor(hello.LastLsn + 1, 0);
             follower.Rewind(follower.Next);
             (follower.Received, follower.Durable, follower.Consistent) = (hello.LastLsn, 0, hello.ConsistentLsn);
-            follower.State = shared == position && Reaches(hello.LastLsn + 1) ? FollowerState.Online : FollowerState.WaitSnapshot;
-            _syncs = follower.State == FollowerState.Online
-                ? _syncs with { Resumed = _syncs.Resumed + 1 }
-                : _syncs with { NotResumed = _syncs.NotResumed + (position > 0 ? 1 : 0) };
+            var takesRecords = !hello.WantsSnapshot && shared is { } end && Reaches(Math.Min(end, hello.LastLsn) + 1);
+            var mayRewind = takesRecords && _hasRecovery && shared > 0 && shared >= hello.ConsistentLsn;
+            follower.RewindsTo = mayRewind && shared < position ? shared : null;
+            follower.State = takesRecords && shared == position ? FollowerState.Online
+                : follower.RewindsTo is null ? FollowerState.WaitSnapshot
+                : FollowerState.Unknown;
+            _syncs = follower.State switch
+            {
+                FollowerState.Online => _syncs with { Resumed = _syncs.Resumed + 1 },
+                FollowerState.WaitSnapshot when position > 0 => _syncs with { NotResumed = _syncs.NotResumed + 1 },
+                _ => _syncs,
+            };
             Note(ReplicaEvent.Linked, $"{follower.Id} at {hello.LastLsn}, of which {shared?.ToString() ?? "nothing known"} is ours", effects);
         }
 
+        SendHeartbeat(lead, follower, effects);
+    }
+
+    private void SendHeartbeat(Leadership lead, Follower follower, List<ReplicaEffect> effects)
+    {
         effects.Add(new ReplicaEffect.Send(follower.Id, HeartbeatFor(lead, follower)));
+        if (follower.RewindsTo is { } shared)
+        {
+            effects.Add(new ReplicaEffect.Send(follower.Id, new ReplicaMessage.Rewind(lead.Epoch, follower.Session, shared)));
+        }
     }
 
     private void TakeAck(Follower follower, ReplicaMessage.Ack ack, List<ReplicaEffect> effects)
@@ -200,6 +217,7 @@ public sealed partial class ReplicaNode
         {
             follower.InFlightBytes -= oldest.Bytes;
             follower.InFlight.Dequeue();
+            follower.Window.Acknowledged(oldest.Bytes, _now - oldest.SentAt, _config.CatchUpDelay);
             follower.NearUntil = _now - oldest.SentAt < _config.NearRoundTrip ? _now + NearFor : follower.NearUntil;
         }
 
@@ -241,7 +259,7 @@ public sealed partial class ReplicaNode
         if (due && _lead is not null)
         {
             StepDown(lead, effects);
-            if (lead.Serving && lead.ToldPromised <= _now)
+            if ((lead.Serving || lead.ReadsOnly) && lead.ToldPromised <= _now)
             {
                 effects.Add(new ReplicaEffect.Unpromised());
             }
@@ -257,7 +275,7 @@ public sealed partial class ReplicaNode
                 continue;
             }
 
-            effects.Add(new ReplicaEffect.Send(follower.Id, HeartbeatFor(lead, follower)));
+            SendHeartbeat(lead, follower, effects);
             if (_now - follower.ProgressAt < _config.RewindAfter)
             {
                 continue;
@@ -270,7 +288,7 @@ public sealed partial class ReplicaNode
             }
             else if (follower.State == FollowerState.SendSnapshot && follower.PartsSent > follower.PartsAcked)
             {
-                follower.PartsSent = follower.PartsAcked;
+                follower.SendPartsFrom(follower.PartsAcked);
                 (follower.Probing, follower.ProgressAt) = (true, _now);
             }
         }
@@ -285,7 +303,7 @@ public sealed partial class ReplicaNode
 
         if (!Reaches(follower.Sent.Lsn))
         {
-            Note(ReplicaEvent.Snapshot, $"{follower.Id} at {follower.Next} is further behind than the backlog reaches", effects);
+            Note(ReplicaEvent.Snapshot, $"{follower.Id} at {follower.Next} is further behind than the log reaches", effects);
             follower.State = FollowerState.WaitSnapshot;
             return;
         }
@@ -295,13 +313,22 @@ public sealed partial class ReplicaNode
             return;
         }
 
-        var window = follower.Probing ? 1 : _config.WindowMessages;
-        while (follower.InFlight.Count < window && follower.InFlightBytes < _config.WindowBytes)
+        var messages = follower.Probing ? 1 : _config.WindowMessages;
+        var isPaced = _hasRecovery && !IsInSomeSet(lead, follower.Id) && _now - follower.CaughtUpAt > _config.CaughtUpWithin;
+        var (windowBytes, messageBytes) = isPaced
+            ? (follower.Window.Bytes, follower.Window.MessageBytes)
+            : (_config.WindowBytes, _config.MaxMessageBytes);
+        while (follower.InFlight.Count < messages && follower.InFlightBytes < windowBytes)
         {
             if (_shipped.From != follower.Sent || _shipped.To == _shipped.From)
             {
+                if (_log.Recovery?.Prepare(follower.Sent.Lsn) == false)
+                {
+                    return;
+                }
+
                 var start = _writer.Length;
-                var to = _log.Read(follower.Sent, _config.MaxMessageBytes, _writer);
+                var to = _log.Read(follower.Sent, messageBytes, _writer);
                 if (to == follower.Sent)
                 {
                     RefuseCursorOutsideRecord(follower, effects);
@@ -345,14 +372,14 @@ public sealed partial class ReplicaNode
     private ReadOnlyMemory<byte> WrittenSince(int start) =>
         _config.ReusesBuffer ? _writer.WrittenMemory[start..] : _writer.Written[start..].ToArray();
 
-    /// <summary>The oldest record that a follower lacks which takes records and has not fallen silent.</summary>
+    /// <summary>The oldest record in memory that a follower lacks which takes records and has not fallen silent.</summary>
     private ulong OldestNeeded(Leadership lead)
     {
         var oldest = ulong.MaxValue;
         foreach (var follower in lead.Followers)
         {
             if (follower is { State: FollowerState.Online, RefusedAt: null }
-                && _now - follower.LastHeard < _config.RemoveAfterLag)
+                && _now - follower.LastHeard < _config.RemoveAfterLag && follower.Next.Lsn >= _log.FirstLsn)
             {
                 oldest = Math.Min(oldest, follower.Next.Lsn);
             }
@@ -362,7 +389,8 @@ public sealed partial class ReplicaNode
     }
 
     /// <summary>The log still gives what follows the record before <paramref name="lsn"/>.</summary>
-    private bool Reaches(ulong lsn) => lsn >= _log.FirstLsn && lsn <= _log.LastLsn + 1;
+    private bool Reaches(ulong lsn) =>
+        (lsn >= _log.FirstLsn || lsn >= _log.Recovery?.FirstStoredLsn) && lsn <= _log.LastLsn + 1;
 
     private ReplicaMessage.Heartbeat HeartbeatFor(Leadership lead, Follower follower) =>
         new(lead.Epoch, follower.Session, _log.LastLsn, AckedOf(lead)) { Stamp = _promises.Stamp(_now) };

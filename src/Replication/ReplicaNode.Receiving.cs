@@ -1,10 +1,32 @@
 namespace Trefoil.Replication;
 
-/// <content>Replica: taking a snapshot in place of its own log.</content>
+/// <content>Replica: rewinding its log, or taking a snapshot in place of it.</content>
 public sealed partial class ReplicaNode
 {
     /// <summary>While it lasts, nobody knows where this log ends; it outlives the view in which it began.</summary>
-    private (ulong Local, ulong Shared, ulong OpenedAt)? _installing;
+    private (ulong Local, ulong Shared, ulong OpenedAt, bool IsRewind)? _installing;
+
+    /// <summary>The primary has every acknowledged record, so those that it lacks may go (correctness.md, 4).</summary>
+    private void BeginRewind(Following follow, ulong lsn, List<ReplicaEffect> effects)
+    {
+        if (_installing is not null || follow.Receiving is not null)
+        {
+            return;
+        }
+
+        CommitReceived();
+        var hasDiverged = lsn > 0 && lsn < _log.LastLsn && _log.History.LastEpoch(_cluster) != follow.Epoch;
+        if (!hasDiverged || _log.Recovery is not { } recovery)
+        {
+            Refuse($"a log that ends at {_log.LastLsn} cannot have diverged after {lsn}", effects);
+            return;
+        }
+
+        _installing = (NextNumber(), lsn + 1, _log.LastLsn, IsRewind: true);
+        _knownAcked = Math.Min(_knownAcked, lsn);
+        follow.NextLsn = lsn + 1;
+        recovery.Rewind(_installing.Value.Local, lsn);
+    }
 
     private void TakePart(Following follow, ReplicaMessage.SnapshotPart part, List<ReplicaEffect> effects)
     {
@@ -18,12 +40,20 @@ public sealed partial class ReplicaNode
         {
             CommitReceived();
             ClearPartial(follow);
-            receiving = new Receiving(part.Transfer, NextNumber(), part.Length, part.Shared);
+            follow.Restarts += follow.Receiving is null ? 0 : 1;
+            receiving = new Receiving(part.Transfer, NextNumber(), part.Shared);
             follow.Receiving = receiving;
-            Note(ReplicaEvent.Snapshot, $"receiving {part.Length} bytes from {follow.Primary}", effects);
+            var about = part.IsLengthEstimated ? "about " : "";
+            Note(ReplicaEvent.Snapshot, $"receiving {about}{part.Length} bytes from {follow.Primary}", effects);
         }
 
-        if (part.Length != receiving.Length || part.Offset + part.Bytes.Length > receiving.Length)
+        var changesLength = !receiving.IsLengthEstimated && !part.IsLengthEstimated && part.Length != receiving.Length;
+        if (receiving.IsLengthEstimated)
+        {
+            (receiving.Length, receiving.IsLengthEstimated) = (part.Length, part.IsLengthEstimated);
+        }
+
+        if (changesLength || part.Offset + part.Bytes.Length > receiving.Length)
         {
             Refuse($"a part of a snapshot does not fit its length of {receiving.Length}", effects);
             return;
@@ -36,9 +66,10 @@ public sealed partial class ReplicaNode
 
         _log.Receive(receiving.Local, part.Offset, part.Bytes.Span);
         receiving.Offset += part.Bytes.Length;
-        if (receiving.Offset == receiving.Length)
+        if (receiving.Offset == receiving.Length && !receiving.IsLengthEstimated)
         {
-            _installing = (receiving.Local, receiving.Shared, follow.OpenedAt);
+            _installing = (receiving.Local, receiving.Shared, follow.OpenedAt, IsRewind: false);
+            _knownAcked = 0;
             _log.Install(receiving.Local);
         }
     }
@@ -51,24 +82,29 @@ public sealed partial class ReplicaNode
         }
 
         _installing = null;
-        if (!installed.Ok)
+        var problem = installed.Problem ?? "the snapshot could not be read";
+        var (what, detail) = (installed.Ok, install.IsRewind) switch
         {
-            Note(ReplicaEvent.InstallFailed, "the snapshot could not be read; taking another", effects);
-        }
-        else
+            (true, true) => (ReplicaEvent.Rewound, $"from {install.OpenedAt} to {_log.LastLsn}"),
+            (true, false) => (ReplicaEvent.Installed, $"up to {_log.LastLsn}, consistent from {_log.ConsistentLsn}"),
+            (false, true) => (ReplicaEvent.Snapshot, $"the log cannot be rewound, because {problem}"),
+            (false, false) => (ReplicaEvent.InstallFailed, $"{problem}; taking another"),
+        };
+        Note(what, detail, effects);
+        if (installed.Ok && install.Shared > 0 && install.OpenedAt >= install.Shared)
         {
-            Note(ReplicaEvent.Installed, $"up to {_log.LastLsn}, consistent from {_log.ConsistentLsn}", effects);
-            if (install.Shared > 0 && install.OpenedAt >= install.Shared)
-            {
-                var records = install.OpenedAt - (install.Shared - 1);
-                _dropped += records;
-                effects.Add(new ReplicaEffect.Dropped(records));
-            }
+            var records = install.OpenedAt - (install.Shared - 1);
+            _dropped += records;
+            effects.Add(new ReplicaEffect.Dropped(records));
         }
 
         if (_follow is { } follow)
         {
-            OpenSession(follow, installed.Ok ? _now : _now + _config.SnapshotRetry);
+            var isSnapshotLost = !installed.Ok && !install.IsRewind;
+            follow.CannotRewind = !installed.Ok && (install.IsRewind || follow.CannotRewind);
+            follow.Failure = isSnapshotLost ? problem : null;
+            follow.Restarts = 0;
+            OpenSession(follow, isSnapshotLost ? _now + _config.SnapshotRetry : _now);
         }
     }
 }

@@ -36,13 +36,29 @@ public sealed partial class ReplicaNode
         }
 
         var told = held == ulong.MaxValue ? held : lead.Acked;
+        var serves = told >= lead.EpochLsn;
+        var readsOnly = !serves && (lead.ReadsOnly || (_knownAcked > 0 && LacksCopies(lead)));
+        if (lead.Acked >= lead.EpochLsn)
+        {
+            _knownAcked = lead.Acked;
+        }
+
+        // Until the epoch's record is acknowledged, copies of earlier records do not make them safe (Raft, figure 8).
+        told = readsOnly ? _knownAcked : told;
         if (told != lead.ToldAcked)
         {
             lead.ToldAcked = told;
             effects.Add(new ReplicaEffect.Acked(told));
         }
 
-        SetServing(lead, told >= lead.EpochLsn, effects);
+        SetServing(lead, serves, effects);
+        if (readsOnly && !lead.ReadsOnly)
+        {
+            effects.Add(new ReplicaEffect.Serve(true, lead.Epoch));
+            Note(ReplicaEvent.Serving, $"epoch {lead.Epoch}, only reads up to {told} until it has a second copy", effects);
+        }
+
+        lead.ReadsOnly = readsOnly;
     }
 
     private void CountPromises(Leadership lead, List<ReplicaEffect> effects)
@@ -163,7 +179,7 @@ public sealed partial class ReplicaNode
         else if (_now - intended.SentAt >= _config.IntentionTimeout)
         {
             lead.Proposals.Remove(intended);
-            lead.ProposeAfter = _now + _config.HoldOff;
+            lead.ProposeAfter = LacksCopies(lead) ? _now : _now + _config.HoldOff;
         }
     }
 
@@ -204,9 +220,10 @@ public sealed partial class ReplicaNode
         && follower.State is FollowerState.Unknown or FollowerState.Online
         && _now - follower.CaughtUpAt < _config.RemoveAfterLag;
 
+    /// <summary>It has caught up. One that has often been removed must wait, unless no write can be acknowledged without it.</summary>
     private bool MayEnter(Follower follower) =>
         follower.Counts && _now - follower.CaughtUpAt <= _config.CaughtUpWithin && follower.RefusedAt is null
-        && _now >= follower.HoldUntil && _now - follower.LastHeard <= _config.CaughtUpWithin;
+        && _now - follower.LastHeard <= _config.CaughtUpWithin && (_now >= follower.HoldUntil || LacksCopies(_lead!));
 
     /// <summary>A record with a higher version is the outcome of every proposal that compared itself with a lower one.</summary>
     private void ResolveProposals(Leadership lead, ShardView before, ShardView view, List<ReplicaEffect> effects)
@@ -222,7 +239,7 @@ public sealed partial class ReplicaNode
         {
             if (before.ReplicaSet.Contains(follower.Id) && !view.ReplicaSet.Contains(follower.Id))
             {
-                follower.Removed(_now, _config);
+                follower.Removed(_now);
             }
         }
 

@@ -9,14 +9,15 @@ public sealed partial class ReplicaNode
         {
             if (transfer.Ready && !Reaches(transfer.CoveredLsn + 1))
             {
-                Note(ReplicaEvent.SnapshotRestarted, $"the backlog begins at {_log.FirstLsn}, behind the snapshot's {transfer.CoveredLsn}", effects);
+                Note(ReplicaEvent.SnapshotRestarted, $"the log no longer has the records after the snapshot's {transfer.CoveredLsn}", effects);
                 Release(lead, transfer);
             }
         }
 
         foreach (var follower in lead.Followers)
         {
-            if (follower.Transfer is not null && _now - follower.LastHeard > _config.TransferTimeout)
+            var patience = follower.Transfer is { IsStream: true } ? _config.StreamTimeout : _config.TransferTimeout;
+            if (follower.Transfer is not null && _now - follower.LastHeard > patience)
             {
                 (follower.Transfer, follower.State, follower.Session) = (null, FollowerState.Unknown, 0);
             }
@@ -24,7 +25,7 @@ public sealed partial class ReplicaNode
             if (follower.State == FollowerState.WaitSnapshot && follower.Transfer is null && !IsInSomeSet(lead, follower.Id)
                 && _now >= lead.SnapshotAfter && follower.RefusedAt is null && _now - follower.LastHeard <= _config.LinkTimeout)
             {
-                follower.Transfer = TransferFor(lead, effects);
+                follower.Transfer = _hasRecovery ? BeginStream(lead, effects) : TransferFor(lead, effects);
                 StartSending(follower);
             }
         }
@@ -39,10 +40,19 @@ public sealed partial class ReplicaNode
         }
     }
 
-    /// <summary>One that is being made or can still be followed by records, or a new one.</summary>
+    private SnapshotTransfer BeginStream(Leadership lead, List<ReplicaEffect> effects)
+    {
+        var transfer = new SnapshotTransfer(NextNumber()) { IsStream = true, Ready = true };
+        transfer.CoveredLsn = _log.Recovery!.BeginStream(transfer.Id);
+        lead.Transfers.Add(transfer);
+        Note(ReplicaEvent.Snapshot, $"transfer {transfer.Id & uint.MaxValue} begins at {transfer.CoveredLsn}", effects);
+        return transfer;
+    }
+
+    /// <summary>Below the feature level of streams: a file that is being made or can still be followed by records, or a new one.</summary>
     private SnapshotTransfer TransferFor(Leadership lead, List<ReplicaEffect> effects)
     {
-        if (lead.Transfers.Find(known => !known.IsSuspect && (!known.Ready || Reaches(known.CoveredLsn + 1))) is { } shared)
+        if (lead.Transfers.Find(known => known is { IsSuspect: false, IsStream: false } && (!known.Ready || Reaches(known.CoveredLsn + 1))) is { } shared)
         {
             return shared;
         }
@@ -70,6 +80,7 @@ public sealed partial class ReplicaNode
         }
 
         (transfer.Ready, transfer.CoveredLsn, transfer.Length) = (true, made.CoveredLsn, made.Length);
+        transfer.Available = made.Length;
         foreach (var follower in lead.Followers.Where(follower => follower.Transfer == transfer))
         {
             StartSending(follower);
@@ -82,7 +93,8 @@ public sealed partial class ReplicaNode
         {
             follower.State = FollowerState.SendSnapshot;
             _syncs = _syncs with { Full = _syncs.Full + 1 };
-            (follower.PartsSent, follower.PartsAcked, follower.Probing, follower.ProgressAt) = (0, 0, false, _now);
+            follower.SendPartsFrom(0);
+            (follower.Probing, follower.ProgressAt) = (false, _now);
         }
     }
 
@@ -102,16 +114,24 @@ public sealed partial class ReplicaNode
             return;
         }
 
-        var window = follower.Probing ? 1 : _config.WindowBytes;
-        while (follower.PartsSent < transfer.Length && follower.PartsSent - follower.PartsAcked < window)
+        if (transfer.IsStream && !TryAdvance(transfer, follower.PartsAcked))
+        {
+            GiveUp(lead, follower, transfer, effects);
+            return;
+        }
+
+        var (windowBytes, messageBytes) = transfer.IsStream
+            ? (follower.Window.Bytes, follower.Window.MessageBytes)
+            : (_config.WindowBytes, _config.MaxMessageBytes);
+        windowBytes = follower.Probing ? 1 : windowBytes;
+        while (follower.PartsSent < transfer.Available && follower.PartsSent - follower.PartsAcked < windowBytes)
         {
             var start = _writer.Length;
-            var count = _log.ReadSnapshot(transfer.Id, follower.PartsSent, _config.MaxMessageBytes, _writer);
+            var wanted = (int)Math.Min(messageBytes, transfer.Available - follower.PartsSent);
+            var count = _log.ReadSnapshot(transfer.Id, follower.PartsSent, wanted, _writer);
             if (count <= 0)
             {
-                Note(ReplicaEvent.Snapshot, $"transfer {transfer.Id & uint.MaxValue} cannot be read at {follower.PartsSent}", effects);
-                lead.SnapshotAfter = _now + _config.SnapshotRetry;
-                Release(lead, transfer);
+                GiveUp(lead, follower, transfer, effects);
                 return;
             }
 
@@ -121,21 +141,47 @@ public sealed partial class ReplicaNode
             }
 
             effects.Add(new ReplicaEffect.Send(follower.Id, new ReplicaMessage.SnapshotPart(
-                lead.Epoch, follower.Session, transfer.Id, transfer.Length, follower.Shared, follower.PartsSent, WrittenSince(start))));
+                lead.Epoch, follower.Session, transfer.Id, transfer.Length, follower.Shared, follower.PartsSent, WrittenSince(start))
+            { IsLengthEstimated = transfer.Available < transfer.Length }));
             follower.PartsSent += count;
+            follower.PartsInFlight.Enqueue((follower.PartsSent, count, _now));
         }
     }
 
-    private void TakePartAck(Follower follower, ReplicaMessage.SnapshotAck ack)
+    private bool TryAdvance(SnapshotTransfer stream, long acknowledged)
+    {
+        if (_log.Recovery!.Advance(stream.Id, acknowledged) is not { } extent)
+        {
+            return false;
+        }
+
+        (stream.Available, stream.Length) = extent;
+        return true;
+    }
+
+    private void GiveUp(Leadership lead, Follower follower, SnapshotTransfer transfer, List<ReplicaEffect> effects)
+    {
+        Note(ReplicaEvent.Snapshot, $"transfer {transfer.Id & uint.MaxValue} cannot be read at {follower.PartsSent}", effects);
+        lead.SnapshotAfter = _now + _config.SnapshotRetry;
+        Release(lead, transfer);
+    }
+
+    private void TakePartAck(Leadership lead, Follower follower, ReplicaMessage.SnapshotAck ack)
     {
         follower.Heard(_now);
         if (follower.State != FollowerState.SendSnapshot || follower.Transfer is not { } transfer || transfer.Id != ack.Transfer
-            || ack.Offset > transfer.Length || ack.Offset <= follower.PartsAcked)
+            || ack.Offset > transfer.Available || ack.Offset <= follower.PartsAcked)
         {
             return;
         }
 
         (follower.PartsAcked, follower.ProgressAt, follower.Probing) = (ack.Offset, _now, false);
         follower.PartsSent = Math.Max(follower.PartsSent, ack.Offset);
+        var allowance = LacksCopies(lead) ? _config.CatchUpDelay : _config.SnapshotDelay;
+        while (follower.PartsInFlight.TryPeek(out var oldest) && oldest.End <= ack.Offset)
+        {
+            follower.PartsInFlight.Dequeue();
+            follower.Window.Acknowledged(oldest.Bytes, _now - oldest.SentAt, allowance);
+        }
     }
 }

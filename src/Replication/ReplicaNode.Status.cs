@@ -32,11 +32,37 @@ public sealed partial class ReplicaNode
         Syncing = _installing is not null || _follow?.Receiving is not null,
         SnapshotBytes = _follow?.Receiving?.Offset ?? 0,
         SnapshotLength = _follow?.Receiving?.Length ?? 0,
+        Regaining = _follow is null ? null : RegainingOf(_follow),
         DroppedRecords = _dropped,
         Malformed = _malformed,
         Syncs = _syncs,
         Followers = _lead is not { } lead ? [] : [.. lead.Followers.Select(StatusOf)],
     };
+
+    private Regaining? RegainingOf(Following follow)
+    {
+        if (_installing is { IsRewind: true })
+        {
+            return Of(RegainStep.Rewinding, 0, 0);
+        }
+
+        if (follow.Receiving is { } receiving)
+        {
+            return Of(_installing is null ? RegainStep.Receiving : RegainStep.Loading, receiving.Offset, receiving.Length);
+        }
+
+        var isWanting = !_view!.ReplicaSet.Contains(Self) || _own.IsIncomplete;
+        if (IsWhole && !(isWanting && follow.IsBehind))
+        {
+            return null;
+        }
+
+        var (records, bytes) = follow.Taken;
+        var missing = follow.PrimaryLsn - Math.Min(follow.PrimaryLsn, _log.LastLsn);
+        return Of(RegainStep.CatchingUp, bytes, records == 0 ? 0 : bytes + (long)((double)bytes / records * missing));
+
+        Regaining Of(RegainStep step, long done, long total) => new(step, done, total, follow.Restarts, follow.Failure);
+    }
 
     private FollowerStatus StatusOf(Follower follower) => new(
         follower.Id, _view!.ReplicaSet.Contains(follower.Id), follower.State, follower.Position(AckKind.Received),

@@ -34,6 +34,8 @@ public sealed partial class ReplicaNode
     private ulong _dropped;
     private long _malformed;
     private SyncCounts _syncs;
+    private bool _hasRecovery;
+    private ulong _knownAcked; // this log's records up to here were acknowledged, in whichever epoch
 
     /// <summary>Starts as a follower of nobody: whatever it was before, the first view says what it is now.</summary>
     public ReplicaNode(NodeId self, ReplicationConfig config, IReplicatedLog log, TimeSpan now)
@@ -122,6 +124,7 @@ public sealed partial class ReplicaNode
             case ReplicaInput.Settings settings:
                 (_own.Ack, _own.KeepsMark) = (settings.Ack, settings.KeepsMark);
                 _promises.AreOn = settings.HasPromises && _config.UsesPromises;
+                _hasRecovery = settings.HasRecovery && _log.Recovery is not null;
                 SettleOwnCopy();
                 break;
         }
@@ -158,6 +161,7 @@ public sealed partial class ReplicaNode
         if (due)
         {
             RetryAsking(effects);
+            _log.Recovery?.Keep(Needs());
         }
     }
 
@@ -210,6 +214,7 @@ public sealed partial class ReplicaNode
         {
             Depose("the node is in another cluster", effects);
             StopFollowing();
+            _knownAcked = 0;
         }
 
         var before = other ? null : _view;
@@ -264,11 +269,38 @@ public sealed partial class ReplicaNode
 
     /// <summary>
     /// The news of a promotion can arrive after a later election. A lease shows that the epoch is still current. A stale
-    /// epoch's first record would make this log diverge, which costs a full resync.
+    /// epoch's first record would make this log diverge, which costs a rewind.
     /// </summary>
     private bool LacksLeaseFor(ShardView? view) =>
         _config.BeginsUnderLease && _view is { IsElecting: true } && view is { IsElecting: false }
         && view.Primary == Self && view.Epoch == _view.Epoch && view.Epoch != _leasedEpoch;
+
+    /// <summary>A replica keeps records for absent members too, since it may be their next primary.</summary>
+    private LogNeeds Needs()
+    {
+        if (_view is not { Members.Count: > 1 } view)
+        {
+            return LogNeeds.None;
+        }
+
+        var acknowledged = view.Mode == ReplicationMode.Asynchronous ? ulong.MaxValue : _knownAcked;
+        if (_lead is not { } lead)
+        {
+            var isAnyAbsent = view.ReplicaSet.Count + view.Standbys.Count < view.Members.Count || view.IsElecting;
+            return new LogNeeds(isAnyAbsent ? 0 : ulong.MaxValue, ulong.MaxValue, acknowledged);
+        }
+
+        var (absent, connected) = (ulong.MaxValue, ulong.MaxValue);
+        foreach (var follower in lead.Followers)
+        {
+            var needed = follower.OldestNeeded;
+            var isConnected = follower.Session != NoSession && _now - follower.LastHeard < _config.StreamTimeout;
+            absent = Math.Min(absent, needed);
+            connected = isConnected ? Math.Min(connected, needed) : connected;
+        }
+
+        return new LogNeeds(absent, connected, acknowledged);
+    }
 
     private void SettleOwnCopy() => _own.Settle(_cluster, _view, _lead is not null, _installing is null ? _follow : null);
 

@@ -145,6 +145,9 @@ public sealed record ReplicaStatus
     /// <summary>Since start.</summary>
     internal SyncCounts Syncs { get; init; }
 
+    /// <summary>Replica: null unless it lacks its copy.</summary>
+    internal Regaining? Regaining { get; init; }
+
     /// <summary>Primary of a managed cluster: no in-sync replica responds, so new writes must wait.</summary>
     internal bool LacksCopies { get; init; }
 

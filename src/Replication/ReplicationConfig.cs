@@ -81,6 +81,15 @@ public sealed record ReplicationConfig
     /// <summary>A follower that answers within this time gets fewer and larger messages. Zero: none does.</summary>
     internal TimeSpan NearRoundTrip { get; init; }
 
+    /// <summary>As <see cref="TransferTimeout"/>, for a streamed snapshot, which goes on where its link broke.</summary>
+    internal TimeSpan StreamTimeout { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>The delay that a snapshot may add to a link, while the shard has enough copies to serve clients.</summary>
+    internal TimeSpan SnapshotDelay { get; init; } = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>The same for missed records, which must outrun the writes, and for anything while copies are short.</summary>
+    internal TimeSpan CatchUpDelay { get; init; } = TimeSpan.FromMilliseconds(20);
+
     /// <summary>The winner of an election stays fenced until <see cref="ReplicaInput.Leased"/> arrives.</summary>
     internal bool BeginsUnderLease { get; init; }
 

@@ -80,7 +80,8 @@ internal sealed class CopyOracle(Simulation world)
             }
         }
 
-        var silent = world.Members.FirstOrDefault(node => node.Up && !node.Node.Control.IsOffered && node.Replica.Shard is { } shard && shard.Primary == node.Id && !node.Keys.Answers);
+        var silent = world.Members.FirstOrDefault(node => node.Up && !node.Node.Control.IsOffered && node.Replica.Shard is { } shard && shard.Primary == node.Id
+            && !(node.Keys.Answers && node.Replica.Core.Status().Serving));
         return silent is null ? null : $"n{silent.Index} is a primary and does not answer";
     }
 

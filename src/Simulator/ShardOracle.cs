@@ -192,6 +192,24 @@ internal sealed class ShardOracle(Simulation world)
         world.Atomicity?.CheckRecord(node.Node);
     }
 
+    /// <summary>A rewind may drop an acknowledged record only if an election has already lost it.</summary>
+    private void Rewinds(SimulatedMember node, IReplicatedLog log, ulong lsn)
+    {
+        if (_said.TryGetValue(node.Index, out var said))
+        {
+            _said[node.Index] = Math.Min(said, lsn);
+        }
+
+        world.Counts.Add(SimulationCounts.Progress.TailsRewound);
+        var dropsAcknowledged = !world.Churns && node.Replica.Shard is { IsForced: false } shard
+            && _acknowledged.TryGetValue((node.Replica.Cluster, shard.Id), out var newest)
+            && newest.Lsn > lsn && newest.Lsn <= log.LastLsn && EpochAt(log.History, newest.Lsn) == newest.Epoch;
+        if (dropsAcknowledged)
+        {
+            throw new OracleViolation($"n{node.Index} rewinds its log to {lsn}, which drops an acknowledged record");
+        }
+    }
+
     private void Installs(SimulatedMember node)
     {
         Unsaid(node);
@@ -224,6 +242,12 @@ internal sealed class ShardOracle(Simulation world)
             var known = base.Append(lsn, record);
             oracle.Appended(node, this, lsn, record);
             return known;
+        }
+
+        public override void Rewind(ulong number, ulong lsn)
+        {
+            oracle.Rewinds(node, this, lsn);
+            base.Rewind(number, lsn);
         }
 
         public override void Install(ulong transfer)

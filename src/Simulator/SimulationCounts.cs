@@ -184,6 +184,7 @@ public sealed class SimulationCounts
         public const string NodesDrained = "operations: nodes drained";
         public const string NodesRemoved = "operations: nodes removed";
         public const string KeySnapshotsInstalled = "shards: snapshots taken from a primary";
+        public const string TailsRewound = "shards: diverged logs rewound";
         public const string SpanningRecordsJudged = "standalone: replicas judged after a record";
         public const string StoresJudged = "standalone: whole stores judged";
         public const string PrimariesJudged = "standalone: primaries judged by what was acknowledged";

@@ -119,6 +119,21 @@ public sealed partial class Wal
         { Group = _durable, Lsn = DurableLsn };
     }
 
+    /// <summary>How many segments <see cref="BeginDrop"/> would delete for this LSN.</summary>
+    internal int SegmentsBefore(ulong lsn)
+    {
+        var count = 0;
+        while (count < _segments.Count - 1 && _segments[count].LiveLast < lsn)
+        {
+            count++;
+        }
+
+        return count;
+    }
+
+    /// <summary>The LSN for which <see cref="BeginDrop"/> deletes so many of the oldest segments.</summary>
+    internal ulong LsnAfter(int segments) => segments == 0 ? 0 : _segments[segments - 1].LiveLast + 1;
+
     /// <summary>The task has run: what it did counts from here on.</summary>
     public void End(WalTask task)
     {

@@ -87,7 +87,8 @@ public sealed partial class Wal : IDisposable
         // A segment whose creation the crash hit is on disk but not part of the log.
         foreach (var name in disk.List(directory))
         {
-            if (WalSegment.TryParse(name, out var number) && !replay.Segments.Exists(s => s.Number == number))
+            var isUnfinished = WalSegment.TryParse(name, out var number) && !replay.Segments.Exists(s => s.Number == number);
+            if (isUnfinished || name == WalCut.Name)
             {
                 disk.Delete($"{directory}/{name}");
                 disk.SyncDirectory(directory);
@@ -200,8 +201,56 @@ public sealed partial class Wal : IDisposable
         DropBefore(ulong.MaxValue);
     }
 
+    /// <summary>Removes the records after <paramref name="lsn"/> from the files, which then read as if they had never
+    /// had them. All records must be durable. A crash leaves a prefix of the log that includes that LSN.</summary>
+    /// <exception cref="DiskFailure">The disk failed.</exception>
+    /// <exception cref="IOException">The cut could not be prepared, and the log is unchanged.</exception>
+    internal void CutAfter(ulong lsn)
+    {
+        ThrowIfFailed();
+        ThrowIfBusy();
+        Invariant.Check(DurableLsn == NextLsn - 1, "only a durable WAL is cut", DurableLsn, NextLsn - 1);
+        Invariant.Check(lsn + 1 >= FirstLsn && lsn < DurableLsn, "a WAL is cut before one of its records", lsn, FirstLsn);
+        var segment = _segments.Find(each => each.LiveLast > lsn)!;
+        var cut = PrepareCut(segment, lsn);
+        Guard(() =>
+        {
+            _file.Dispose();
+            for (; _segments[^1] != segment; _segments.RemoveAt(_segments.Count - 1))
+            {
+                // Durably one after the other, newest first: a gap would look like damage.
+                _disk.Delete(PathOf(_segments[^1].Name));
+                _disk.SyncDirectory(_directory);
+            }
+
+            _disk.Rename(PathOf(WalCut.Name), PathOf(segment.Name));
+            _disk.SyncDirectory(_directory);
+            _file = _disk.Open(PathOf(segment.Name), create: false);
+        });
+        (_number, _previous, _durable) = (cut.NextNumber, cut.Previous, cut.NextNumber - 1);
+        _end = _zeroedEnd = _syncedEnd = cut.Length;
+        NextLsn = _writtenNext = _groupFirst = lsn + 1;
+        DurableLsn = segment.LiveLast = lsn;
+        _handed = (_durable, lsn);
+    }
+
     /// <summary>Closes the file. Waiting records are lost: only <see cref="Commit"/> writes.</summary>
     public void Dispose() => _file.Dispose();
+
+    private WalCut PrepareCut(WalSegment segment, ulong lsn)
+    {
+        try
+        {
+            using var source = _disk.Open(PathOf(segment.Name), create: false);
+            using var copy = _disk.Open(PathOf(WalCut.Name), create: true);
+            return WalCut.Make(source, copy, _salt, lsn);
+        }
+        catch (IOException error) when (error is not DiskFailure)
+        {
+            _disk.Delete(PathOf(WalCut.Name));
+            throw;
+        }
+    }
 
     private void WriteGroup(GroupKind kind, bool preallocates = false)
     {

@@ -3,23 +3,26 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Storage;
 
-/// <summary>Reads the files of a log that is never truncated, on any thread, while its owner writes and trims it.</summary>
-internal static class WalFiles
+/// <summary>Reads the files of a log without truncating groups, on any one thread, while its owner writes and trims it.</summary>
+/// <remarks>It remembers where it stopped, so reading on from there does not search the segment again.</remarks>
+internal sealed class WalFiles(IDisk disk, string directory)
 {
+    private (string Name, long Offset, ulong First) _group = ("", 0, 0);
+
     /// <summary>Visits about so many bytes of records from <paramref name="next"/> up to <paramref name="last"/>.</summary>
     /// <returns>The LSN to go on at; <paramref name="next"/> itself if that record is trimmed or unreadable.</returns>
-    public static ulong Read(
-        IDisk disk, string directory, ulong next, ulong last, int bytes, Action<ulong, ReadOnlySpan<byte>> visitor)
+    public ulong Read(ulong next, ulong last, int bytes, Action<ulong, ReadOnlySpan<byte>> visitor)
     {
         foreach (var name in disk.List(directory).Where(name => WalSegment.TryParse(name, out _)).Reverse())
         {
             try
             {
                 using var file = disk.Open($"{directory}/{name}", create: false);
-                var reader = new WalReader(file);
-                if (SegmentHeader.TryRead(reader.Peek(0, SegmentHeader.Size), out var header) && header.NextLsn <= next)
+                Span<byte> first = new byte[SegmentHeader.Size];
+                if (SegmentHeader.TryRead(first[..file.Read(0, first)], out var header) && header.NextLsn <= next)
                 {
-                    return Read(reader, header.Salt, next, last, bytes, visitor);
+                    _group = _group.Name == name && _group.First <= next ? _group : (name, SegmentHeader.Size, 0);
+                    return Read(new WalReader(file), header.Salt, next, last, bytes, visitor);
                 }
             }
             catch (FileNotFoundException)
@@ -31,13 +34,25 @@ internal static class WalFiles
         return next;
     }
 
-    private static ulong Read(
+    /// <summary>Visits the records from <paramref name="next"/> up to <paramref name="last"/>; false if one is missing.</summary>
+    public bool TryReadAll(ulong next, ulong last, Action<ulong, ReadOnlySpan<byte>> visitor)
+    {
+        while (next <= last && Read(next, last, int.MaxValue, visitor) is var reached && reached > next)
+        {
+            next = reached;
+        }
+
+        return next > last;
+    }
+
+    private ulong Read(
         WalReader reader, uint salt, ulong next, ulong last, int bytes, Action<ulong, ReadOnlySpan<byte>> visitor)
     {
-        for (long offset = SegmentHeader.Size; next <= last && bytes > 0
+        for (var offset = _group.Offset; next <= last && bytes > 0
             && GroupHeader.TryRead(reader.Peek(offset, GroupHeader.Size), salt, out var group, out _)
             && group.First <= next;)
         {
+            _group = (_group.Name, offset, group.First);
             var body = offset + GroupHeader.Size;
             offset = body + group.BodyLength;
             if (group.First + (ulong)group.Count <= next)

@@ -52,7 +52,36 @@ internal ref struct EffectReader
         return !Failed;
     }
 
+    /// <summary>Reads all arguments of the current effect and returns their encoding. An unknown kind fails.</summary>
+    public ReadOnlySpan<byte> Arguments()
+    {
+        var start = _bytes;
+        var (numbers, strings) = ShapeOf(Kind);
+        Failed |= !Enum.IsDefined(Kind);
+        _bytes.Raw(numbers * sizeof(long));
+        for (; strings > 0; strings--)
+        {
+            Bytes();
+        }
+
+        Failed |= _bytes.Failed;
+        return Failed ? default : start.Raw(start.Remaining - _bytes.Remaining);
+    }
+
     public long Number() => (long)_bytes.UInt64();
 
     public ReadOnlySpan<byte> Bytes() => _bytes.Bytes(int.MaxValue);
+
+    /// <summary>An effect's numbers come before its byte strings.</summary>
+    private static (int Numbers, int Strings) ShapeOf(EffectKind kind) => kind switch
+    {
+        EffectKind.Remove or EffectKind.ClearSlot => (0, 0),
+        EffectKind.SetExpiry => (1, 0),
+        EffectKind.SetInteger or EffectKind.RemoveElements or EffectKind.RemoveRanks => (2, 0),
+        EffectKind.SetString or EffectKind.WriteRange or EffectKind.Restore or EffectKind.SetFieldExpiry
+            or EffectKind.SetElement or EffectKind.InsertElement or EffectKind.SetScore => (1, 1),
+        EffectKind.SetField => (0, 2),
+        EffectKind.SetExpiringField => (1, 2),
+        _ => (0, 1),
+    };
 }

@@ -81,6 +81,9 @@ internal sealed class EffectWriter
 
     public void Bytes(ReadOnlySpan<byte> value) => _bytes.Bytes(value);
 
+    /// <summary>All arguments of an effect, as <see cref="EffectReader.Arguments"/> gives them.</summary>
+    public void Arguments(ReadOnlySpan<byte> encoded) => _bytes.Raw(encoded);
+
     /// <summary>The arguments of the effect that <see cref="KindOfField"/> names.</summary>
     public void Field(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAtMs)
     {

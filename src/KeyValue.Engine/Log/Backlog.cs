@@ -11,7 +11,7 @@ internal delegate void RecordVisitor(ulong lsn, ReadOnlySpan<byte> record);
 /// Thread-safe.</summary>
 /// <remarks>A chunk is an eighth of the limit, at most 1 MiB; a longer record gets its own. The oldest chunk is dropped
 /// once the rest still fills the limit. If a lagging replica or a snapshot transfer needs it, up to
-/// <see cref="MostTimesLimit"/> times the limit is kept. Beyond that, the replica needs a new snapshot.</remarks>
+/// <see cref="MostTimesLimit"/> times the limit is kept. Beyond that, records come from the WAL's files.</remarks>
 internal sealed class Backlog(ulong nextLsn, long limitBytes)
 {
     private const int SmallestChunk = 1024;
@@ -43,6 +43,9 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
     }
 
     public long Bytes => Volatile.Read(ref _bytes);
+
+    /// <summary>No record is dropped, so the limit only sizes the chunks.</summary>
+    public bool KeepsAll { get; init; }
 
     /// <summary>The minimum number of bytes retained.</summary>
     public long LimitBytes
@@ -182,7 +185,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
 
     private void Trim()
     {
-        while (_chunks.Count > 1 && _bytes - _chunks[0].Length >= _limitBytes
+        while (!KeepsAll && _chunks.Count > 1 && _bytes - _chunks[0].Length >= _limitBytes
             && (!IsPinned(_chunks[0].Last) || _bytes - _chunks[0].Length >= MostTimesLimit * _limitBytes))
         {
             _bytes -= _chunks[0].Length;

@@ -14,6 +14,7 @@ internal sealed partial class KeyLog
     private volatile bool _following;
     private EpochHistory _history = EpochHistory.Empty;
     private Backlog? _backlog;
+    private LogNeeds _needs = LogNeeds.None;
     private bool _hasPeers;
     private int _readers;
 
@@ -65,6 +66,26 @@ internal sealed partial class KeyLog
             {
                 _hasPeers = value;
                 KeepBacklog();
+            }
+        }
+    }
+
+    /// <summary>What the shard last said that it needs of this log.</summary>
+    public LogNeeds Needs
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _needs;
+            }
+        }
+
+        set
+        {
+            lock (_gate)
+            {
+                _needs = value;
             }
         }
     }
@@ -248,18 +269,38 @@ internal sealed partial class KeyLog
         {
             AwaitIdle();
             wal?.Reset(coveredLsn + 1);
-            Volatile.Write(ref _nextLsn, coveredLsn + 1);
             ConsistentLsn = consistentLsn;
-            Volatile.Write(ref _history, history);
-            _backlog?.Restart(coveredLsn + 1);
-            Timeline?.Restart(coveredLsn);
             SavedLsn = _trimTo = coveredLsn;
-            (Size, _syncTo, _begun, _committed) = (0, 0, default, coveredLsn);
-            Release();
-            TellReleased();
+            (Size, _begun) = (0, default);
+            ContinueAfter(coveredLsn, history);
         }
 
         Released();
+    }
+
+    /// <summary>Durably drops a replica's records after <paramref name="lsn"/>; see <see cref="Storage.Wal.CutAfter"/>.</summary>
+    public void CutAfter(ulong lsn)
+    {
+        lock (_gate)
+        {
+            Invariant.Check(_following && lsn >= SavedLsn, "only a replica's unsaved records are cut", lsn, SavedLsn);
+            AwaitIdle();
+            wal!.CutAfter(lsn);
+            ContinueAfter(lsn, _history.TruncateAfter(lsn));
+        }
+
+        Released();
+    }
+
+    private void ContinueAfter(ulong lsn, EpochHistory history)
+    {
+        Volatile.Write(ref _nextLsn, lsn + 1);
+        Volatile.Write(ref _history, history);
+        _backlog?.Restart(lsn + 1);
+        Timeline?.Restart(lsn);
+        (_syncTo, _committed) = (0, lsn);
+        Release();
+        TellReleased();
     }
 
     /// <summary>Notes that the next record is an epoch record. A repeat in the same epoch changes nothing.</summary>

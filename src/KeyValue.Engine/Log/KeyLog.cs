@@ -27,6 +27,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     private bool _missedWrite; // a commit found another thread's write under way
     private ulong _syncTo;
     private ulong _trimTo;
+    private volatile bool _hasGrownOnDisk = true;
     private (ulong Lsn, long Size) _begun;
     private TaskCompletionSource _nextRelease = NewSource();
 
@@ -40,6 +41,9 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     /// <summary>Appends block above this many unwritten bytes, so a stalled disk cannot exhaust memory.</summary>
     public long MaxWaitingBytes { get; init; } = 256 << 20;
 
+    /// <summary>Keeps covered segments for other members; null keeps none.</summary>
+    public WalRetention? Retention { get; init; }
+
     /// <summary>The disk is stalled, so only the WAL thread may access it.</summary>
     public bool IsStalled { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
@@ -50,6 +54,9 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
 
     /// <summary>LSN at the end of the last committed round of commands. Records up to it may be shipped.</summary>
     public ulong CommittedLsn => Volatile.Read(ref _committed);
+
+    /// <summary>Oldest record in the files; 0 without any.</summary>
+    public ulong FirstWrittenLsn => wal?.FirstLsn ?? 0;
 
     /// <summary>Newest record handed to the kernel; without a file, <see cref="CommittedLsn"/>.</summary>
     public ulong WrittenLsn => Volatile.Read(ref _written);
@@ -151,11 +158,18 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
             TryWrite(isCommit: false);
         }
 
+        if (_hasGrownOnDisk)
+        {
+            _hasGrownOnDisk = false;
+            Retention?.Measure();
+        }
+
         lock (_gate)
         {
             _rolling = wal!.IsFull && !wal.WantsSyncBeforeRoll && !wal.IsWriting;
             var isDue = syncIsDue || wal.IsFull || SyncsEveryWrite || wal.DurableLsn < _syncTo;
-            var task = _rolling ? wal.BeginRoll() : (isDue ? wal.BeginSync() : null) ?? wal.BeginDrop(_trimTo + 1);
+            var task = _rolling ? wal.BeginRoll() : (isDue ? wal.BeginSync() : null) ?? BeginDrop();
+            _hasGrownOnDisk |= _rolling;
             _busy = task is not null;
             return task;
         }
@@ -178,6 +192,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         {
             SavedLsn = _trimTo = _begun.Lsn;
             Size -= _begun.Size;
+            _hasGrownOnDisk = true;
         }
 
         Wanted();
@@ -205,18 +220,14 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
-    /// <summary>Reads records from the files, starting at an LSN. Appends are blocked meanwhile.</summary>
-    public void ReadBack(ulong from, Action<ulong, ReadOnlySpan<byte>> visit)
+    /// <summary>Hands all records so far to the kernel, so that they can be read from the files.</summary>
+    public void WriteAll()
     {
         lock (_gate)
         {
             AwaitIdle();
             Size += wal!.WaitingBytes;
             wal.Commit(sync: false);
-            while (wal.Read(from, int.MaxValue, visit) is var next && next != from)
-            {
-                from = next;
-            }
         }
     }
 
@@ -283,6 +294,10 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
             wal?.Dispose();
         }
     }
+
+    /// <summary>Waits while the size of the keys is out of date, since it would drop too much.</summary>
+    private WalTask? BeginDrop() => _hasGrownOnDisk ? null
+        : wal!.BeginDrop(Retention?.DropsBefore(wal, _trimTo + 1, _needs) ?? _trimTo + 1);
 
     private void Append(ReadOnlySpan<byte> record)
     {

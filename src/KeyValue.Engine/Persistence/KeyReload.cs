@@ -1,13 +1,22 @@
 using Trefoil.KeyValue.Store;
+using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>Replaces the keys with what a restart would read from disk, for DEBUG RELOAD and DEBUG LOADAOF.</summary>
-/// <remarks>The files are loaded into a second keyspace, which is swapped in only if no record was appended meanwhile.
-/// The state at that LSN is unchanged, so the WAL and replicas are unaffected. The caller holds no slot lock.</remarks>
+/// <summary>Replaces keys with what a restart would read from disk: all of them, or those that the log's tail touched.</summary>
+/// <remarks>The files are loaded into a second keyspace, which is then swapped in. Each method returns null, or why the
+/// keys were left as they are. The caller holds no slot lock.</remarks>
 internal sealed class KeyReload(KeyStorage storage, Keyspace keys, Func<Keyspace, LoadLimit?> limitOf)
 {
-    /// <summary>Takes a snapshot and loads it. Returns null, or why the keys were left as they are.</summary>
+    /// <summary>After so many passes that met a rename or copy from another key, its whole table is rebuilt.</summary>
+    private const int MostNarrowPasses = 2;
+
+    private const string Unreadable = "the WAL cannot be read";
+    private const string TailIsSaved = "its snapshot contains records that the primary does not have";
+
+    private readonly WalFiles _wal = new(storage.Disk, KeyStorageOptions.LogDirectory);
+
+    /// <summary>Takes a snapshot and loads it, unless a record is appended meanwhile (DEBUG RELOAD).</summary>
     public string? FromSnapshot()
     {
         storage.Snapshots.Join();
@@ -18,24 +27,84 @@ internal sealed class KeyReload(KeyStorage storage, Keyspace keys, Func<Keyspace
         }
 
         storage.Snapshots.Join();
-        return storage.Snapshots.LastError is { Length: > 0 } error ? error : Load(lsn, replaysLog: false);
+        return storage.Snapshots.LastError is { Length: > 0 } error ? error : Load(lsn);
     }
 
     /// <summary>As <see cref="FromSnapshot"/>, from the last snapshot and the WAL after it.</summary>
     public string? FromLog()
     {
         storage.Snapshots.Join();
-        return storage.Log.IsWritten
-            ? Load(storage.Log.LastLsn, replaysLog: true)
-            : "there is no WAL while appendonly is no";
+        if (!storage.Log.IsWritten)
+        {
+            return "there is no WAL while appendonly is no";
+        }
+
+        var lsn = storage.Log.LastLsn;
+        storage.Log.WriteAll();
+        return Load(lsn);
     }
 
-    private string? Load(ulong lsn, bool replaysLog)
+    /// <summary>Gives a replica's keys the state that they had at <paramref name="lsn"/>, and cuts its WAL there.</summary>
+    /// <remarks>No snapshot may be taken meanwhile. <paramref name="commit"/> runs the step that changes things, or
+    /// says why it did not.</remarks>
+    /// <exception cref="IOException">A file cannot be read, or the cut cannot be prepared. Nothing was changed, unless
+    /// it is a <see cref="DiskFailure"/>.</exception>
+    public string? Rewind(ulong lsn, Func<Action, string?> commit)
+    {
+        if (!storage.Log.IsWritten || storage.Log.SavedLsn > lsn)
+        {
+            return storage.Log.IsWritten ? TailIsSaved : "appendonly is no";
+        }
+
+        storage.Log.WaitUntilDurable();
+        var touched = new KeySelection();
+        if (!_wal.TryReadAll(lsn + 1, storage.Log.LastLsn, (_, record) => touched.AddChangesOf(record)))
+        {
+            return Unreadable;
+        }
+
+        for (var pass = 1; ; pass++)
+        {
+            var aside = keys.Another();
+            try
+            {
+                var problem = Read(aside, lsn, touched);
+                if (problem is not null || !touched.LacksSources)
+                {
+                    return problem ?? commit(() =>
+                    {
+                        storage.Log.CutAfter(lsn);
+                        keys.Revise(lsn, table => Restore(table, aside.Table(table.Slot), touched));
+                    });
+                }
+            }
+            finally
+            {
+                aside.Discard();
+            }
+
+            touched.AddSources(wholeTables: pass >= MostNarrowPasses);
+        }
+    }
+
+    private static void Restore(SlotTable table, SlotTable rebuilt, KeySelection touched)
+    {
+        if (touched.IsWhole(table.Slot))
+        {
+            table.Become(rebuilt);
+        }
+        else if (touched.Touches(table.Slot))
+        {
+            table.TakeOver(rebuilt, touched.KeysOf(table.Slot));
+        }
+    }
+
+    private string? Load(ulong lsn)
     {
         var aside = keys.Another();
         try
         {
-            return Read(aside, lsn, replaysLog)
+            return Read(aside, lsn, only: null)
                 ?? (keys.Adopt(aside, () => storage.Log.LastLsn == lsn) ? null : "keys changed meanwhile. Try again");
         }
         finally
@@ -44,20 +113,26 @@ internal sealed class KeyReload(KeyStorage storage, Keyspace keys, Func<Keyspace
         }
     }
 
-    private string? Read(Keyspace aside, ulong lastLsn, bool replaysLog)
+    private string? Read(Keyspace aside, ulong lastLsn, KeySelection? only)
     {
         using var workers = new ReplayWorkers(storage.RunsInPlace);
         var limit = limitOf(aside);
-        var snapshot = SnapshotReader.Load(storage.Disk, SnapshotFiles.Current, aside, workers, limit);
-        var replay = new LogReplay(aside, workers, snapshot, limit);
-        if (replaysLog && snapshot.Refusal is null)
+        var snapshot = SnapshotReader.Load(storage.Disk, SnapshotFiles.Current, aside, workers, limit, only);
+        if (snapshot.Refusal is not null || (only is not null && snapshot.LastLsn > lastLsn))
         {
-            storage.Log.ReadBack(snapshot.Lsn + 1, (lsn, record) => replay.Visit(Storage.WalStep.Record, lsn, record));
-            replay.Finish();
+            return snapshot.Refusal ?? TailIsSaved;
         }
 
-        return snapshot.Refusal ?? replay.Refusal
-            ?? (snapshot.Lsn + (ulong)replay.Records < lastLsn ? "the files lack some changes. Run SAVE" : null)
+        // The WAL begins later than the snapshot ends only after a run without one, and then nothing lies between.
+        var first = Math.Max(snapshot.Lsn + 1, storage.Log.FirstWrittenLsn);
+        var replay = new LogReplay(aside, workers, snapshot, limit) { Only = only };
+        var isWhole = storage.Log.IsWritten
+            ? _wal.TryReadAll(first, lastLsn, (lsn, record) => replay.Visit(WalStep.Record, lsn, record))
+            : snapshot.Lsn >= lastLsn;
+        replay.Finish();
+        var isTrimmed = first > snapshot.LastLsn + 1;
+        return replay.Refusal
+            ?? (isWhole && !isTrimmed ? null : "the files lack some changes. Run SAVE")
             ?? (limit is { IsExceeded: true } ? "there is no memory for a second copy of the keys" : null);
     }
 }

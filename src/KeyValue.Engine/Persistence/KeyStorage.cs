@@ -25,6 +25,7 @@ public sealed class KeyStorage : IDisposable
         Disk = disk;
         Mark = new AckMarkFile(disk, options.AppendOnly ? options.PageCache : "");
         RunsInPlace = options.Background is not null;
+        BufferBytes = (int)Math.Clamp(options.SegmentBytes / 16, 512, 4 << 20);
         Snapshots = new Snapshots(disk, keys, log, time, recovery.SnapshotBytes, options.Background ?? OnThread);
         Recovery = recovery;
     }
@@ -41,6 +42,9 @@ public sealed class KeyStorage : IDisposable
 
     /// <summary>No dedicated threads are used (<see cref="KeyStorageOptions.Background"/>).</summary>
     internal bool RunsInPlace { get; }
+
+    /// <summary>How much of a snapshot or of the WAL one background job prepares for a replica.</summary>
+    internal int BufferBytes { get; }
 
     internal Snapshots Snapshots { get; }
 
@@ -112,7 +116,7 @@ public sealed class KeyStorage : IDisposable
             SnapshotFiles.Publish(disk, SnapshotFiles.Incoming, SnapshotFiles.Current);
         }
 
-        var log = LogOf(wal, snapshot, replay, limit, options, random);
+        var log = LogOf(wal, keys, snapshot, replay, limit, options, random);
         SnapshotFiles.MarkUnlogged(disk, !options.AppendOnly);
         keys.Log = log;
         var recovery = new KeyRecovery(
@@ -158,7 +162,8 @@ public sealed class KeyStorage : IDisposable
     };
 
     private static KeyLog LogOf(
-        Wal wal, SnapshotLoad snapshot, LogReplay replay, LoadLimit? limit, KeyStorageOptions options, Prng random)
+        Wal wal, Keyspace keys, SnapshotLoad snapshot, LogReplay replay, LoadLimit? limit, KeyStorageOptions options,
+        Prng random)
     {
         var history = Place(wal, snapshot, replay.History, options, random);
         history = limit is { IsExceeded: true } ? Evict(wal, limit, history, options, random) : history;
@@ -166,6 +171,7 @@ public sealed class KeyStorage : IDisposable
         {
             Policy = options.Sync,
             MaxWaitingBytes = Math.Clamp(options.MemoryRoom > 0 ? options.MemoryRoom / 16 : long.MaxValue, 4 << 20, 256 << 20),
+            Retention = new WalRetention(options.SegmentBytes, () => keys.Bytes, options.FreeBytes),
             SavedLsn = snapshot.Lsn,
             Size = replay.Bytes,
             History = history,

@@ -39,5 +39,8 @@ public sealed record KeyStorageOptions
     /// <summary>The name of the disk's page cache (<see cref="Storage.PageCache"/>); empty if it is unknown.</summary>
     internal string PageCache { get; init; } = "";
 
+    /// <summary>The free bytes of the disk.</summary>
+    internal Func<long> FreeBytes { get; init; } = static () => long.MaxValue;
+
     internal Action<string> Warn { get; init; } = _ => { };
 }

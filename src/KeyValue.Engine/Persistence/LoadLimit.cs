@@ -17,7 +17,7 @@ internal sealed class LoadLimit(Keyspace keys, long maxBytes)
     /// <summary>Call before loading anything into a slot. True if the slot is dropped.</summary>
     public bool Skips(int slot)
     {
-        // Once over, aim for half: that is the default maxmemory, and leaves room to resync.
+        // Once over, aim for half, which leaves room for the records that follow.
         if (!_dropped[slot] && slot != Tables.Catalog && keys.Bytes > (_isExceeded ? maxBytes / 2 : maxBytes))
         {
             (_dropped[slot], _isExceeded) = (true, true);

@@ -21,6 +21,9 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
     /// <summary>The epochs of the snapshot and of the records visited so far.</summary>
     public EpochHistory History { get; private set; } = snapshot.History;
 
+    /// <summary>Only effects on these keys are applied; null for all.</summary>
+    public KeySelection? Only { get; init; }
+
     public long Records { get; private set; }
 
     /// <summary>At least one record changed keys, as opposed to only beginning an epoch.</summary>
@@ -57,7 +60,14 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
         HasChanges = true;
         foreach (var part in new RecordParts(record))
         {
-            Post(lsn, part);
+            if (Only is null)
+            {
+                Post(lsn, part);
+            }
+            else if (Only.Narrow(part) is { IsEmpty: false } narrowed)
+            {
+                Post(lsn, narrowed);
+            }
         }
     }
 

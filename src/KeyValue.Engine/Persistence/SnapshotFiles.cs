@@ -9,7 +9,7 @@ namespace Trefoil.KeyValue.Persistence;
 /// dump.rdb.tmp     one that is being written: forgotten at the next start
 /// receiving.rdb    one that a primary is sending: forgotten
 /// incoming.rdb     one that was received, synced and checked: it counts instead of dump.rdb, and the log does not
-/// sending-N.rdb    one on its way to a replica: forgotten
+/// sending-N.rdb    one on its way to a replica, below feature level 4: forgotten
 /// import.rdb       one that an operator put here, waiting to be written to the shard (KeyImport)
 /// wal/kv/off       empty: the last run had no log, so a snapshot that is ahead of the log is this node's own
 /// wal/kv/unsynced  see AckMarkFile

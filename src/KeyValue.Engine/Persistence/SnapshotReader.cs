@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Effects;
@@ -28,11 +29,12 @@ internal readonly record struct SnapshotLoad(
 
 /// <summary>Loads an RDB snapshot: either Trefoil's, with an LSN per slot, or one written by Redis.</summary>
 /// <remarks>The checksum comes last, so damage is found only after loading the keys. Startup then fails.</remarks>
-internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadLimit? limit)
+internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadLimit? limit, KeySelection? only)
 {
     private const int BatchBytes = 512 << 10;
     private readonly RdbWalker _walker = new();
     private readonly RefusedKeys _foreign = new();
+    private readonly ConcurrentQueue<ByteWriter> _spareBatches = new();
     private ulong _lsn;
     private ulong _lastLsn;
     private EpochHistory _history = EpochHistory.Empty;
@@ -46,7 +48,7 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
     private DatabaseLayout _layout;
 
     public static SnapshotLoad Load(
-        IDisk disk, string path, Keyspace keys, ReplayWorkers workers, LoadLimit? limit = null)
+        IDisk disk, string path, Keyspace keys, ReplayWorkers workers, LoadLimit? limit = null, KeySelection? only = null)
     {
         if (!disk.Exists(path))
         {
@@ -54,7 +56,7 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
         }
 
         using var file = disk.Open(path, create: false);
-        var (reader, source) = (new SnapshotReader(keys, workers, limit), new RdbFile(file.Length, file.Read));
+        var (reader, source) = (new SnapshotReader(keys, workers, limit, only), new RdbFile(file.Length, file.Read));
         var problem = reader.Read(source);
         workers.Drain();
         keys.ReadLayout();
@@ -149,13 +151,20 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
 
     private void ReadKey(ref RdbReader rdb, RdbWalker key, int? table)
     {
+        var isUnwanted = table is { } known && only?.Contains(known, key.Name) == false;
+        if (isUnwanted && key.Type == RdbType.String)
+        {
+            rdb.TryString(out _);
+            return;
+        }
+
         var expireAtMs = key.ExpireAtMs ?? Entry.NoExpiry;
         if (ValueCodec.ReadBody(ref rdb, key.Type, key.Name, expireAtMs, limits: keys.Packing) is not { } entry)
         {
             return;
         }
 
-        if (table is { } slot && limit?.Skips(slot) != true)
+        if (table is { } slot && !isUnwanted && limit?.Skips(slot) != true)
         {
             keys.RaiseSnapshotVersion(ValueCodec.VersionOf(entry));
             keys.Table(slot).Load(entry, ClockOf(key));
@@ -170,12 +179,12 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
     private void Section(ref RdbReader rdb, int slot, int length)
     {
         var offset = rdb.Offset;
-        if (!rdb.TryRaw(length, out var bytes))
+        if (!rdb.TryRaw(length, out var bytes) || only?.Touches(slot) == false)
         {
             return;
         }
 
-        _batch ??= new ByteWriter(BatchBytes + length);
+        _batch ??= _spareBatches.TryDequeue(out var spare) ? spare : new ByteWriter(BatchBytes + length);
         _sections.Add((offset, slot, _batch.Length, length));
         _batch.Raw(bytes);
         if (_batch.Length >= BatchBytes)
@@ -200,6 +209,9 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
             {
                 ReadSection(batch.Written.Slice(at, length), offset, slot, walker);
             }
+
+            batch.Clear();
+            _spareBatches.Enqueue(batch);
         });
     }
 

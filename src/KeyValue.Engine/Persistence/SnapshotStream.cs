@@ -75,8 +75,10 @@ internal sealed class SnapshotStream : IDiskFile
         try
         {
             using var writer = new SnapshotWriter(this, keys) { IsOfOneLsn = keys.IsStandalone };
-            writer.Run(keys.LastLsn, nowMs, () => _stop.IsCancellationRequested);
-            _chunks.Writer.Complete();
+            var unloads = keys.Unloads;
+            bool IsSpoilt() => keys.IsUnloaded || keys.Unloads != unloads;
+            var isWhole = writer.Run(keys.LastLsn, nowMs, () => _stop.IsCancellationRequested || IsSpoilt());
+            _chunks.Writer.Complete(!isWhole && IsSpoilt() ? new IOException("The keys are being replaced.") : null);
         }
         catch (OperationCanceledException)
         {

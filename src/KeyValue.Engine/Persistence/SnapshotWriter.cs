@@ -15,7 +15,6 @@ namespace Trefoil.KeyValue.Persistence;
 /// <remarks>There is no fork: a <see cref="SlotReader"/> reads each slot in slices, with file I/O in between.</remarks>
 internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink, IDisposable
 {
-    private const int FlushBytes = 1 << 20;
     private readonly RdbWriter _rdb = new();
     private readonly RdbWriter _section = new();
     private readonly RdbWriter _slice = new();
@@ -24,6 +23,9 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
 
     /// <summary>A slot is buffered up to about this length; a longer one goes to the file as it is read.</summary>
     public int SectionBytes { get; init; } = 7 << 20;
+
+    /// <summary>Shorter pieces are collected before they go to the file.</summary>
+    public int FlushBytes { get; init; } = 1 << 20;
 
     public long Keys { get; private set; }
 
@@ -45,7 +47,12 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
     /// <param name="coveredLsn">Every record up to this LSN is included, whatever the slots' own LSNs.</param>
     /// <param name="nowMs">The creation time to store, in Unix milliseconds.</param>
     /// <param name="cancelled">Polled before each slot and between its slices, with no lock held.</param>
-    public bool Run(ulong coveredLsn, long nowMs, Func<bool> cancelled)
+    public bool Run(ulong coveredLsn, long nowMs, Func<bool> cancelled) =>
+        Steps(coveredLsn, nowMs).All(_ => !cancelled());
+
+    /// <summary>As <see cref="Run"/>, a slice at a time. No lock is held between steps, which any thread may take.</summary>
+    /// <returns>The table that each step is about to read.</returns>
+    public IEnumerable<int> Steps(ulong coveredLsn, long nowMs)
     {
         CatalogSection? catalog = null;
         _readers = IsOfOneLsn ? keys.ReadAll(() => catalog = CatalogSection.Of(keys)) : null;
@@ -69,16 +76,15 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
         LastLsn = catalog.Lsn;
         for (var database = 0; database < Tables.Databases; database++)
         {
-            if (!WriteDatabase(database, catalog.Layout.Physical(database), cancelled))
+            foreach (var table in WriteDatabase(database, catalog.Layout.Physical(database)))
             {
-                return false;
+                yield return table;
             }
         }
 
         _rdb.End(_crc);
         Flush();
         file.Sync();
-        return true;
     }
 
     /// <summary>Returns the buffer. The caller still owns the file.</summary>
@@ -134,8 +140,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
     {
     }
 
-    /// <summary>False if it was cancelled.</summary>
-    private bool WriteDatabase(int database, int physical, Func<bool> cancelled)
+    private IEnumerable<int> WriteDatabase(int database, int physical)
     {
         var (first, end) = Tables.Of(physical);
         if (physical == 0)
@@ -147,11 +152,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
 
         for (var slot = first; slot < end; slot++)
         {
-            if (cancelled())
-            {
-                return false;
-            }
-
+            yield return slot;
             using var reader = _readers is not null ? Interlocked.Exchange(ref _readers[slot], null)
                 : keys.ExistingTable(slot) is { } table ? new SlotReader(table) : null;
 
@@ -165,44 +166,34 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
                 _rdb.SelectDb(database);
             }
 
-            if (!WriteSlot(slot, reader, cancelled))
+            LastLsn = Math.Max(LastLsn, reader.Lsn);
+            for (var isStreamed = false; WriteSlice(slot, reader, ref isStreamed);)
             {
-                return false;
+                yield return slot;
             }
         }
-
-        return true;
     }
 
-    private bool WriteSlot(int slot, SlotReader reader, Func<bool> cancelled)
+    /// <summary>Returns whether the slot has more.</summary>
+    private bool WriteSlice(int slot, SlotReader reader, ref bool isStreamed)
     {
-        LastLsn = Math.Max(LastLsn, reader.Lsn);
-        var (more, isStreamed) = (true, false);
-        while (more)
+        var more = reader.Read(this);
+        _section.Raw(_slice.Written);
+        _slice.Clear();
+        if (!isStreamed && (!more || _section.Length >= SectionBytes))
         {
-            more = reader.Read(this);
-            _section.Raw(_slice.Written);
-            _slice.Clear();
-            if (!isStreamed && (!more || _section.Length >= SectionBytes))
-            {
-                // The length lets a loader hand the slot to another thread. With 0, the loader reads the keys itself.
-                WriteSlotField(slot, reader.Lsn, more ? 0 : _section.Length);
-                isStreamed = more;
-            }
-
-            if (isStreamed || !more)
-            {
-                Append(_section.Written);
-                _section.Clear();
-            }
-
-            if (more && cancelled())
-            {
-                return false;
-            }
+            // The length lets a loader hand the slot to another thread. With 0, the loader reads the keys itself.
+            WriteSlotField(slot, reader.Lsn, more ? 0 : _section.Length);
+            isStreamed = more;
         }
 
-        return true;
+        if (isStreamed || !more)
+        {
+            Append(_section.Written);
+            _section.Clear();
+        }
+
+        return more;
     }
 
     private void WriteSlotField(int slot, ulong lsn, int bytes)

@@ -11,7 +11,11 @@ namespace Trefoil.KeyValue.Persistence;
 /// durable, and the WAL is durable up to the snapshot's newest record, the covered segments are deleted.</remarks>
 internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvider time, long lastBytes, Func<string, Action, Action> background) : IDisposable
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
+
     private readonly Lock _starting = new();
+    private bool _mayWait;
     private volatile bool _cancelled;
     private volatile bool _excluded;
     private volatile bool _calledOff;
@@ -60,11 +64,13 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
 
     /// <summary>Starts a snapshot; false if one is running or the state matches no single LSN
     /// (<see cref="KeyLog.IsConsistent"/>). The task completes when it ends, with true if it is durable.</summary>
-    public bool TryStart(bool isRewrite, out Task<bool> done)
+    /// <remarks>One that <paramref name="mayWait"/> is published only once the shard has acknowledged its records, or
+    /// after <see cref="Patience"/>. A record in the snapshot can no longer be rewound.</remarks>
+    public bool TryStart(bool isRewrite, out Task<bool> done, bool mayWait = false)
     {
         lock (_starting)
         {
-            if (InProgress || _cancelled || _excluded || !log.IsConsistent)
+            if (InProgress || _cancelled || _excluded || !log.IsConsistent || keys.IsUnloaded)
             {
                 done = Task.FromResult(false);
                 return false;
@@ -72,7 +78,7 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
 
             var finished = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
             Current = done = finished.Task;
-            (IsRewrite, _calledOff, _inProgress) = (isRewrite, false, true);
+            (IsRewrite, _mayWait, _calledOff, _inProgress) = (isRewrite, mayWait, false, true);
             _startedTicks = time.GetTimestamp();
             LastTriedAt = time.GetUtcNow().ToUnixTimeSeconds();
             _join = Begin(finished);
@@ -86,9 +92,8 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
     /// <summary>Blocks until the running snapshot ends. The caller holds no slot lock.</summary>
     public void Join() => _join?.Invoke();
 
-    /// <summary>Replaces the snapshot with an external one of <paramref name="bytes"/> bytes. Cancels the running
-    /// snapshot and starts no other until the replacement is done.</summary>
-    public void Replace(long bytes, Action replace)
+    /// <summary>Cancels the running snapshot, and starts no other until the work is done.</summary>
+    public T Excluded<T>(Func<T> work)
     {
         Action? running;
         lock (_starting)
@@ -100,14 +105,19 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
         running?.Invoke();
         try
         {
-            replace();
-            LastBytes = bytes;
-            LastSavedAt = time.GetUtcNow().ToUnixTimeSeconds();
+            return work();
         }
         finally
         {
             _excluded = false;
         }
+    }
+
+    /// <summary>A primary's snapshot of this length has become the current one.</summary>
+    public void Replaced(long bytes)
+    {
+        LastBytes = bytes;
+        LastSavedAt = time.GetUtcNow().ToUnixTimeSeconds();
     }
 
     /// <summary>Cancels the running snapshot and prevents new ones.</summary>
@@ -142,9 +152,9 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
                 History = history,
                 IsOfOneLsn = keys.IsStandalone && !(IsRewrite && log.IsWritten),
             };
-            var isWhole = writer.Run(
-                _covered, time.GetUtcNow().ToUnixTimeMilliseconds(), () => _cancelled || _excluded || _calledOff);
-            problem = _calledOff ? "" : isWhole ? null : _cancelled ? "the server stops" : "the primary sent its own";
+            var isWhole = writer.Run(_covered, time.GetUtcNow().ToUnixTimeMilliseconds(), IsCancelled)
+                && AwaitAcknowledged(writer.LastLsn);
+            problem = _calledOff ? "" : isWhole ? null : _cancelled ? "the server stops" : "";
             file.Dispose();
             if (problem is null)
             {
@@ -162,6 +172,25 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
 
         Finish(problem);
         finished.SetResult(problem is null);
+    }
+
+    private bool IsCancelled() => _cancelled || _excluded || _calledOff;
+
+    /// <summary>False if it was cancelled meanwhile.</summary>
+    private bool AwaitAcknowledged(ulong lsn)
+    {
+        var looks = _mayWait && log.IsWritten ? Patience / LookEvery : 0;
+        for (; looks > 0 && log.Needs.Acknowledged < Math.Max(lsn, _covered); looks--)
+        {
+            if (IsCancelled())
+            {
+                return false;
+            }
+
+            Thread.Sleep(LookEvery);
+        }
+
+        return true;
     }
 
     /// <summary>Syncs the WAL up to the snapshot's newest record before publishing it. Otherwise a power cut could

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
@@ -9,6 +10,14 @@ public sealed partial class Keyspace
 {
     /// <summary>Held to create a table, and while all slots are locked, so no unlocked table can appear.</summary>
     private readonly Lock _creating = new();
+
+    private int _unloads;
+
+    /// <summary>The keys are on disk but not in memory (<see cref="Unload"/>), so they must be neither read nor saved.</summary>
+    internal bool IsUnloaded { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>Counts <see cref="Unload"/>, which spoils a read of all keys that is under way.</summary>
+    internal int Unloads => Volatile.Read(ref _unloads);
 
     /// <summary>Only another node's records change this store; expired keys are hidden, not removed. The value is
     /// constant while any slot lock is held.</summary>
@@ -138,9 +147,33 @@ public sealed partial class Keyspace
             table.Become(other.Table(table.Slot));
         }
 
+        IsUnloaded &= !adopts;
         ReadLayout();
         Unlock(tables);
         return adopts;
+    }
+
+    /// <summary>Changes a replica's tables under all locks, without a record. They are then as of <paramref name="lsn"/>.</summary>
+    internal void Revise(ulong lsn, Action<SlotTable> change)
+    {
+        var tables = LockAll();
+        foreach (var table in tables)
+        {
+            change(table);
+            table.LastLsn = Math.Min(table.LastLsn, lsn);
+        }
+
+        ReadLayout();
+        Unlock(tables);
+    }
+
+    /// <summary>Frees all keys of a replica, to make room for others. It serves nothing until <see cref="Adopt"/>.</summary>
+    internal void Unload()
+    {
+        IsUnloaded = true;
+        Interlocked.Increment(ref _unloads);
+        Revise(0, static table => table.Clear());
+        Garbage.Drain();
     }
 
     private bool AppendLocked(ulong lsn, ReadOnlySpan<byte> record)

@@ -27,6 +27,19 @@ public sealed partial class SlotTable
         (other._index, other._expiries, other.Bytes, other.ExpiringCount) = (default, null, 0, 0);
     }
 
+    /// <summary>Gives these keys the values that they have in <paramref name="other"/>, or none. They leave that table.</summary>
+    internal void TakeOver(SlotTable other, IEnumerable<byte[]> keys)
+    {
+        foreach (var key in keys)
+        {
+            Remove(key, Replay);
+            if (other._index.Find(key) is { Found: true } found)
+            {
+                Restore(other.Detach(found), default);
+            }
+        }
+    }
+
     /// <summary>Empties the table without logging. The caller owns the entries.</summary>
     internal List<Entry> DetachAll()
     {

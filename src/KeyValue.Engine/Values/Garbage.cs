@@ -76,6 +76,14 @@ internal static class Garbage
         }
     }
 
+    /// <summary>Blocks until all that has been handed to the background thread is freed.</summary>
+    public static void Drain()
+    {
+        var done = new TaskCompletionSource();
+        Post(done.SetResult);
+        done.Task.Wait();
+    }
+
     private static void Free(Entry entry)
     {
         if (entry.Type == EntryType.String && entry.Bytes <= SizeClass.Largest)

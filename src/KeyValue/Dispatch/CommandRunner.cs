@@ -34,7 +34,7 @@ internal sealed class CommandRunner(
             return true;
         }
 
-        if (!admission.TryPass(context, spec, out var term) || !holds.TryRunOnAll(context, spec))
+        if (RefusesUnloaded(context, spec) || !admission.TryPass(context, spec, out var term) || !holds.TryRunOnAll(context, spec))
         {
             return false;
         }
@@ -104,6 +104,18 @@ internal sealed class CommandRunner(
         return true;
     }
 
+    /// <summary>A replica that loads a snapshot has no keys in memory. True if the error was written.</summary>
+    private static bool RefusesUnloaded(CommandContext context, CommandSpec spec)
+    {
+        var refuses = context.Store.IsUnloaded && !spec.Has(CommandFlags.Loading);
+        if (refuses)
+        {
+            context.Reply.Error("LOADING This replica is loading its primary's keys"u8);
+        }
+
+        return refuses;
+    }
+
     /// <summary>Runs under the lock of the first key's table. False if parked or an error was written.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Admit(CommandContext context, CommandSpec spec, ClusterView view, SlotTable? table, out int term)
@@ -115,7 +127,8 @@ internal sealed class CommandRunner(
         }
 
         // Rare: slots are moving, or the view became stale while this command waited for the lock.
-        if ((view.HasMarks || table is { IsBarred: true } || !member.IsCurrent(view) || context.Store.WasSwapped)
+        if ((view.HasMarks || table is { IsBarred: true } || !member.IsCurrent(view) || context.Store.WasSwapped
+                || context.Store.IsUnloaded)
             && !AdmitAgain(context, spec, table, term))
         {
             return false;
@@ -127,6 +140,11 @@ internal sealed class CommandRunner(
 
     private bool AdmitAgain(CommandContext context, CommandSpec spec, SlotTable? table, int term)
     {
+        if (RefusesUnloaded(context, spec))
+        {
+            return false;
+        }
+
         // Which table has the key depends on the last SWAPDB.
         if (context.Store.WasSwapped)
         {

@@ -11,13 +11,16 @@ namespace Trefoil.KeyValue.Replication;
 /// <summary>Adapts the keyspace and its WAL to the replication core.</summary>
 /// <remarks>The core's driver calls it from one thread at a time, concurrently with commands. Snapshots are written,
 /// verified and loaded on other threads, which report back by an input. A disk failure ends the process.</remarks>
-public sealed class KeyReplica : IReplicatedLog, IDisposable
+public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
 {
     private readonly KeyValueServer _server;
     private readonly Keyspace _keys;
     private readonly KeyLog _log;
     private readonly OutgoingSnapshots _outgoing;
     private readonly IncomingSnapshot _incoming;
+    private readonly KeyReplacer _replacer;
+    private readonly StoredRecords _stored;
+    private readonly Action<ReplicaInput> _post;
 
     /// <summary>Wraps the store of <paramref name="server"/>, which needs a <see cref="KeyStorage"/>.</summary>
     /// <param name="server">Opened with <see cref="KeyStorageOptions.Follows"/>; its gate never opened yet.</param>
@@ -34,7 +37,10 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
         (_server, _keys, _log) = (server, server.Store, storage.Log);
         _log.BacklogLimit = server.Member.BacklogBytes;
         _outgoing = new OutgoingSnapshots(storage, _keys, server.Time, post, run);
-        _incoming = new IncomingSnapshot(storage, _keys, server.Memory, server.DiskFailed, post, run);
+        _incoming = new IncomingSnapshot(storage.Disk, run);
+        _replacer = new KeyReplacer(storage, _keys, server.Memory, server.DiskFailed, post, run);
+        _stored = new StoredRecords(storage, run, () => post(new ReplicaInput.Appended()));
+        _post = post;
         _log.Commit();
     }
 
@@ -84,6 +90,10 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     /// <inheritdoc/>
     public EpochHistory History => _log.History;
 
+    IRecoverableLog IReplicatedLog.Recovery => this;
+
+    ulong IRecoverableLog.FirstStoredLsn => _stored.FirstLsn;
+
     /// <summary>Sets a non-blocking callback, run on any thread, for record commits, writes and syncs.</summary>
     public void OnAppended(Action appended) => _log.Appended = appended;
 
@@ -99,11 +109,34 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     }
 
     /// <inheritdoc/>
-    public LogCursor Read(LogCursor from, int maxBytes, ByteWriter target) => _log.Read(from, maxBytes, target);
+    public LogCursor Read(LogCursor from, int maxBytes, ByteWriter target) =>
+        _log.Read(from, maxBytes, target) is var to && to != from ? to : _stored.Read(from, maxBytes, target);
+
+    bool IRecoverableLog.Prepare(ulong lsn) => lsn >= _log.FirstLsn || _stored.Prepare(lsn);
+
+    void IRecoverableLog.Keep(LogNeeds needs)
+    {
+        _log.Needs = needs;
+        if (needs.Connected >= _log.FirstLsn)
+        {
+            _stored.Forget();
+        }
+    }
+
+    ulong IRecoverableLog.BeginStream(ulong transfer)
+    {
+        HasPeers = true;
+        return _outgoing.BeginStream(transfer);
+    }
+
+    StreamExtent? IRecoverableLog.Advance(ulong transfer, long acknowledged) => _outgoing.Advance(transfer, acknowledged);
+
+    void IRecoverableLog.Rewind(ulong number, ulong lsn) => _replacer.Rewind(number, lsn);
 
     /// <inheritdoc/>
     public ulong BeginEpoch(ClusterId cluster, ulong epoch) => Guarded(() =>
     {
+        _incoming.Discard();
         var wasHalf = !_log.IsConsistent;
         var lsn = _keys.BeginEpoch(cluster, epoch);
         _log.CommitAll();
@@ -125,6 +158,7 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
             return;
         }
 
+        _stored.Forget();
         _server.Gate.Depose();
         _keys.Follow();
         _server.Blocked.EndWaits();
@@ -182,16 +216,33 @@ public sealed class KeyReplica : IReplicatedLog, IDisposable
     public void DropSnapshot(ulong transfer) => _outgoing.Drop(transfer);
 
     /// <inheritdoc/>
-    public void Receive(ulong transfer, long offset, ReadOnlySpan<byte> part) => _incoming.Receive(transfer, offset, part);
+    public void Receive(ulong transfer, long offset, ReadOnlySpan<byte> part)
+    {
+        if (!_replacer.IsBusy)
+        {
+            _incoming.Receive(transfer, offset, part);
+        }
+    }
 
     /// <inheritdoc/>
-    public void Install(ulong transfer) => _incoming.Install(transfer);
+    public void Install(ulong transfer)
+    {
+        if (!_replacer.IsBusy && _incoming.Take(transfer) is { } file)
+        {
+            _replacer.Install(transfer, file);
+        }
+        else
+        {
+            _post(new ReplicaInput.Installed(transfer, false) { Problem = _incoming.Problem });
+        }
+    }
 
     /// <summary>Stops work in progress. The core must not be called afterwards.</summary>
     public void Dispose()
     {
         _log.Appended = null;
         _outgoing.Dispose();
+        _replacer.Dispose();
         _incoming.Dispose();
     }
 

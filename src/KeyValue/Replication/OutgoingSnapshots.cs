@@ -6,14 +6,30 @@ using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Replication;
 
-/// <summary>Snapshots for replicas: each written to a file of its own, read from there while it is sent, then deleted.</summary>
+/// <summary>Snapshots for replicas. Below feature level 4 a snapshot's length must be known before it is sent, so it is
+/// written to a file of its own, read from there, and deleted. From that level on it is streamed.</summary>
 /// <remarks>Made, read and dropped by the core's driver; written by one thread each, which tells the core when it is done.</remarks>
 internal sealed class OutgoingSnapshots(
     KeyStorage storage, Keyspace keys, TimeProvider time, Action<ReplicaInput> post, Action<string, Action> run) : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<ulong, Outgoing> _snapshots = [];
+    private readonly Dictionary<ulong, StreamedSnapshot> _streams = [];
     private byte[] _buffer = [];
+
+    /// <summary>See <see cref="IRecoverableLog.BeginStream"/>.</summary>
+    public ulong BeginStream(ulong transfer)
+    {
+        var covered = storage.Log.TransferBegins(transfer);
+        _streams.Add(transfer, new StreamedSnapshot(
+            keys, storage.BufferBytes, covered, time.GetUtcNow().ToUnixTimeMilliseconds(), job => run("kv-send", job),
+            () => post(new ReplicaInput.Appended())));
+        return covered.Lsn;
+    }
+
+    /// <summary>See <see cref="IRecoverableLog.Advance"/>.</summary>
+    public StreamExtent? Advance(ulong transfer, long acknowledged) =>
+        _streams.GetValueOrDefault(transfer)?.Advance(acknowledged);
 
     /// <summary>Begins to write one; <see cref="ReplicaInput.SnapshotMade"/> follows, unless it is dropped before.</summary>
     public void Make(ulong transfer)
@@ -32,6 +48,11 @@ internal sealed class OutgoingSnapshots(
     /// <summary>See <see cref="IReplicatedLog.ReadSnapshot"/>.</summary>
     public int Read(ulong transfer, long offset, int maxBytes, ByteWriter target)
     {
+        if (_streams.TryGetValue(transfer, out var stream))
+        {
+            return stream.Read(offset, maxBytes, target);
+        }
+
         Outgoing? snapshot;
         lock (_lock)
         {
@@ -59,6 +80,13 @@ internal sealed class OutgoingSnapshots(
     /// <summary>See <see cref="IReplicatedLog.DropSnapshot"/>.</summary>
     public void Drop(ulong transfer)
     {
+        if (_streams.Remove(transfer, out var stream))
+        {
+            stream.Dispose();
+            storage.Log.TransferEnds(transfer);
+            return;
+        }
+
         Outgoing? snapshot;
         lock (_lock)
         {
@@ -83,7 +111,7 @@ internal sealed class OutgoingSnapshots(
         ulong[] transfers;
         lock (_lock)
         {
-            transfers = [.. _snapshots.Keys];
+            transfers = [.. _snapshots.Keys, .. _streams.Keys];
         }
 
         foreach (var transfer in transfers)

@@ -30,11 +30,11 @@ internal sealed class SnapshotSchedule(KeyStorage storage, ServerSettings settin
         }
         else if (IsScheduled || LogHasGrown())
         {
-            IsScheduled = !snapshots.TryStart(isRewrite: true, out _);
+            IsScheduled = !snapshots.TryStart(isRewrite: true, out _, mayWait: true);
         }
         else if (changes > 0 && settings.SavePoints.Any(point => changes >= point.Changes && now - snapshots.LastSavedAt >= point.Seconds))
         {
-            snapshots.TryStart(isRewrite: false, out _);
+            snapshots.TryStart(isRewrite: false, out _, mayWait: true);
         }
     }
 

@@ -129,7 +129,7 @@ internal sealed class KeyFeed : IDisposable
             var from = next;
             if (!_log.Visit(ref next, last, Math.Min(room, LookBytes), Add) && _log.IsWritten)
             {
-                next = WalFiles.Read(_server.Storage!.Disk, KeyStorageOptions.LogDirectory, next, last, room, Add);
+                next = new WalFiles(_server.Storage!.Disk, KeyStorageOptions.LogDirectory).Read(next, last, room, Add);
             }
 
             if (next == from)

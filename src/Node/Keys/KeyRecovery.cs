@@ -5,6 +5,7 @@ using Trefoil.KeyValue.Server.Admin;
 using Trefoil.KeyValue.Store;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
+using Trefoil.Node.Observability;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
@@ -34,6 +35,7 @@ internal static class KeyRecovery
             MemoryRoom = HeapLimit.KeyRoom > 0 ? Math.Max(1, HeapLimit.KeyRoom - usedBytes) : 0,
             MayEvict = EvictionPolicies.Parse(policy) is not (null or EvictionPolicy.NoEviction) and { } known
                 && !known.IsVolatile(),
+            FreeBytes = () => NodeMetrics.DiskOf(node)?.Free ?? long.MaxValue,
             Warn = warning => KeyNotices.Warning(log, warning),
         };
 

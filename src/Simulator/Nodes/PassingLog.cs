@@ -4,7 +4,7 @@ using Trefoil.Replication;
 namespace Trefoil.Simulator.Nodes;
 
 /// <summary>A log decorator that forwards every call. Subclasses override the calls they intercept.</summary>
-internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog
+internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog, IRecoverableLog
 {
     public ulong FirstLsn => log.FirstLsn;
 
@@ -21,6 +21,20 @@ internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog
     public ulong ConsistentLsn => log.ConsistentLsn;
 
     public EpochHistory History => log.History;
+
+    IRecoverableLog IReplicatedLog.Recovery => this;
+
+    public ulong FirstStoredLsn => log.Recovery!.FirstStoredLsn;
+
+    public bool Prepare(ulong lsn) => log.Recovery!.Prepare(lsn);
+
+    public void Keep(LogNeeds needs) => log.Recovery!.Keep(needs);
+
+    public virtual ulong BeginStream(ulong transfer) => log.Recovery!.BeginStream(transfer);
+
+    public StreamExtent? Advance(ulong transfer, long acknowledged) => log.Recovery!.Advance(transfer, acknowledged);
+
+    public virtual void Rewind(ulong number, ulong lsn) => log.Recovery!.Rewind(number, lsn);
 
     public LogCursor Read(LogCursor from, int maxBytes, ByteWriter target) => log.Read(from, maxBytes, target);
 

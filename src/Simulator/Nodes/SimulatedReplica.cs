@@ -130,7 +130,7 @@ internal sealed class SimulatedReplica(SimulatedMember member, Simulation world,
             world.Oracles.Shards.Said(member, held);
         }
 
-        if (message is ReplicaMessage.SnapshotPart { Offset: 0 })
+        if (message is ReplicaMessage.SnapshotPart { Offset: 0 } or ReplicaMessage.Rewind)
         {
             world.Faults.CopyBegins(_node, to);
         }

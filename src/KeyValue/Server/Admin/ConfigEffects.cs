@@ -26,12 +26,12 @@ internal static class ConfigEffects
         }
     }
 
-    /// <summary>Under a memory limit the default is half the room: a resyncing replica holds two copies.</summary>
+    /// <summary>Under a memory limit, keys get three quarters of the room at most. The rest is for holes and buffers.</summary>
     public static void SetMaxMemory(KeyValueServer server, string value)
     {
         var (settings, asked, room) = (server.Settings, ToNumber(value), server.Settings.MemoryRoom);
         settings.Asked["maxmemory"] = value;
-        settings.MaxMemory = room == 0 ? asked : asked == 0 ? room / 2 : Math.Min(asked, room / 4 * 3);
+        settings.MaxMemory = room == 0 ? asked : Math.Min(asked == 0 ? long.MaxValue : asked, room / 4 * 3);
         if (settings.MaxMemory != asked && (asked > 0 || server.Clients.Count > 0))
         {
             server.Warn($"maxmemory is lowered from {(asked > 0 ? asked : "unlimited")} to {settings.MaxMemory} to fit "

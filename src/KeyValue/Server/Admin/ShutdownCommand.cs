@@ -44,7 +44,7 @@ internal static class ShutdownCommand
         {
             context.Reply.Error(Failed);
         }
-        else if (saves && server.Storage is { Log.IsConsistent: true } storage)
+        else if (saves && server.Storage is { Log.IsConsistent: true } storage && !server.Store.IsUnloaded)
         {
             server.ShutdownCalledOff = false;
             server.ShutdownInProgress = true;

@@ -1,0 +1,41 @@
+namespace Trefoil.Replication;
+
+/// <summary>What a log offers to bring a member up to date cheaply. No call waits for the disk.</summary>
+/// <remarks>Work in the background ends with <see cref="ReplicaInput.Appended"/>, unless a member says otherwise.</remarks>
+internal interface IRecoverableLog
+{
+    /// <summary>The oldest record that <see cref="Prepare"/> can fetch from the disk.</summary>
+    ulong FirstStoredLsn { get; }
+
+    /// <summary>True if <see cref="IReplicatedLog.Read"/> gives this record now. Otherwise it is being fetched.</summary>
+    bool Prepare(ulong lsn);
+
+    /// <summary>Says which records the shard still needs. Called at each housekeeping.</summary>
+    void Keep(LogNeeds needs);
+
+    /// <summary>Begins a snapshot that is made while it is read. It is read and dropped like any other.</summary>
+    /// <returns>The LSN up to which it has every record.</returns>
+    ulong BeginStream(ulong transfer);
+
+    /// <summary>Frees a stream's bytes before <paramref name="acknowledged"/>, and makes more. Null if it failed.</summary>
+    StreamExtent? Advance(ulong transfer, long acknowledged);
+
+    /// <summary>Removes the records after <paramref name="lsn"/> and undoes their changes, from local files alone.</summary>
+    /// <remarks>It is answered by <see cref="ReplicaInput.Installed"/> with <paramref name="number"/>, and nothing is
+    /// appended in between. A crash leaves a prefix of the log that reaches at least to that LSN.</remarks>
+    void Rewind(ulong number, ulong lsn);
+}
+
+/// <summary>What a shard needs of a member's log. <see cref="ulong.MaxValue"/> means no record, or no limit.</summary>
+/// <param name="Absent">The oldest record that a member may need when it returns.</param>
+/// <param name="Connected">The oldest record that a member needs which is catching up or taking a snapshot.</param>
+/// <param name="Acknowledged">Later records may yet be rewound, which a snapshot that contains them prevents.</param>
+internal readonly record struct LogNeeds(ulong Absent, ulong Connected, ulong Acknowledged)
+{
+    public static LogNeeds None => new(ulong.MaxValue, ulong.MaxValue, ulong.MaxValue);
+}
+
+/// <summary>How much of a streamed snapshot exists.</summary>
+/// <param name="Available">Bytes that have been made.</param>
+/// <param name="Length">Bytes in all. Until the last one is made, this is an estimate above the available ones.</param>
+internal readonly record struct StreamExtent(long Available, long Length);
