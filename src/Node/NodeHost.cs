@@ -285,6 +285,7 @@ public sealed class NodeHost : IAsyncDisposable
     {
         var (config, control) = (node.Config, node.Control);
         control?.Source.Report = node.Status.Fields;
+        (node.Cluster as StaticClusterSource)?.Report = node.Status.Fields;
         var (transport, failure) = control is null ? StaticNode.Listen(node) : (null, control.Start());
         if (failure is not null)
         {

@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding.Copies;
 
 namespace Trefoil.Replication;
 
@@ -64,6 +65,9 @@ internal sealed class Following(NodeId primary, ulong epoch)
 
     /// <summary>What it has appended since it fell behind.</summary>
     public (long Records, long Bytes) Taken { get; set; }
+
+    /// <summary>Of records and snapshots.</summary>
+    public RateMeter Rate { get; } = new();
 
     public bool IsAlive(TimeSpan now, TimeSpan timeout) => Linked && LastHeard is { } heard && now - heard <= timeout;
 }

@@ -7,6 +7,9 @@ internal interface IRecoverableLog
     /// <summary>The oldest record that <see cref="Prepare"/> can fetch from the disk.</summary>
     ulong FirstStoredLsn { get; }
 
+    /// <summary>Why the last installation or rewind failed, for the operator.</summary>
+    string? Problem { get; }
+
     /// <summary>True if <see cref="IReplicatedLog.Read"/> gives this record now. Otherwise it is being fetched.</summary>
     bool Prepare(ulong lsn);
 

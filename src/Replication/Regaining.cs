@@ -22,4 +22,8 @@ internal enum RegainStep : byte
 /// <param name="TotalBytes">An estimate of the step's whole; 0 if there is none.</param>
 /// <param name="Restarts">Snapshots that this primary has given up and begun anew.</param>
 /// <param name="Failure">Why the last snapshot could not be used; null if none has failed.</param>
-internal sealed record Regaining(RegainStep Step, long DoneBytes, long TotalBytes, int Restarts, string? Failure);
+internal sealed record Regaining(RegainStep Step, long DoneBytes, long TotalBytes, int Restarts, string? Failure)
+{
+    /// <summary>What has arrived in the last few seconds.</summary>
+    public long BytesPerSecond { get; init; }
+}

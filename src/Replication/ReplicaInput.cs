@@ -36,11 +36,7 @@ public abstract record ReplicaInput
 
     /// <summary>The answer to <see cref="IReplicatedLog.Install"/>; if not ok, log and state are what they were, or
     /// both empty if they were on no disk.</summary>
-    public sealed record Installed(ulong Transfer, bool Ok) : ReplicaInput
-    {
-        /// <summary>Why it is not ok, for the operator.</summary>
-        internal string? Problem { get; init; }
-    }
+    public sealed record Installed(ulong Transfer, bool Ok) : ReplicaInput;
 
     /// <summary>A connection to this node was refused or could not be made.</summary>
     public sealed record Unreachable(NodeId Node) : ReplicaInput;

@@ -278,6 +278,7 @@ public sealed partial class ReplicaNode
         if (due)
         {
             ReportIfMissed(follow, effects);
+            follow.Rate.Read(_now, follow.Receiving?.Offset ?? follow.Taken.Bytes);
         }
 
         if (_stuck || _installing is not null)

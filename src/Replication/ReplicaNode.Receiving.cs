@@ -82,7 +82,7 @@ public sealed partial class ReplicaNode
         }
 
         _installing = null;
-        var problem = installed.Problem ?? "the snapshot could not be read";
+        var problem = _log.Recovery?.Problem ?? "the snapshot could not be read";
         var (what, detail) = (installed.Ok, install.IsRewind) switch
         {
             (true, true) => (ReplicaEvent.Rewound, $"from {install.OpenedAt} to {_log.LastLsn}"),

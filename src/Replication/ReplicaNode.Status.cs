@@ -61,7 +61,8 @@ public sealed partial class ReplicaNode
         var missing = follow.PrimaryLsn - Math.Min(follow.PrimaryLsn, _log.LastLsn);
         return Of(RegainStep.CatchingUp, bytes, records == 0 ? 0 : bytes + (long)((double)bytes / records * missing));
 
-        Regaining Of(RegainStep step, long done, long total) => new(step, done, total, follow.Restarts, follow.Failure);
+        Regaining Of(RegainStep step, long done, long total) =>
+            new(step, done, total, follow.Restarts, follow.Failure) { BytesPerSecond = follow.Rate.PerSecond };
     }
 
     private FollowerStatus StatusOf(Follower follower) => new(

@@ -10,6 +10,7 @@ namespace Trefoil.Simulator;
 internal sealed class ShardOracle(Simulation world)
 {
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard), (ulong Epoch, ulong Lsn, int Node)> _acknowledged = [];
+    private readonly Dictionary<(ClusterId Cluster, NodeId Shard, ulong Epoch), ulong> _acknowledgedOfEpoch = [];
     private readonly Dictionary<(ClusterId Cluster, ulong Epoch), NodeId> _begun = [];
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard, ulong Epoch, ulong Lsn), ulong> _records = [];
     private readonly Dictionary<ClusterId, ulong> _newest = [];
@@ -38,7 +39,8 @@ internal sealed class ShardOracle(Simulation world)
         }
     }
 
-    /// <summary>Called when a primary's core releases the replies up to this LSN.</summary>
+    /// <summary>Called when a primary's core releases the replies up to this LSN. One that does not serve yet may
+    /// release what an earlier primary has acknowledged.</summary>
     public void Acknowledged(SimulatedMember node, ulong epoch, ulong lsn)
     {
         if (node.Replica.Shard is { Mode: not ReplicationMode.Asynchronous } shard && lsn != ulong.MaxValue && shard.Epoch == epoch)
@@ -46,11 +48,36 @@ internal sealed class ShardOracle(Simulation world)
             // // An epoch may first acknowledge records of an earlier one, so use the epoch that wrote the record.
             epoch = EpochAt(node.Keys.Replica.History, lsn);
             var key = (node.Replica.Cluster, shard.Id);
+            var isOldNews = !node.Replica.Core.Status().Serving
+                && lsn <= _acknowledgedOfEpoch.GetValueOrDefault((key.Cluster, key.Id, epoch));
+            if (isOldNews)
+            {
+                world.Counts.Add(SimulationCounts.Progress.ReadWithoutCopies, lsn > 0 ? 1 : 0);
+                return;
+            }
+
             RequireCopies(node, shard, epoch, lsn);
+            NoteAcknowledged(key.Cluster, key.Id, node.Keys.Replica.History, lsn);
             if (!_acknowledged.TryGetValue(key, out var known) || (epoch, lsn).CompareTo((known.Epoch, known.Lsn)) > 0)
             {
                 _acknowledged[key] = (epoch, lsn, node.Index);
             }
+        }
+    }
+
+    /// <summary>A record is acknowledged together with all before it, also those of earlier epochs.</summary>
+    private void NoteAcknowledged(ClusterId cluster, NodeId shard, EpochHistory history, ulong lsn)
+    {
+        foreach (var start in history.Entries.Reverse().Where(start => start.FirstLsn <= lsn))
+        {
+            var key = (cluster, shard, start.Epoch);
+            if (_acknowledgedOfEpoch.GetValueOrDefault(key) >= lsn)
+            {
+                return;
+            }
+
+            _acknowledgedOfEpoch[key] = lsn;
+            lsn = start.FirstLsn - 1;
         }
     }
 

@@ -185,6 +185,7 @@ public sealed class SimulationCounts
         public const string NodesRemoved = "operations: nodes removed";
         public const string KeySnapshotsInstalled = "shards: snapshots taken from a primary";
         public const string TailsRewound = "shards: diverged logs rewound";
+        public const string ReadWithoutCopies = "shards: primaries that served reads before they had a second copy";
         public const string SpanningRecordsJudged = "standalone: replicas judged after a record";
         public const string StoresJudged = "standalone: whole stores judged";
         public const string PrimariesJudged = "standalone: primaries judged by what was acknowledged";

@@ -33,9 +33,8 @@ internal static class ModelChecks
 
             if (model.UnderReplicated > 0)
             {
-                // While new owners catch up, two copies already survive the loss of a node.
                 yield return new Finding(
-                    isAllUp && model.Copies.Min() > 1 ? Severity.Note : Severity.Warning, $"{model.Name}-under-replicated",
+                    Severity.Warning, model.Name + CopyChecks.UnderReplicated,
                     $"{model.UnderReplicated} of {model.Copies.Count} ranges of {model.Name} have fewer than "
                     + $"{model.Wanted} complete copies on running nodes.",
                     isAllUp ? "The cluster is copying them." : "Start the nodes that are down, or forget them.");

@@ -71,7 +71,7 @@ internal static class RedundancyChecks
         foreach (var replica in view.Members.Where(member => !member.IsPrimary && !member.Line.IsDead && !view.Counts(member) && !view.IsSpare(member)))
         {
             yield return new Finding(
-                Severity.Warning, "replica-behind", $"{replica.Address} has not caught up with {view.NameOf(replica.PrimaryId)}: it cannot take over yet.");
+                Severity.Warning, CopyChecks.Behind, $"{replica.Address} has not caught up with {view.NameOf(replica.PrimaryId)}: it cannot take over yet.");
         }
     }
 

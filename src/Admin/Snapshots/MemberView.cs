@@ -1,6 +1,7 @@
 using Trefoil.Client;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Planning;
 using Trefoil.Wire.Resp;
 
@@ -27,6 +28,9 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
 
     /// <summary>What the member has yet to hand over; null unless it is being removed.</summary>
     public string? Unsent { get; init; }
+
+    /// <summary>The copies that the member's node lacks. Nodes before release 0.4.0 report none.</summary>
+    public IReadOnlyList<CopyProgress> Copies { get; init; } = [];
 
     public string Id => Line.Id;
 
@@ -64,6 +68,7 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     {
         Damage = PeerField(peer, Departures.DamageField),
         Unsent = PeerField(peer, Departures.UnsentField),
+        Copies = CopyField.Read(PeerField(peer, CopyField.Name)),
         Stall = PeerField(peer, StallField),
         CutOffFrom = PeerField(peer, CutOffField)?.Split(',') ?? [],
     };

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.Sharding.Copies;
 
 namespace Trefoil.Admin.Snapshots;
 
@@ -23,7 +24,29 @@ internal static class Say
         return $"{bytes.ToString(unit == 0 ? "0" : "0.0", CultureInfo.InvariantCulture)} {Units[unit]}";
     }
 
+    /// <summary><c>receiving a snapshot, 1.2 GiB of about 2.0 GiB at 110.0 MiB/s, 8 s left</c>.</summary>
+    public static string Progress(CopyProgress copy)
+    {
+        var total = copy.TotalBytes > copy.DoneBytes ? $" of about {Bytes(copy.TotalBytes)}" : "";
+        var rate = copy.BytesPerSecond > 0 ? $" at {Bytes(copy.BytesPerSecond)}/s" : "";
+        var amount = copy.DoneBytes > 0 || copy.TotalBytes > 0 ? $", {Bytes(copy.DoneBytes)}{total}{rate}" : "";
+        var outlook = copy switch
+        {
+            { Obstacle: { } obstacle } => $"; stuck: {obstacle.TrimEnd('.')}",
+            { Remaining: { } left } => $", {Duration(left)} left",
+            _ => "",
+        };
+        return copy.Step + amount + outlook;
+    }
+
     public static string Percent(double part, double whole) => string.Create(CultureInfo.InvariantCulture, $"{(whole == 0 ? 0 : 100 * part / whole):0.0} %");
 
     public static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
+
+    private static string Duration(TimeSpan time) => time.TotalMinutes switch
+    {
+        < 2 => $"{Number((long)time.TotalSeconds)} s",
+        < 120 => $"{Number((long)time.TotalMinutes)} min",
+        _ => $"{Number((long)time.TotalHours)} h",
+    };
 }

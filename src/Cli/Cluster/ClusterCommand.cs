@@ -16,7 +16,7 @@ internal static class ClusterCommand
             common.Looking("status", "Show shards, their data and running migrations.", LookVerbs.StatusAsync),
             common.Looking("nodes", "Show every node: its role, health, slots, keys, memory, zone and version.", LookVerbs.NodesAsync),
             common.Looking("slots", "Show the owner of each slot range.", LookVerbs.SlotsAsync),
-            common.Looking("check", "Check cluster health and redundancy. Exits 1 on errors, and 0 if there are only warnings.", LookVerbs.CheckAsync),
+            Check(common),
             Create(common),
             Manage(common),
             common.Changing(
@@ -33,6 +33,14 @@ internal static class ClusterCommand
             Replace(common),
             RecoverCommand.Build(),
         };
+    }
+
+    private static Command Check(ClusterOptions common)
+    {
+        var wait = new Option<bool>("--wait") { Description = "First wait until there is no error and every copy of the data exists." };
+        return common.Looking(
+            "check", "Check cluster health and redundancy. Exits 1 on errors, and 0 if there are only warnings.", [wait],
+            (parsed, session, cancellation) => LookVerbs.CheckAsync(session, parsed.GetValue(wait), cancellation));
     }
 
     private static Command Create(ClusterOptions common)

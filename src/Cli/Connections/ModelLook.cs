@@ -3,19 +3,22 @@ using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
+using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Connections;
 
 /// <summary>Fetches what CLUSTER NODES omits: the owners of claims and points, and the state of the stores.</summary>
 internal static class ModelLook
 {
-    /// <summary>Completes a view. A static cluster has no ranges, so its view is unchanged.</summary>
+    /// <summary>Completes a view. A static cluster has no ranges, so only its nodes' reports are added.</summary>
     public static async Task<(ClusterView? View, CliFailure? Failure)> CompleteAsync(
         NodeCalls calls, ClusterView view, CancellationToken cancellation)
     {
         if (!view.Best.Info.ContainsKey("raft_leader"))
         {
-            return (view, null);
+            var reported = await Task.WhenAll(view.Members.Select(async member =>
+                member.With(await PeerFieldsAsync(calls, member, cancellation))));
+            return (view with { Members = reported }, null);
         }
 
         var reply = await calls.LookAsync(view.Best.Asked, cancellation, "TREFOIL.TOPOLOGY", "0");
@@ -27,7 +30,7 @@ internal static class ModelLook
 
         var members = await Task.WhenAll(view.Members.Select(async member =>
         {
-            var fields = member.Report is null ? null : await calls.LookAsync(member.Report.Asked, cancellation, "TREFOIL.PEER");
+            var fields = await PeerFieldsAsync(calls, member, cancellation);
             return fields is not null && NodeCalls.FailureOf(fields, member.Address, "TREFOIL.PEER") is { } failure
                 ? member with { Report = null, Failure = failure.Message }
                 : member.With(fields);
@@ -42,4 +45,7 @@ internal static class ModelLook
         && ClusterFile.Read(text, $"{node}", self) is ClusterFileResult.Loaded loaded
             ? loaded.File with { States = ShardStates.Parse(states) ?? ShardStates.None }
             : null;
+
+    private static async Task<RespReply?> PeerFieldsAsync(NodeCalls calls, MemberView member, CancellationToken cancellation) =>
+        member.Report is null ? null : await calls.LookAsync(member.Report.Asked, cancellation, "TREFOIL.PEER");
 }

@@ -67,6 +67,9 @@ public sealed class StaticClusterSource(NodeId self, Topology topology) : IClust
     /// <inheritdoc/>
     public ValueTask<CommandResult> HandOverAsync(CancellationToken cancellation) => new(Refused);
 
+    /// <summary>Further fields of TREFOIL.PEER.</summary>
+    internal Func<IEnumerable<KeyValuePair<string, string>>> Report { get; set; } = static () => [];
+
     /// <summary>Nobody votes on a static map.</summary>
     public bool HasMajority => true;
 
@@ -80,5 +83,6 @@ public sealed class StaticClusterSource(NodeId self, Topology topology) : IClust
         new("api-port", (Topology.Find(Self)?.Endpoints.ApiPort ?? 0).ToString(CultureInfo.InvariantCulture)),
         new("line-port", (Topology.Find(Self)?.Endpoints.LineProtocolPort ?? 0).ToString(CultureInfo.InvariantCulture)),
         new(FeatureLevel.RespName, FeatureLevel.Text(FeatureLevel.Newest)),
+        .. Report(),
     ]);
 }

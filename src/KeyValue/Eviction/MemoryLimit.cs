@@ -38,6 +38,9 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
 
     public bool IsExceeded => member.Settings.MaxMemory > 0 && Used > member.MaxMemory;
 
+    /// <summary>A replica stays below the available memory, so that its keys can be loaded again at the next start.</summary>
+    public bool IsTooFullToCopy => member.Settings.MemoryRoom is > 0 and var room && member.Group.KeyBytes > room / 8 * 7;
+
     /// <summary>The query buffers of all clients together take more than the process can spare.</summary>
     public bool AreQueriesTooLarge =>
         member.Settings.MemoryRoom is > 0 and var room && member.Group.QueryBytes > room / 4;
@@ -95,8 +98,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     /// <summary>For a replica, which cannot evict: whether it has memory for more of its primary's records.</summary>
     public bool MayCopyMore()
     {
-        // Stay below the available memory, so that the replicated data can be loaded again at the next start.
-        if (member.Settings.MemoryRoom == 0 || member.Group.KeyBytes <= member.Settings.MemoryRoom / 8 * 7)
+        if (!IsTooFullToCopy)
         {
             return true;
         }

@@ -26,6 +26,9 @@ internal sealed class KeyReplacer(
 
     public bool IsBusy => _isBusy;
 
+    /// <summary>Why the last job failed; null if it did not.</summary>
+    public string? Problem { get; private set; }
+
     /// <summary>See <see cref="IReplicatedLog.Install"/>. It takes over the received file.</summary>
     public void Install(ulong transfer, IDiskFile file) => Start("kv-install", transfer, () =>
     {
@@ -69,10 +72,9 @@ internal sealed class KeyReplacer(
         _isBusy = true;
         run(name, () =>
         {
-            string? problem;
             try
             {
-                problem = job();
+                Problem = job();
             }
             catch (IOException failure)
             {
@@ -82,7 +84,7 @@ internal sealed class KeyReplacer(
             }
 
             _isBusy = false;
-            post(new ReplicaInput.Installed(number, problem is null) { Problem = problem });
+            post(new ReplicaInput.Installed(number, Problem is null));
         });
     }
 
@@ -110,11 +112,15 @@ internal sealed class KeyReplacer(
 
     private string? Replace()
     {
-        keys.Unload();
+        if (keys.TotalCount > 0)
+        {
+            keys.Unload();
+        }
+
         var (loaded, load) = (keys.Another(), SnapshotLoad.None);
         var problem = Attempt(() => Load(loaded, out load)) ?? Commit(() => Swap(loaded, load));
         loaded.Discard();
-        if (problem is not (null or Stopping))
+        if (problem is not (null or Stopping) && keys.IsUnloaded)
         {
             keys.Unload(); // This waits until the refused keys are freed.
             _ = Commit(LoadOldKeys);

@@ -94,6 +94,8 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
 
     ulong IRecoverableLog.FirstStoredLsn => _stored.FirstLsn;
 
+    string? IRecoverableLog.Problem => _incoming.Problem ?? _replacer.Problem;
+
     /// <summary>Sets a non-blocking callback, run on any thread, for record commits, writes and syncs.</summary>
     public void OnAppended(Action appended) => _log.Appended = appended;
 
@@ -233,7 +235,7 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
         }
         else
         {
-            _post(new ReplicaInput.Installed(transfer, false) { Problem = _incoming.Problem });
+            _post(new ReplicaInput.Installed(transfer, false));
         }
     }
 

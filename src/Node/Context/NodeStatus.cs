@@ -6,6 +6,7 @@ using Trefoil.Node.Configuration;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Recovery;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Node.Context;
@@ -50,12 +51,22 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
         }
     }
 
+    /// <summary>The copies that this node lacks. Until its stores are open, it cannot tell that it has any.</summary>
+    public IReadOnlyList<CopyProgress> Copies => Models is { } models
+        ? [.. models.SelectMany(model => model.Copies())]
+        : [new("data", "opening its stores", 0, 0, 0, null)];
+
     /// <summary>The fields that TREFOIL.PEER adds for <c>trefoil cluster</c>.</summary>
     public IEnumerable<KeyValuePair<string, string>> Fields()
     {
         if (Damage.Reasons is [_, ..] reasons)
         {
             yield return new(Departures.DamageField, string.Join(' ', reasons));
+        }
+
+        if (Copies is [_, ..] copies)
+        {
+            yield return new(CopyField.Name, CopyField.Write(copies));
         }
 
         if (Disk.Stall is { } stall)

@@ -7,6 +7,7 @@ using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Sentinel;
+using Trefoil.Sharding.Copies;
 
 namespace Trefoil.Node.Keys;
 
@@ -25,6 +26,8 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
 
     /// <summary>The control plane moves a leaving node's slots and replicas.</summary>
     public string? Drain() => null;
+
+    public IEnumerable<CopyProgress> Copies() => node.Probes.AllKeys.Select(KeyCopies.Of).OfType<CopyProgress>();
 
     public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {

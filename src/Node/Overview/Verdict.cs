@@ -59,6 +59,7 @@ internal static class Verdict
             About(member => hasMajority && member.Line.IsDead, "is down", "are down"),
             About(member => member.Line.IsDead ? !hasMajority : member.Report is null, "does not answer", "do not answer"),
             About(member => member.Damage is not null, "has a damaged store", "have damaged stores"),
+            About(member => member.Copies.Count > 0, "lacks a copy of some data", "lack a copy of some data"),
             About(member => member.Stall is not null, "has a disk that hangs", "have disks that hang"),
         ];
         return sentences.OfType<string>();
@@ -137,6 +138,11 @@ internal static class Verdict
             return models.All(model => model.UnderReplicated == model.Ranges && model.FewestCopies == worst.FewestCopies)
                 ? $"All data is available, with {worst.FewestCopies} of {worst.CopiesWanted} copies."
                 : $"All data is available, but some {worst.Noun} have only {worst.FewestCopies} of {worst.CopiesWanted} copies.";
+        }
+
+        if (view.Machines.Any(member => member.Copies.Count > 0))
+        {
+            return "All data is available.";
         }
 
         var fewest = models.Min(model => model.FewestCopies);

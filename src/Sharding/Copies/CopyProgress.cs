@@ -14,6 +14,6 @@ internal sealed record CopyProgress(
 
     /// <summary>Null if the total is unknown or nothing arrives.</summary>
     public TimeSpan? Remaining => TotalBytes > DoneBytes && BytesPerSecond > 0
-        ? TimeSpan.FromSeconds((TotalBytes - DoneBytes + BytesPerSecond - 1) / BytesPerSecond)
+        ? TimeSpan.FromSeconds(Math.Min(Math.Ceiling((double)(TotalBytes - DoneBytes) / BytesPerSecond), int.MaxValue))
         : null;
 }

@@ -26,6 +26,8 @@ internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog, IRecove
 
     public ulong FirstStoredLsn => log.Recovery!.FirstStoredLsn;
 
+    public string? Problem => log.Recovery!.Problem;
+
     public bool Prepare(ulong lsn) => log.Recovery!.Prepare(lsn);
 
     public void Keep(LogNeeds needs) => log.Recovery!.Keep(needs);

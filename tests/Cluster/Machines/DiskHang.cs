@@ -56,6 +56,12 @@ internal static class DiskHang
         room.DiskOf(victim).Freeze();
 
         await AwaitReadinessAsync(victim, 503);
+
+        // Its replicas acknowledge writes without it, so writes that go on do not show that its lease has run out.
+        await Eventually.See(
+            "the primaries", $"none on {victim.Address}", others[0].TopologyAsync,
+            topology => topology.Shards.All(shard => topology.Find(shard.Primary)!.Endpoints.RespPort != victim.Port),
+            Deadline);
         await load.AwaitWritesAsync(others);
         await load.AwaitKeysAsync(100, room.Nodes.All);
         var pauses = load.TakePauses();

@@ -45,6 +45,17 @@ internal static class ClusterJson
             json.WriteNumber("under_replicated", model.UnderReplicated);
             json.WriteNumber("unavailable", model.Unavailable);
         });
+        json.Objects("missing_copies", view.Machines.SelectMany(member => member.Copies.Select(copy => (member, copy))), each =>
+        {
+            json.WriteString("address", each.member.Address.ToString());
+            json.WriteString("model", each.copy.Model);
+            json.WriteString("step", each.copy.Step);
+            json.WriteNumber("done_bytes", each.copy.DoneBytes);
+            json.WriteNumber("total_bytes", each.copy.TotalBytes);
+            json.WriteNumber("bytes_per_second", each.copy.BytesPerSecond);
+            json.WriteNumber("remaining_seconds", each.copy.Remaining?.TotalSeconds ?? -1);
+            json.WriteString("obstacle", each.copy.Obstacle);
+        });
         Shards(json, "read_only_shards", view.ClosedShards(ShardState.ReadOnly));
         Shards(json, "offline_shards", view.ClosedShards(ShardState.Offline));
         Migrations(json, view, view.RunningMigrations);

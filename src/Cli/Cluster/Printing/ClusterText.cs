@@ -51,6 +51,11 @@ internal static class ClusterText
             text.Append($"\n{closed.Text}\n");
         }
 
+        if (findings.Where(found => found.Code is CopyChecks.Incomplete or CopyChecks.Stuck).ToList() is [_, ..] copies)
+        {
+            text.Append('\n').AppendJoin('\n', copies.Select(copy => copy.Text)).Append('\n');
+        }
+
         if (view.RunningMigrations.ToList() is { Count: > 0 } running)
         {
             text.Append($"\n{Say.Some(running.Count, "migration is running", "migrations are running")}:\n").Append(Migrations(view, running));

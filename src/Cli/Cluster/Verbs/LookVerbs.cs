@@ -23,8 +23,14 @@ internal static class LookVerbs
         ShowAsync(session, view => session.IsJson ? ClusterJson.Slots(view) : ClusterText.Slots(view), cancellation);
 
     /// <summary>Fails if there is an error among the findings; warnings alone are success.</summary>
-    public static async Task<CliFailure?> CheckAsync(ClusterSession session, CancellationToken cancellation)
+    /// <remarks>If it <paramref name="waits"/>, it first waits until there is no error and every copy exists.</remarks>
+    public static async Task<CliFailure?> CheckAsync(ClusterSession session, bool waits, CancellationToken cancellation)
     {
+        if (waits && await Watch.UntilAsync(session, MissingCopy, cancellation) is { } unfinished)
+        {
+            return unfinished;
+        }
+
         session.Calls.Hurry();
         var (view, failure) = await session.LookWholeAsync(cancellation);
         if (view is null)
@@ -37,6 +43,10 @@ internal static class LookVerbs
         var errors = findings.Count(finding => finding.Severity == Severity.Error);
         return errors == 0 ? null : CliFailure.Failed($"the check found {Say.Some(errors, "error", "errors")}.");
     }
+
+    /// <summary>A node's own report comes first, since it has the progress.</summary>
+    private static string? MissingCopy(ClusterView view) => Check.Of(view).Where(CopyChecks.MeansMissingCopy)
+        .MinBy(finding => finding.Code is CopyChecks.Incomplete or CopyChecks.Stuck ? 0 : 1)?.Text.TrimEnd('.');
 
     private static async Task<CliFailure?> ShowAsync(ClusterSession session, Func<ClusterView, string> show, CancellationToken cancellation)
     {

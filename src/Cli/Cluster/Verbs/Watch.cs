@@ -10,11 +10,15 @@ internal static class Watch
     /// <summary>Longer than the controller's pause after an aborted migration.</summary>
     private static readonly TimeSpan ToProgress = TimeSpan.FromMinutes(30);
 
-    /// <summary>Prints what is missing until nothing is, for as long as the topology keeps changing.</summary>
+    /// <summary>While bytes are copied, the text changes at every look. It is printed no more often than this.</summary>
+    private static readonly TimeSpan BetweenProgress = TimeSpan.FromSeconds(2);
+
+    /// <summary>Prints what is missing until nothing is, for as long as the topology or a copy keeps changing.</summary>
     public static async Task<CliFailure?> UntilAsync(
         ClusterSession session, Func<ClusterView, string?> missingIn, CancellationToken cancellation)
     {
-        var (time, version, shown) = (session.Calls.Time, 0L, "");
+        var (time, shown, shownAt) = (session.Calls.Time, "", 0L);
+        var progress = (Version: 0L, Copied: 0L);
         try
         {
             for (var changed = time.GetTimestamp(); ; await session.PauseAsync(cancellation))
@@ -30,17 +34,19 @@ internal static class Watch
                     return null;
                 }
 
-                if (view.Best.TopologyVersion != version)
+                var copied = view.Machines.SelectMany(member => member.Copies).Sum(copy => (double)copy.DoneBytes);
+                if ((view.Best.TopologyVersion, (long)copied) is var reached && reached != progress)
                 {
-                    (version, changed) = (view.Best.TopologyVersion, time.GetTimestamp());
+                    (progress, changed) = (reached, time.GetTimestamp());
                 }
                 else if (time.GetElapsedTime(changed) > ToProgress)
                 {
                     return Unfinished(CliFailure.Failed($"no progress for {ToProgress.TotalMinutes} minutes: {missing}."));
                 }
 
-                if (missing != shown)
+                if (missing != shown && (copied == 0 || shown.Length == 0 || time.GetElapsedTime(shownAt) >= BetweenProgress))
                 {
+                    shownAt = time.GetTimestamp();
                     await session.SayAsync($"waiting: {shown = missing}");
                 }
             }

@@ -1,0 +1,45 @@
+using Trefoil.Admin.Snapshots;
+using Trefoil.Sharding;
+
+namespace Trefoil.Admin.Checks;
+
+/// <summary>Findings about copies that do not exist yet. Pure.</summary>
+internal static class CopyChecks
+{
+    public const string Incomplete = "copy-incomplete", Stuck = "copy-stuck", Behind = "replica-behind";
+    public const string UnderReplicated = "-under-replicated";
+
+    public static IEnumerable<Finding> Of(ClusterView view) => Reported(view).Concat(Keys(view));
+
+    /// <summary>Whether some data lacks a copy, or may, for as long as there is this finding.</summary>
+    public static bool MeansMissingCopy(Finding finding) =>
+        finding.Severity == Severity.Error || finding.Code is Incomplete or Stuck or Behind
+        || finding.Code.EndsWith(UnderReplicated, StringComparison.Ordinal);
+
+    private static IEnumerable<Finding> Reported(ClusterView view) =>
+        from member in view.Machines
+        from copy in member.Copies
+        select new Finding(
+            Severity.Warning, copy.Obstacle is null ? Incomplete : Stuck,
+            $"{member.Address} lacks a copy of the {copy.Model}: {Say.Progress(copy)}.",
+            "Stop no other node before `trefoil cluster check --wait` has ended.");
+
+    /// <summary>A managed cluster gives a shard its next replica a moment after it has lost one.</summary>
+    private static IEnumerable<Finding> Keys(ClusterView view)
+    {
+        if (view.Topology is not { } topology || !topology.IsManaged())
+        {
+            yield break;
+        }
+
+        var wanted = Math.Clamp(topology.StayingMachines(), 1, PlacementSettings.Copies);
+        var shards = topology.Shards.Where(shard => topology.SlotCountOf(shard.Primary) > 0).ToList();
+        if (shards.Count(shard => topology.MembersOf(shard).Count() < wanted) is > 0 and var lacking)
+        {
+            yield return new Finding(
+                Severity.Warning, "keys" + UnderReplicated,
+                $"{lacking} of {shards.Count} shards of keys have fewer than {wanted} members.",
+                "The cluster adds them on nodes that have room.");
+        }
+    }
+}
