@@ -52,6 +52,9 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
     /// <summary>The end of its newest promise, on the primary's clock.</summary>
     public TimeSpan PromisedUntil { get; set; }
 
+    /// <summary>It is silent, so nothing is sent again until it is heard.</summary>
+    public bool IsWaitedFor { get; set; }
+
     /// <summary>Nothing came back: one message at a time until something does.</summary>
     public bool Probing { get; set; }
 
@@ -121,7 +124,12 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
         Goal = (end, now);
     }
 
-    public void Heard(TimeSpan now) => (LastHeard, RefusedAt) = (now, null);
+    /// <summary>After a silence, what was sent may still be on its way, and gets its time to be acknowledged.</summary>
+    public void Heard(TimeSpan now)
+    {
+        ProgressAt = IsWaitedFor ? now : ProgressAt;
+        (LastHeard, RefusedAt, IsWaitedFor) = (now, null, false);
+    }
 
     /// <summary>Sends again from the last acknowledgement.</summary>
     public void Rewind(LogCursor to)

@@ -276,7 +276,10 @@ public sealed partial class ReplicaNode
             }
 
             SendHeartbeat(lead, follower, effects);
-            if (_now - follower.ProgressAt < _config.RewindAfter)
+
+            // While nothing comes back, heartbeats test the link. More data would only pile up in front of it.
+            follower.IsWaitedFor = _hasRecovery && _now - follower.LastHeard >= 2 * _config.RewindAfter;
+            if (follower.IsWaitedFor || _now - follower.ProgressAt < _config.RewindAfter)
             {
                 continue;
             }

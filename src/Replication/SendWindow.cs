@@ -5,8 +5,13 @@ namespace Trefoil.Replication;
 /// copy uses the whole link, but clients' writes wait little behind it, and a slow link causes no retransmission.</remarks>
 internal sealed class SendWindow(ReplicationConfig config)
 {
-    private const int LeastBytes = 128 << 10;
+    /// <summary>It shrinks below this only on a slow link, not for a busy processor.</summary>
+    private const int UsualBytes = 128 << 10;
+
+    private const int LeastBytes = 8 << 10;
     private const int MessagesPerWindow = 4;
+
+    private static readonly TimeSpan SlowLinkDelay = TimeSpan.FromMilliseconds(100);
 
     private TimeSpan _shortest = TimeSpan.MaxValue;
 
@@ -18,7 +23,7 @@ internal sealed class SendWindow(ReplicationConfig config)
     public void Acknowledged(int bytes, TimeSpan roundTrip, TimeSpan allowance)
     {
         _shortest = roundTrip < _shortest ? roundTrip : _shortest;
-        var hasQueued = roundTrip > (1.5 * _shortest) + allowance;
+        var hasQueued = roundTrip > (1.5 * _shortest) + (Bytes > UsualBytes ? allowance : SlowLinkDelay);
         var step = hasQueued ? -bytes / 4 : bytes / 4;
         Bytes = Math.Min(Math.Max(Bytes + step, LeastBytes), config.WindowBytes);
     }

@@ -17,6 +17,7 @@ internal sealed class ShardOracle(Simulation world)
     private readonly Dictionary<int, ulong> _said = [];
     private readonly Dictionary<int, ulong> _saidAndLost = []; // its primary may still count that
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard), ulong> _mayHaveLost = [];
+    private readonly HashSet<(ClusterId Cluster, NodeId Shard)> _haveLost = []; // an election was allowed to
     private readonly Dictionary<int, (uint Life, ClusterId Cluster, ulong Epoch)> _fenced = [];
 
     public IReplicatedLog Watch(SimulatedMember node, IReplicatedLog log) => new WatchedLog(this, node, log);
@@ -135,7 +136,11 @@ internal sealed class ShardOracle(Simulation world)
     }
 
     /// <summary>Records a leader's report of possible data loss. Only such an election may lose records.</summary>
-    public void ReportedLoss(ClusterId cluster, NodeId shard, ulong epoch) => _mayHaveLost[(cluster, shard)] = epoch;
+    public void ReportedLoss(ClusterId cluster, NodeId shard, ulong epoch)
+    {
+        _mayHaveLost[(cluster, shard)] = epoch;
+        _haveLost.Add((cluster, shard));
+    }
 
     /// <summary>Forgets a node's acknowledged LSN, because its data is replaced or its disk was damaged.</summary>
     public void Unsaid(SimulatedMember node) => _said.Remove(node.Index);
@@ -166,6 +171,11 @@ internal sealed class ShardOracle(Simulation world)
         }
 
         world.Counts.Add(SimulationCounts.Progress.EpochsJudged);
+        if (node.Replica.Shard is { IsForced: true } or { Mode: ReplicationMode.Asynchronous })
+        {
+            _haveLost.Add((cluster, node.Replica.Shard.Id));
+        }
+
         // // With churn, a removed node that rejoins starts with an empty log under its former shard id.
         if (world.Churns || node.Replica.Shard is not { } shard || !_acknowledged.TryGetValue((cluster, shard.Id), out var acknowledged) || shard.IsForced)
         {
@@ -228,10 +238,9 @@ internal sealed class ShardOracle(Simulation world)
         }
 
         world.Counts.Add(SimulationCounts.Progress.TailsRewound);
-        var dropsAcknowledged = !world.Churns && node.Replica.Shard is { IsForced: false } shard
-            && _acknowledged.TryGetValue((node.Replica.Cluster, shard.Id), out var newest)
-            && newest.Lsn > lsn && newest.Lsn <= log.LastLsn && EpochAt(log.History, newest.Lsn) == newest.Epoch;
-        if (dropsAcknowledged)
+        var (cluster, shard) = (node.Replica.Cluster, node.Replica.Shard!.Id);
+        var isAcknowledged = _acknowledgedOfEpoch.GetValueOrDefault((cluster, shard, EpochAt(log.History, lsn + 1))) > lsn;
+        if (isAcknowledged && !world.Churns && !_haveLost.Contains((cluster, shard)))
         {
             throw new OracleViolation($"n{node.Index} rewinds its log to {lsn}, which drops an acknowledged record");
         }

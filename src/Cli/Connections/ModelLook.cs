@@ -10,14 +10,17 @@ namespace Trefoil.Cli.Connections;
 /// <summary>Fetches what CLUSTER NODES omits: the owners of claims and points, and the state of the stores.</summary>
 internal static class ModelLook
 {
-    /// <summary>Completes a view. A static cluster has no ranges, so only its nodes' reports are added.</summary>
+    /// <summary>Completes a view. A static cluster has no ranges, so only its nodes' reports are added,
+    /// which they give from release 0.4.0 on.</summary>
     public static async Task<(ClusterView? View, CliFailure? Failure)> CompleteAsync(
         NodeCalls calls, ClusterView view, CancellationToken cancellation)
     {
         if (!view.Best.Info.ContainsKey("raft_leader"))
         {
             var reported = await Task.WhenAll(view.Members.Select(async member =>
-                member.With(await PeerFieldsAsync(calls, member, cancellation))));
+                member.Report?.MaxLevel >= FeatureLevel.KeyRecovery
+                    ? member.With(await PeerFieldsAsync(calls, member, cancellation))
+                    : member));
             return (view with { Members = reported }, null);
         }
 

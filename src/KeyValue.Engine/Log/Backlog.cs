@@ -10,8 +10,8 @@ internal delegate void RecordVisitor(ulong lsn, ReadOnlySpan<byte> record);
 /// <summary>The newest WAL records in memory, framed for shipping, so that a briefly disconnected replica can catch up.
 /// Thread-safe.</summary>
 /// <remarks>A chunk is an eighth of the limit, at most 1 MiB; a longer record gets its own. The oldest chunk is dropped
-/// once the rest still fills the limit. If a lagging replica or a snapshot transfer needs it, up to
-/// <see cref="MostTimesLimit"/> times the limit is kept. Beyond that, records come from the WAL's files.</remarks>
+/// once the rest still fills the limit. Without a WAL, a lagging replica or a snapshot transfer pins it, and up to
+/// <see cref="MostTimesLimit"/> times the limit is kept. Beyond that, the replica needs a new snapshot.</remarks>
 internal sealed class Backlog(ulong nextLsn, long limitBytes)
 {
     private const int SmallestChunk = 1024;

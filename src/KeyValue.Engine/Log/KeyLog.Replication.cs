@@ -107,6 +107,9 @@ internal sealed partial class KeyLog
         }
     }
 
+    /// <summary>The backlog, if it must grow for a replica that lags. With a WAL, the files have those records.</summary>
+    private Backlog? Pinning => IsWritten ? null : _backlog;
+
     /// <summary>Sets the acknowledged LSN from any thread. It may decrease if the shard needs more copies.</summary>
     public void Acked(ulong lsn)
     {
@@ -247,12 +250,12 @@ internal sealed partial class KeyLog
     {
         lock (_gate)
         {
-            _backlog?.Pin(transfer, _nextLsn);
+            Pinning?.Pin(transfer, _nextLsn);
             return (LastLsn, _history);
         }
     }
 
-    public void Retain(ulong lsn) => _backlog?.Retain(lsn);
+    public void Retain(ulong lsn) => Pinning?.Retain(lsn);
 
     /// <inheritdoc cref="Backlog.Tick"/>
     public void Tick(long nowMs) => _backlog?.Tick(nowMs);

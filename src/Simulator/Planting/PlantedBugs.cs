@@ -148,6 +148,25 @@ public static class PlantedBugs
             Plant = _ => new RelayBugs.ResendsUnknown(),
             Scenario = "relay",
         },
+        new("rewind-too-far", "a diverged replica also drops a record that it shares with its primary",
+            "messages of replication, in scenario `partitions`", "`ShardOracle`: no acknowledged record is rewound", 30, 1)
+        {
+            Plant = _ => new RecoveryBugs.RewindsTooFar(),
+            Scenario = "partitions",
+        },
+        new("rewind-only-log", "a rewind cuts the log and leaves the keys as they are",
+            "log of a copy, in scenario `partitions`", "`CopyOracle`: copies at one record are equal", 30, 1)
+        {
+            Plant = _ => new RecoveryBugs.RewindsOnlyTheLog(),
+            Scenario = "partitions",
+        },
+        new("reads-unacknowledged", "a primary without a second copy serves records that were never acknowledged",
+            "messages of replication, in scenario `standalone`",
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 30, 1)
+        {
+            Plant = _ => new RecoveryBugs.AllIsAcknowledged(),
+            Scenario = "standalone",
+        },
         new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 14) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 

@@ -30,7 +30,7 @@ public sealed class StartingNodeTests
     {
         using var nodes = new SeededNodes(
             "start", 3, seeds: 3, "--assertions", "false", "--timeseries", "false", "--repl-backlog-size", "16384",
-            "--busy-reply-threshold", "1");
+            "--busy-reply-threshold", "1", "--appendonly", "false", "--replication-ack", "received");
         await StartAsync(nodes.All);
         var shard = (await nodes.ShardsAsync(1))[0];
         var (primary, replica) = (shard[0], shard[2]);
@@ -41,7 +41,7 @@ public sealed class StartingNodeTests
             Assert.Equal("OK", (await writer.SendAsync("SET", $"{key}", new string('v', 100_000))).Text);
         }
 
-        // The replica needs a snapshot, which waits for the script's slot.
+        // Without a WAL the replica needs a snapshot, which waits for the script's slot.
         await using var operating = await primary.ConnectLocalAsync();
         var script = writer.SendAsync("EVAL", "redis.call('strlen', KEYS[1]) while true do end", "1", "0");
         await StartAsync(replica);

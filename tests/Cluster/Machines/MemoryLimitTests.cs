@@ -29,7 +29,7 @@ public sealed class MemoryLimitTests
                 refused => refused.StartsWith("takes no key: OOM") && refused.Count(c => c == ';') == 1, Deadline);
         }
 
-        // An empty node copies all keys, and so does one whose own keys have fallen behind the backlog.
+        // An empty node copies all keys, and one that has missed as much as it holds catches up.
         shard[0].Destroy();
         await StartAsync(shard[0]);
         await nodes.AwaitCopiesAsync();

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
@@ -60,6 +61,79 @@ public sealed class ReplacementTests
         shard[2].Destroy();
         await ledger.AwaitWholeAsync(added);
     }
+
+    /// <summary>There are more keys than the backlog holds, so each new machine gets a streamed snapshot.</summary>
+    [Theory]
+    [MemberData(nameof(Sizes))]
+    [Trait(Soak.Trait, "yes")]
+    public async Task Every_machine_is_replaced_in_turn_under_load(int count, string[] flags)
+    {
+        using var nodes = new SeededNodes("start", count, seeds: count, ["--repl-backlog-size", "16384", .. flags]);
+        var ledger = await FoundAsync(nodes, nodes.All);
+        var large = Enumerable.Range(0, 100).Select(key => $"{{large}}{key}").ToArray();
+        foreach (var key in large)
+        {
+            Assert.Equal("OK", await nodes[0].CallAsync("SET", key, new string('v', 100_000)));
+        }
+
+        await using (var load = new MachineLoad(ledger, nodes.All))
+        {
+            foreach (var (index, machine) in nodes.All.Index())
+            {
+                await load.AwaitWritesAsync(nodes.All);
+                machine.Destroy();
+                await StartAsync(machine);
+
+                var check = (await nodes[(index + 1) % count].ClusterAsync("check", "--wait")).Ok();
+                Assert.Contains("slots owned", check.Output);
+                var metrics = (await NodeCalls.GetAsync($"{machine.Api}/metrics")).Body;
+                Assert.Matches("""trefoil_copies_missing\{.*model="keys".*\} 0""", metrics);
+            }
+        }
+
+        await AwaitWellAsync(nodes, ledger);
+        Assert.Equal($"{large.Length}", await nodes[0].CallAsync(["EXISTS", .. large]));
+    }
+
+    [Fact]
+    public async Task A_wiped_node_shows_its_copy_and_the_check_waits_for_it()
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3, "--repl-backlog-size", "16384", "--busy-reply-threshold", "1");
+        await FoundAsync(nodes, nodes.All);
+        var shard = (await nodes.ShardsAsync(1))[0];
+        var (primary, wiped) = (shard[0], shard[2]);
+        await using var writer = await primary.ConnectAsync();
+        foreach (var key in Enumerable.Range(0, 30))
+        {
+            Assert.Equal("OK", (await writer.SendAsync("SET", $"{key}", new string('v', 100_000))).Text);
+        }
+
+        // The snapshot waits for the script's slot.
+        wiped.Destroy();
+        await using var operating = await primary.ConnectLocalAsync();
+        var script = writer.SendAsync("EVAL", "redis.call('strlen', KEYS[1]) while true do end", "1", "0");
+        await StartAsync(wiped);
+        await Eventually.See(
+            "the metrics", "a missing copy", () => NodeCalls.GetAsync($"{wiped.Api}/metrics"),
+            metrics => Regex.IsMatch(metrics.Body, """trefoil_copies_missing\{.*model="keys".*\} 1"""), Deadline);
+        var lack = $"{wiped.Address} lacks a copy of the keys";
+        Assert.Contains(lack, (await wiped.ClusterAsync("status")).Output);
+        Assert.Contains(lack, (await wiped.ClusterAsync("check")).Output);
+        var waiting = wiped.ClusterAsync("check", "--wait");
+        await Eventually.See(
+            "top", "the copy", () => Tool.TrefoilAsync("top", "--once", "--url", wiped.Api),
+            top => top.Output.Contains($"keys: a copy -> {wiped.Address}"), Deadline);
+        Assert.False(waiting.IsCompleted);
+
+        Assert.Equal("OK", (await operating.SendAsync("SCRIPT", "KILL")).Text);
+        await script;
+        (await waiting).Ok();
+        Assert.Equal(await RespCall.LocalAsync(primary.Port, "DBSIZE"), await RespCall.LocalAsync(wiped.Port, "DBSIZE"));
+    }
+
+    public static TheoryData<int, string[]> Sizes => Soak.IsOn
+        ? new() { { 3, [] }, { 5, [] }, { 5, ["--shards", "auto"] } }
+        : new() { { 3, [] } };
 
     public static TheoryData<string, int, bool> Survivals => Soak.IsOn
         ? new MatrixTheoryData<string, int, bool>([AckModes.Default, AckModes.Received], [0, 1], [false, true])

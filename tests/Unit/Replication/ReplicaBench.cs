@@ -8,12 +8,15 @@ namespace Trefoil.Unit.Replication;
 /// <summary>A few nodes of one shard on a table: a test hands out the views, and says what arrives. Effects that are not messages are kept.</summary>
 internal sealed class ReplicaBench
 {
-    private readonly Queue<(int To, ReplicaInput Input)> _wire = new();
+    private readonly Queue<(int To, ReplicaInput Input, int Bytes)> _wire = new();
+    private readonly Func<int, IReplicatedLog>? _realLog;
     private uint _boots;
     private ulong _value;
 
-    public ReplicaBench(int nodes, ReplicationConfig? config = null)
+    /// <summary><paramref name="realLog"/> gives a node's log in place of its model.</summary>
+    public ReplicaBench(int nodes, ReplicationConfig? config = null, Func<int, IReplicatedLog>? realLog = null)
     {
+        _realLog = realLog;
         Config = config ?? new ReplicationConfig();
         for (var i = 0; i < nodes; i++)
         {
@@ -49,6 +52,9 @@ internal sealed class ReplicaBench
     /// <summary>What does not arrive: sender, receiver, message.</summary>
     public Func<int, int, ReplicaMessage, bool> Loses { get; set; } = (_, _, _) => false;
 
+    /// <summary>What the wire may still carry. Messages wait in order while it is used up.</summary>
+    public long Budget { get; set; } = long.MaxValue;
+
     /// <summary>Every message and effect, as text.</summary>
     public StringBuilder Story { get; } = new();
 
@@ -58,7 +64,7 @@ internal sealed class ReplicaBench
     public void Boot(int node, ReplicaInput.ShardChanged? knows = null)
     {
         _boots++;
-        Nodes[node] = new ReplicaNode(Id(node), Config with { Incarnation = _boots }, Logs[node], Now);
+        Nodes[node] = new ReplicaNode(Id(node), Config with { Incarnation = _boots }, _realLog?.Invoke(node) ?? Logs[node], Now);
         Effects[node].Clear();
         Hand(node, knows ?? new ReplicaInput.ShardChanged(Cluster, null, ReplicationMode.Quorum, 0));
     }
@@ -128,13 +134,14 @@ internal sealed class ReplicaBench
                 Tick(node);
             }
 
-            if (_wire.Count == 0)
+            if (_wire.Count == 0 || Budget <= 0)
             {
                 return;
             }
 
-            while (_wire.TryDequeue(out var sent))
+            while (Budget > 0 && _wire.TryDequeue(out var sent))
             {
+                Budget -= sent.Bytes;
                 Hand(sent.To, sent.Input);
             }
         }
@@ -197,7 +204,7 @@ internal sealed class ReplicaBench
             {
                 var writer = new ByteWriter();
                 ReplicaCodec.Write(writer, send.Message);
-                _wire.Enqueue((to, new ReplicaInput.Peer(Id(node), ReplicaCodec.Read(writer.ToArray())!)));
+                _wire.Enqueue((to, new ReplicaInput.Peer(Id(node), ReplicaCodec.Read(writer.ToArray())!), writer.Length));
             }
         }
     }

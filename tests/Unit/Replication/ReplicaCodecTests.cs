@@ -1,3 +1,4 @@
+using System.Reflection;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Xunit;
@@ -17,6 +18,9 @@ public sealed class ReplicaCodecTests
         new ReplicaMessage.Ack(1, 2, new LogCursor(3, 4), 5, 6, 7),
         new ReplicaMessage.SnapshotPart(1, 2, 3, long.MaxValue, 5, 6, new byte[] { 7 }),
         new ReplicaMessage.SnapshotAck(1, 2, 3, 4),
+        new ReplicaMessage.Hello(1, 2, 3, 4, History) { WantsSnapshot = true },
+        new ReplicaMessage.SnapshotPart(1, 2, 3, 9, 5, 6, new byte[] { 7 }) { IsLengthEstimated = true },
+        new ReplicaMessage.Rewind(1, 2, 3),
         new ReplicaMessage.Refused(1),
         new ReplicaMessage.HandOverRequest(1, 2),
         new ReplicaMessage.HandOverAnswer(1, 2, null),
@@ -39,7 +43,7 @@ public sealed class ReplicaCodecTests
     [Fact]
     public void No_kind_of_message_is_forgotten_here() =>
         Assert.Equal(
-            typeof(ReplicaMessage).GetNestedTypes().Select(type => type.Name).Order(),
+            typeof(ReplicaMessage).GetNestedTypes(BindingFlags.Public | BindingFlags.NonPublic).Select(type => type.Name).Order(),
             All.Select(message => message.GetType().Name).Distinct().Order());
 
     [Fact]

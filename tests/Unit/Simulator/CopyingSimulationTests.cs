@@ -21,7 +21,11 @@ public sealed class CopyingSimulationTests
             counts.Add(result.Counts);
         }
 
-        string[] expected = [Fault.CrashInCopy, Fault.OutOfSpace, Progress.KeySnapshotsInstalled, Progress.HistoriesJudged];
+        string[] expected =
+        [
+            Fault.CrashInCopy, Fault.OutOfSpace, Progress.KeySnapshotsInstalled, Progress.ReadWithoutCopies,
+            Progress.HistoriesJudged,
+        ];
         Assert.All(expected, name => Assert.True(counts[name] > 0, $"never happened: {name}"));
     }
 }

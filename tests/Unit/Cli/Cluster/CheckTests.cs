@@ -2,6 +2,7 @@ using System.Text;
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Sharding.Copies;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Resp;
 using Xunit;
@@ -27,6 +28,30 @@ public sealed class CheckTests
 
     [Fact]
     public void A_whole_cluster_has_nothing_to_find() => Assert.Empty(Check.Of(Whole()));
+
+    [Fact]
+    public void A_missing_copy_is_a_warning_with_its_progress_or_its_obstacle()
+    {
+        CopyProgress copy = new(CopyProgress.Points, "copying", 1 << 20, 3 << 20, 512 << 10, null);
+        var view = Saying(
+            Whole(), (4, CopyField.Name, CopyField.Write([copy])),
+            (5, CopyField.Name, CopyField.Write([copy with { BytesPerSecond = 0, Obstacle = "the disk\tis full" }])));
+        var findings = Check.Of(view);
+
+        const string Lacks = "lacks a copy of the points: copying, 1.0 MiB of about 3.0 MiB";
+        Finds("copy-incomplete", Severity.Warning, $"10.0.0.4:6379 {Lacks} at 512.0 KiB/s, 4 s left.", view);
+        Finds("copy-stuck", Severity.Warning, $"10.0.0.5:6379 {Lacks}; stuck: the disk is full.", view);
+        Assert.All(findings, finding => Assert.True(CopyChecks.MeansMissingCopy(finding)));
+        Assert.DoesNotContain("all is well", ClusterText.Check(view, findings));
+        Assert.Contains("4 s left", ClusterText.Status(view, findings));
+        Assert.Contains("\"remaining_seconds\": 4", ClusterJson.Status(view, findings));
+    }
+
+    [Theory]
+    [InlineData("from a later release")]
+    [InlineData("keys\tcopying\t-1\t9223372036854775807\t1\t")]
+    public void A_report_that_makes_no_sense_still_shows_that_a_copy_is_missing(string report) =>
+        Assert.Equal("copy-incomplete", Assert.Single(Check.Of(Saying(Whole(), (4, CopyField.Name, report)))).Code);
 
     [Fact]
     public void A_hung_disk_is_named_and_the_old_topology_of_its_node_is_not()

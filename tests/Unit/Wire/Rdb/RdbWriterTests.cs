@@ -103,6 +103,19 @@ public sealed class RdbWriterTests
         Crc64.Append(Crc64.Of(a ?? []), b ?? []) == Crc64.Of([.. a ?? [], .. b ?? []])).Check(Seeded.Config);
 
     [Fact]
+    public void A_long_input_has_the_checksum_that_it_has_byte_by_byte()
+    {
+        var bytes = new byte[1500];
+        new Random(1).NextBytes(bytes);
+        var expected = 7UL;
+        for (var length = 1; length <= bytes.Length; length++)
+        {
+            expected = Crc64.Append(expected, bytes.AsSpan(length - 1, 1));
+            Assert.Equal(expected, Crc64.Append(7, bytes.AsSpan(0, length)));
+        }
+    }
+
+    [Fact]
     public void A_payload_that_is_short_newer_or_damaged_does_not_open()
     {
         using var writer = new RdbWriter();
