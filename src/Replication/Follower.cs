@@ -6,6 +6,8 @@ namespace Trefoil.Replication;
 /// <remarks>Next ≤ Sent. What lies between is on its way, message by message, in <see cref="InFlight"/>.</remarks>
 internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config)
 {
+    private ulong _answeredStamp;
+
     public NodeId Id => id;
 
     public FollowerState State { get; set; }
@@ -52,8 +54,11 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
     /// <summary>The end of its newest promise, on the primary's clock.</summary>
     public TimeSpan PromisedUntil { get; set; }
 
-    /// <summary>It is silent, so nothing is sent again until it is heard.</summary>
-    public bool IsWaitedFor { get; set; }
+    /// <summary>It has answered a heartbeat that left after the oldest message that is on its way.</summary>
+    /// <remarks>A link keeps the order, so that message is lost. Without such an answer it may just wait in a queue.</remarks>
+    public bool IsOvertaken => State == FollowerState.Online
+        ? InFlight.TryPeek(out var records) && Promises.StampOf(records.SentAt) < _answeredStamp
+        : PartsInFlight.TryPeek(out var part) && Promises.StampOf(part.SentAt) < _answeredStamp;
 
     /// <summary>Nothing came back: one message at a time until something does.</summary>
     public bool Probing { get; set; }
@@ -124,12 +129,10 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
         Goal = (end, now);
     }
 
-    /// <summary>After a silence, what was sent may still be on its way, and gets its time to be acknowledged.</summary>
-    public void Heard(TimeSpan now)
-    {
-        ProgressAt = IsWaitedFor ? now : ProgressAt;
-        (LastHeard, RefusedAt, IsWaitedFor) = (now, null, false);
-    }
+    public void Heard(TimeSpan now) => (LastHeard, RefusedAt) = (now, null);
+
+    /// <summary>It has answered the heartbeat with this stamp, or another message if that is 0.</summary>
+    public void Answered(ulong stamp) => _answeredStamp = Math.Max(_answeredStamp, stamp);
 
     /// <summary>Sends again from the last acknowledgement.</summary>
     public void Rewind(LogCursor to)

@@ -17,7 +17,9 @@ internal sealed class Promises(NodeId self, TimeSpan start)
     public TimeSpan KeptUntil { get; private set; } = start + FailoverTimes.PromiseKept;
 
     /// <summary>The stamp of a heartbeat that is sent now; 0 asks for no promise.</summary>
-    public ulong Stamp(TimeSpan now) => AreOn ? (ulong)now.Ticks + 1 : 0;
+    public ulong Stamp(TimeSpan now) => AreOn ? StampOf(now) : 0;
+
+    public static ulong StampOf(TimeSpan time) => (ulong)time.Ticks + 1;
 
     public void Give(Following follow, ulong stamp, TimeSpan now)
     {

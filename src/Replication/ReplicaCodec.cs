@@ -23,6 +23,7 @@ public static class ReplicaCodec
     private const byte Rewind = 0x8B;
     private const byte HelloForSnapshot = 0x8C;
     private const byte StreamedPart = 0x8D;
+    private const byte StampedSnapshotAck = 0x8E;
 
     /// <summary>Appends the message.</summary>
     public static void Write(ByteWriter writer, ReplicaMessage message)
@@ -60,7 +61,8 @@ public static class ReplicaCodec
                 writer.Raw(m.Bytes.Span);
                 break;
             case ReplicaMessage.SnapshotAck m:
-                Varints(writer, SnapshotAck, m.Epoch, m.Session, m.Transfer, (ulong)m.Offset);
+                Varints(writer, m.Stamp == 0 ? SnapshotAck : StampedSnapshotAck, m.Epoch, m.Session, m.Transfer, (ulong)m.Offset);
+                WriteStamp(writer, m.Stamp);
                 break;
             case ReplicaMessage.Refused m:
                 Varints(writer, Refused, m.Epoch);
@@ -99,7 +101,9 @@ public static class ReplicaCodec
             SnapshotPart or StreamedPart => new ReplicaMessage.SnapshotPart(
                 reader.Varint(), reader.Varint(), reader.Varint(), Offset(ref reader), reader.Varint(), Offset(ref reader), Rest(ref reader, bytes))
             { IsLengthEstimated = kind == StreamedPart },
-            SnapshotAck => new ReplicaMessage.SnapshotAck(reader.Varint(), reader.Varint(), reader.Varint(), Offset(ref reader)),
+            SnapshotAck or StampedSnapshotAck => new ReplicaMessage.SnapshotAck(
+                reader.Varint(), reader.Varint(), reader.Varint(), Offset(ref reader))
+            { Stamp = kind == SnapshotAck ? 0 : ReadStamp(ref reader) },
             Refused => new ReplicaMessage.Refused(reader.Varint()),
             HandOverRequest => new ReplicaMessage.HandOverRequest(reader.Varint(), reader.Varint()),
             HandOverAnswer => new ReplicaMessage.HandOverAnswer(reader.Varint(), reader.Varint(), Error(ref reader)),

@@ -52,7 +52,11 @@ public abstract record ReplicaMessage(ulong Epoch)
     }
 
     /// <summary>Follower: of this transfer I have everything up to here.</summary>
-    public sealed record SnapshotAck(ulong Epoch, ulong Session, ulong Transfer, long Offset) : ReplicaMessage(Epoch);
+    public sealed record SnapshotAck(ulong Epoch, ulong Session, ulong Transfer, long Offset) : ReplicaMessage(Epoch)
+    {
+        /// <summary>The stamp of the last heartbeat that has arrived, or 0. Here it is no promise.</summary>
+        internal ulong Stamp { get; init; }
+    }
 
     /// <summary>Follower to a primary of the past: my topology is at this epoch.</summary>
     public sealed record Refused(ulong Epoch) : ReplicaMessage(Epoch);

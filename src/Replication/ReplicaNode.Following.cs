@@ -350,7 +350,10 @@ public sealed partial class ReplicaNode
         if (follow.Receiving is { } receiving)
         {
             effects.Add(new ReplicaEffect.Send(
-                follow.Primary, new ReplicaMessage.SnapshotAck(follow.Epoch, follow.Session, receiving.Transfer, receiving.Offset)));
+                follow.Primary, new ReplicaMessage.SnapshotAck(follow.Epoch, follow.Session, receiving.Transfer, receiving.Offset)
+                {
+                    Stamp = _hasRecovery ? follow.Stamp : 0,
+                }));
             return;
         }
 

@@ -190,6 +190,7 @@ public sealed partial class ReplicaNode
     private void TakeAck(Follower follower, ReplicaMessage.Ack ack, List<ReplicaEffect> effects)
     {
         follower.Heard(_now);
+        follower.Answered(ack.Stamp);
         Promises.Take(follower, ack.Stamp, _now);
         if (follower.State != FollowerState.Online)
         {
@@ -277,9 +278,9 @@ public sealed partial class ReplicaNode
 
             SendHeartbeat(lead, follower, effects);
 
-            // While nothing comes back, heartbeats test the link. More data would only pile up in front of it.
-            follower.IsWaitedFor = _hasRecovery && _now - follower.LastHeard >= 2 * _config.RewindAfter;
-            if (follower.IsWaitedFor || _now - follower.ProgressAt < _config.RewindAfter)
+            // Sending again what only waits in a queue would make the queue longer, and so on.
+            var mayBeQueued = _hasRecovery && _promises.AreOn && !follower.IsOvertaken;
+            if (mayBeQueued || _now - follower.ProgressAt < _config.RewindAfter)
             {
                 continue;
             }

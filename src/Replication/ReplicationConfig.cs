@@ -13,6 +13,7 @@ public sealed record ReplicationConfig
     public TimeSpan Housekeeping { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Without an acknowledgement for this long the primary sends again from the last one; more than a round trip.</summary>
+    /// <remarks>From feature level 4 it also waits until a later heartbeat has been answered.</remarks>
     public TimeSpan RewindAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>A hello without an answer is said again after this long.</summary>

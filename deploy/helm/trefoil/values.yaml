@@ -33,7 +33,7 @@ persistence:
   # Empty: the cluster's default.
   storageClass: ""
 
-# A node sizes itself by its memory limit: 2Gi leaves 640 MiB for keys. See docs/operating/sizing.md.
+# A node sizes itself by its memory limit: 2Gi leaves 960 MiB for keys. See docs/operating/sizing.md.
 resources:
   requests:
     cpu: 500m

@@ -20,6 +20,7 @@ public sealed class ReplicaCodecTests
         new ReplicaMessage.SnapshotAck(1, 2, 3, 4),
         new ReplicaMessage.Hello(1, 2, 3, 4, History) { WantsSnapshot = true },
         new ReplicaMessage.SnapshotPart(1, 2, 3, 9, 5, 6, new byte[] { 7 }) { IsLengthEstimated = true },
+        new ReplicaMessage.SnapshotAck(1, 2, 3, 4) { Stamp = 5 },
         new ReplicaMessage.Rewind(1, 2, 3),
         new ReplicaMessage.Refused(1),
         new ReplicaMessage.HandOverRequest(1, 2),

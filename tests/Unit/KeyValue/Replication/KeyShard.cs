@@ -21,9 +21,9 @@ internal sealed class KeyShard : IDisposable
     {
         _open = disk => Copy.Open(disk, backlogBytes: 40_000, adjust: options =>
             (adjust?.Invoke(options) ?? options) with { SegmentBytes = SegmentBytes });
-        Settings = new ReplicaInput.Settings(AckKind.Received) { HasRecovery = hasRecovery };
+        Settings = new ReplicaInput.Settings(AckKind.Received) { HasPromises = true, HasRecovery = hasRecovery };
         Copies = [.. Enumerable.Range(0, 3).Select(_ => _open(new MemoryDisk()))];
-        Bench = new ReplicaBench(3, realLog: node => Copies[node].Replica) { Loses = Carry };
+        Bench = new ReplicaBench(3, new ReplicationConfig { UsesPromises = true }, node => Copies[node].Replica) { Loses = Carry };
         Copies.Index().ToList().ForEach(each => Bench.Hand(each.Index, Settings));
         Bench.Commit(view => view with { MinCopies = 2 });
         Elect(0, 0, 1, 2);

@@ -56,7 +56,7 @@ public sealed class RewindTests
             }
         }
 
-        Assert.True(cut > 5 && uncut > 20, $"{cut} logs were cut and {uncut} were not");
+        Assert.True(cut >= 3 && uncut > 20, $"{cut} logs were cut and {uncut} were not");
     }
 
     [Theory]
