@@ -137,13 +137,13 @@ class Shard:
             primary.host.cut()
             client.send_sets([random.randrange(self.keys) for _ in range(TAIL_WRITES)])
             time.sleep(BLIP_SECONDS)
-        primary.host.heal()
 
     def traffic(self, what: str, absent: Node, witness: Node, writer: Writer, touched: int,
                 fault: Callable[[], None]) -> Row:
-        before = absent.host.link_bytes()
+        """Counts from the end of the fault until the node is in the replica set again."""
         fault()
-        healed = time.monotonic()
+        before, healed = absent.host.link_bytes(), time.monotonic()
+        absent.host.heal()
         wait(what, lambda: self.is_in_sync(witness), LIMIT)
         seconds, missed = time.monotonic() - healed, writer.written_bytes() + touched
         moved = absent.host.link_bytes() - before
@@ -161,7 +161,6 @@ class Shard:
         def leave() -> None:
             absent.host.cut()
             time.sleep(AWAY_SECONDS)
-            absent.host.heal()
 
         with writing(primary.host, self.keys, 100, 100 * VALUE_BYTES / AWAY_BYTES_PER_SECOND) as writer:
             return self.traffic(f"away for {AWAY_SECONDS} s", absent, primary, writer, 0, leave)
@@ -170,6 +169,7 @@ class Shard:
         primary, *others = self.roles()
         with writing(others[0].host, self.keys):
             self.blip(primary)
+            primary.host.heal()
             time.sleep(3)
         successor, survivor = sorted(others, key=lambda node: info(node.host).get("role") != "master")
         successor.process.kill()

@@ -223,9 +223,15 @@ public sealed partial class Wal : IDisposable
                 _disk.SyncDirectory(_directory);
             }
 
-            _disk.Rename(PathOf(WalCut.Name), PathOf(segment.Name));
-            _disk.SyncDirectory(_directory);
+            if (cut.IsCopied)
+            {
+                _disk.Rename(PathOf(WalCut.Name), PathOf(segment.Name));
+                _disk.SyncDirectory(_directory);
+            }
+
             _file = _disk.Open(PathOf(segment.Name), create: false);
+            _file.Truncate(cut.Length);
+            _file.Sync();
         });
         (_number, _previous, _durable) = (cut.NextNumber, cut.Previous, cut.NextNumber - 1);
         _end = _zeroedEnd = _syncedEnd = cut.Length;
@@ -242,8 +248,7 @@ public sealed partial class Wal : IDisposable
         try
         {
             using var source = _disk.Open(PathOf(segment.Name), create: false);
-            using var copy = _disk.Open(PathOf(WalCut.Name), create: true);
-            return WalCut.Make(source, copy, _salt, lsn);
+            return WalCut.Prepare(source, () => _disk.Open(PathOf(WalCut.Name), create: true), _salt, lsn);
         }
         catch (IOException error) when (error is not DiskFailure)
         {

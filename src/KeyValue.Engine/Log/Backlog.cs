@@ -44,6 +44,9 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
 
     public long Bytes => Volatile.Read(ref _bytes);
 
+    /// <summary>Memory that pinned records may take, if that is more than <see cref="MostTimesLimit"/> allows.</summary>
+    public long SpareBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>No record is dropped, so the limit only sizes the chunks.</summary>
     public bool KeepsAll { get; init; }
 
@@ -186,7 +189,7 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
     private void Trim()
     {
         while (!KeepsAll && _chunks.Count > 1 && _bytes - _chunks[0].Length >= _limitBytes
-            && (!IsPinned(_chunks[0].Last) || _bytes - _chunks[0].Length >= MostTimesLimit * _limitBytes))
+            && (!IsPinned(_chunks[0].Last) || _bytes - _chunks[0].Length >= Math.Max(MostTimesLimit * _limitBytes, SpareBytes)))
         {
             _bytes -= _chunks[0].Length;
             _spare = _chunks[0].Bytes.Length <= LargestChunk ? _chunks[0].Bytes : _spare;

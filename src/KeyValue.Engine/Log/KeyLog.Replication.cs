@@ -257,6 +257,9 @@ internal sealed partial class KeyLog
 
     public void Retain(ulong lsn) => Pinning?.Retain(lsn);
 
+    /// <inheritdoc cref="Backlog.SpareBytes"/>
+    public void LetBacklogGrowTo(long bytes) => Pinning?.SpareBytes = bytes;
+
     /// <inheritdoc cref="Backlog.Tick"/>
     public void Tick(long nowMs) => _backlog?.Tick(nowMs);
 

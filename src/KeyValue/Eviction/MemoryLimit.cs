@@ -41,6 +41,11 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     /// <summary>A replica stays below the available memory, so that its keys can be loaded again at the next start.</summary>
     public bool IsTooFullToCopy => member.Settings.MemoryRoom is > 0 and var room && member.Group.KeyBytes > room / 8 * 7;
 
+    /// <summary>While a link that is faster than the writes copies the keys, fewer bytes than theirs are written.</summary>
+    public long SpareForBacklog => member.Settings.MemoryRoom is > 0 and var room
+        ? Math.Min(member.Store.Bytes, (room - member.Group.KeyBytes) / 2 / member.Group.Count)
+        : member.Store.Bytes;
+
     /// <summary>The query buffers of all clients together take more than the process can spare.</summary>
     public bool AreQueriesTooLarge =>
         member.Settings.MemoryRoom is > 0 and var room && member.Group.QueryBytes > room / 4;

@@ -332,6 +332,7 @@ public sealed class KeyValueServer : IDisposable
             Store.Log?.BacklogLimit = Member.BacklogBytes;
         }
 
+        Store.Log?.LetBacklogGrowTo(Memory.SpareForBacklog);
         Store.Log?.Tick(now);
         Import?.Tick(now);
         Unowned.Tick();

@@ -92,10 +92,13 @@ public sealed class RecoveryTests
     }
 
     /// <summary>The wire carries the writes to the other replica too, so the copy has 120 kB/s against 80 of writes.</summary>
-    [Fact]
-    public void A_copy_ends_on_a_link_that_is_little_faster_than_the_writes()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_copy_ends_on_a_link_that_is_little_faster_than_the_writes(bool appendOnly)
     {
-        using var shard = Filled(new KeyShard(), keys: 500);
+        using var shard = Filled(new KeyShard(options => options with { AppendOnly = appendOnly }), keys: 500);
+        shard.Copies[0].Server.Housekeep();
         shard.Wipe(2);
         shard.BytesPerSecond = 200_000;
         var seconds = 0;
@@ -112,6 +115,7 @@ public sealed class RecoveryTests
 
         shard.Pass(3000);
         Assert.InRange(seconds, 3, 59);
+        Assert.InRange(shard.Received[2], 0, 1.1 * (500 + (80 * seconds)) * ValueBytes);
         Assert.Equal(1, shard[0].Syncs.Full);
         shard.AssertLevel(2);
     }

@@ -18,7 +18,7 @@ public sealed class RewindTests
         for (var seed = 1UL; seed <= 40; seed++)
         {
             var (random, disk) = (new Prng(seed), new MemoryDisk());
-            using var copy = Diverged(disk, random, tail: 1 + random.Below(seed % 2 == 0 ? 10 : 400), out var before);
+            using var copy = Diverged(disk, random, tail: 1 + random.Below(seed % 2 == 0 ? 10 : 400), out var before, seed % 3 > 0);
 
             Assert.True(Rewind(copy, before.Lsn));
             Assert.Equal(before, StateOf(copy));
@@ -32,8 +32,10 @@ public sealed class RewindTests
         }
     }
 
-    [Fact]
-    public void A_crash_at_any_call_of_the_disk_keeps_every_shared_record()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_crash_at_any_call_of_the_disk_keeps_every_shared_record(bool isWithinGroup)
     {
         var (cut, uncut) = (0, 0);
         foreach (var mode in Enum.GetValues<CrashMode>())
@@ -41,7 +43,7 @@ public sealed class RewindTests
             for (var (call, isReached) = (0, true); isReached; call++)
             {
                 var (random, disk) = (new Prng((ulong)mode), new MemoryDisk());
-                using var copy = Diverged(disk, random, tail: 150, out var before, segmentBytes: 4000);
+                using var copy = Diverged(disk, random, tail: 150, out var before, isWithinGroup, segmentBytes: 4000);
                 var calls = disk.Calls;
                 disk.FailAt(call, stays: true);
                 _ = Record.Exception(() => Rewind(copy, before.Lsn));
@@ -123,6 +125,7 @@ public sealed class RewindTests
         using var copy = Copy.Open(disk, appendOnly: obstacle != "unlogged");
         copy.Lead(Cluster, 1);
         Change(copy, random, 500);
+        copy.Keys.Table(0).SetString(""u8, "within a group"u8, long.MaxValue);
         var shared = copy.Log.LastLsn;
         Change(copy, random, 20);
         Assert.True(obstacle != "saved" || Save(copy));
@@ -165,9 +168,10 @@ public sealed class RewindTests
         return copy;
     }
 
-    /// <summary>A snapshot, records after it, and a tail that begins within a group of the WAL and has an epoch of its own.</summary>
+    /// <summary>A snapshot, records after it, and a tail that ends with an epoch of its own.</summary>
     private static Copy Diverged(
-        MemoryDisk disk, Prng random, int tail, out (ulong Lsn, string Keys, string Epochs) shared, int segmentBytes = 20_000)
+        MemoryDisk disk, Prng random, int tail, out (ulong Lsn, string Keys, string Epochs) shared, bool isWithinGroup,
+        int segmentBytes = 20_000)
     {
         var copy = Leading(disk, segmentBytes);
         Change(copy, random, 200);
@@ -176,6 +180,11 @@ public sealed class RewindTests
         var table = copy.Keys.Table(HashSlot.Of("{a}"u8));
         table.SetString("{a}shared"u8, "1"u8, long.MaxValue);
         shared = (copy.Log.LastLsn, copy.Contents(), copy.Log.History.ToString());
+        if (!isWithinGroup)
+        {
+            copy.Server.Member.CommitLog();
+        }
+
         table.SetString("{a}shared"u8, "2"u8, long.MaxValue);
         Change(copy, random, tail);
         copy.Replica.Follow();
