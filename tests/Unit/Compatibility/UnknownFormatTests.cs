@@ -24,7 +24,7 @@ public sealed class UnknownFormatTests : IDisposable
     {
         { [33, .. Setting("a", "b")[1..]], "kind 33" },
         { [.. Setting("a", "b"), 0], "kind 11" },
-        { Setting(FeatureLevel.Key, "4"), "feature level 4" },
+        { Setting(FeatureLevel.Key, "5"), "feature level 5" },
     };
 
     public void Dispose() => _nodes.Dispose();

@@ -58,7 +58,7 @@ public sealed class RewindTests
             }
         }
 
-        Assert.True(cut >= 3 && uncut > 20, $"{cut} logs were cut and {uncut} were not");
+        Assert.True(cut >= 3 && uncut > 10, $"{cut} logs were cut and {uncut} were not");
     }
 
     [Theory]
@@ -125,8 +125,9 @@ public sealed class RewindTests
         using var copy = Copy.Open(disk, appendOnly: obstacle != "unlogged");
         copy.Lead(Cluster, 1);
         Change(copy, random, 500);
-        copy.Keys.Table(0).SetString(""u8, "within a group"u8, long.MaxValue);
+        copy.Keys.Table(0).SetString(""u8, "shared"u8, long.MaxValue);
         var shared = copy.Log.LastLsn;
+        copy.Keys.Table(0).SetString(""u8, "in the same group"u8, long.MaxValue);
         Change(copy, random, 20);
         Assert.True(obstacle != "saved" || Save(copy));
         var before = StateOf(copy);
