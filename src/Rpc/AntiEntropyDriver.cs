@@ -33,6 +33,9 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
     /// <summary>The plan's time.</summary>
     public TimeSpan Now => time.GetElapsedTime(_began);
 
+    /// <summary>While true, a session follows the one before at once, not at the next tick. Called under <see cref="Gate"/>.</summary>
+    public Func<bool> IsUrgent { get; init; } = static () => false;
+
     public CancellationToken Stopping { get; private set; }
 
     /// <summary>Starts the loop.</summary>
@@ -139,7 +142,19 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
         _sessions.RemoveAll(session => session.IsCompleted);
         while (_sessions.Count < maxSessions && next(now) is { } session)
         {
-            _sessions.Add(Task.Run(() => GuardAsync(session)));
+            _sessions.Add(Task.Run(() => GuardAsync(() => RunAsync(session, next))));
+        }
+    }
+
+    private async Task RunAsync(Func<Task> first, Func<TimeSpan, Func<Task>?> next)
+    {
+        for (var session = first; session is not null;)
+        {
+            await session();
+            lock (Gate)
+            {
+                session = IsUrgent() && !Stopping.IsCancellationRequested ? next(Now) : null;
+            }
         }
     }
 }

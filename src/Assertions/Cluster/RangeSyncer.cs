@@ -3,6 +3,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Cluster;
@@ -27,6 +28,8 @@ public sealed class RangeSyncer : IAsyncDisposable
     private readonly RangeTrees _trees;
     private readonly RangeSizing _sizing;
     private readonly StrayRecords _strays;
+    private readonly ClaimRefill _refill = new();
+    private volatile CopyProgress? _progress;
     private ClusterMap? _planned; // the map that the plan was last updated from
     private bool _isRaised; // a watermark, since the last update
     private TimeSpan _behindSince;
@@ -46,9 +49,11 @@ public sealed class RangeSyncer : IAsyncDisposable
         AssertionCluster cluster, RangeTrees trees, SyncSides sides, Prng random, TimeProvider time, Action<SyncPair, SyncReport, TimeSpan> compared, Action<Exception> faulted)
     {
         ArgumentNullException.ThrowIfNull(cluster);
-        _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted);
+        _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted) { IsUrgent = () => _refill.Ranges.IsLacking };
         (_trees, _sizing, _strays) = (trees, new RangeSizing(cluster.Map.Self), new StrayRecords(trees, sides));
-        (_cluster, _sides, _compared, _plan) = (cluster, sides, compared, new SyncPlan(random));
+        (_cluster, _sides, _compared, _plan) = (cluster, sides, compared, new SyncPlan(random) { IsOneNodeAtATime = true });
+        _progress = cluster.Map.IsAlone ? null : _refill.Ranges.Progress();
+        sides.Turns.Offered = TakeOffer;
         (cluster.AnswersAlone, cluster.OthersThroughMs) = (false, 0);
         cluster.Missed = node => Hurry(node);
         cluster.Compare = CompareAllAsync;
@@ -58,6 +63,9 @@ public sealed class RangeSyncer : IAsyncDisposable
 
     /// <summary>True if owners have every record here of ranges that this node does not own.</summary>
     internal bool HasGivenStrays => _strays.GivenBy?.RangesVersion == _cluster.Map.RangesVersion;
+
+    /// <summary>The copy that this node lacks; null if it has all its ranges.</summary>
+    internal CopyProgress? Progress => _progress;
 
     private TimeSpan Now => _driver.Now;
 
@@ -96,6 +104,7 @@ public sealed class RangeSyncer : IAsyncDisposable
             if (isNew)
             {
                 _plan.Update(RangeTargets.Of(map), now);
+                _refill.Follow(map);
             }
 
             if (isNew || _isRaised)
@@ -105,13 +114,35 @@ public sealed class RangeSyncer : IAsyncDisposable
 
             (_planned, _isRaised) = (map, false);
             SettleBacklog(map);
-            if (_cluster.AnswersAlone || !_plan.IsCaughtUp(_behindSince))
+            _refill.Ranges.Tick(now);
+            Assess();
+            if (_cluster.AnswersAlone || _refill.Ranges.IsBehind || !_plan.IsCaughtUp(_behindSince))
             {
                 return;
             }
         }
 
         _cluster.AnswersAlone = true;
+    }
+
+    /// <summary>Under the gate.</summary>
+    private void Assess()
+    {
+        if (_plan.IsCaughtUp(TimeSpan.MinValue))
+        {
+            _refill.Ranges.Checked();
+        }
+
+        (_plan.IsUrgent, _progress) = (_refill.Ranges.IsLacking, _refill.Ranges.Progress());
+    }
+
+    /// <summary>An owner that has most of a range's records alone leaves it to this node to take them.</summary>
+    private void TakeOffer(SyncPair pair, long records)
+    {
+        if (_trees.SizeOf(pair.Set) is { } size && SyncSession.LacksMost(size.Records, records))
+        {
+            Hurry(pair.Node);
+        }
     }
 
     /// <summary>Missed writes count as lag until comparisons have made up for them, or their peer owns nothing.</summary>
@@ -142,6 +173,7 @@ public sealed class RangeSyncer : IAsyncDisposable
         lock (_driver.Gate)
         {
             _plan.End(pair, isComplete, Now);
+            Assess();
         }
     }
 
@@ -150,19 +182,19 @@ public sealed class RangeSyncer : IAsyncDisposable
     {
         var (range, peer, began) = (map.Ranges.Find(pair.Set), map.Find(pair.Node)!, Now);
         var accepted = await _cluster.Records.AcceptedThroughAsync(peer.Rpc, AskTimeout, _driver.Stopping);
-        var report = await _sides.CompareAsync(range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation), peer, _driver.Stopping);
-        var took = Now - began;
-        var isComplete = report.Failure is null && (report.IsEqual || report.Passes > 1);
-        if (isComplete)
+        var report = await RunSessionAsync(pair, range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation), peer);
+        var (took, isComplete) = (Now - began, report.IsComplete);
+        lock (_driver.Gate)
         {
-            lock (_driver.Gate)
+            _refill.End(pair, peer.Rpc.ToString(), report);
+            if (isComplete)
             {
                 _watermarks.Raise(pair, accepted);
                 _isRaised = true;
             }
         }
 
-        if (isComplete && range?.IsServedBy(map.Self) == false && range.IsServedBy(peer.Id))
+        if (ClaimRefill.HasAll(report) && range?.IsServedBy(map.Self) == false && range.IsServedBy(peer.Id))
         {
             await PromoteAsync(map.Self, range);
         }
@@ -173,6 +205,22 @@ public sealed class RangeSyncer : IAsyncDisposable
         }
 
         return isComplete;
+    }
+
+    private Task<SyncReport> RunSessionAsync(SyncPair pair, SetName set, ClusterPeer peer)
+    {
+        var before = new SyncReport();
+        return _sides.CompareAsync(set, peer, givesOnly: false, Advance, _driver.Stopping);
+
+        void Advance(SyncReport report)
+        {
+            lock (_driver.Gate)
+            {
+                _refill.Advance(pair, before, report);
+            }
+
+            before = report;
+        }
     }
 
     /// <summary>Gives away what others keep. Splits what has grown and merges what has become small, of the ranges for which this node has the word.</summary>

@@ -9,17 +9,28 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="there">Asks a peer's <c>rpc_port</c>; one that is away refuses.</param>
 public sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnswer>> here, Func<HostPort, SyncRequest, CancellationToken, Task<SyncAnswer>> there)
 {
+    /// <inheritdoc cref="SyncSession.CopiesInBulk"/>
+    internal Func<bool> CopiesInBulk { get; init; } = static () => false;
+
+    internal SyncTurns Turns => turns;
+
     /// <summary>Makes a set of records equal on both, as far as that goes; or only gives the peer what it lacks.</summary>
-    public async Task<SyncReport> CompareAsync(SetName set, ClusterPeer peer, CancellationToken ended, bool givesOnly = false)
+    public Task<SyncReport> CompareAsync(SetName set, ClusterPeer peer, CancellationToken ended, bool givesOnly = false) =>
+        CompareAsync(set, peer, givesOnly, _ => { }, ended);
+
+    /// <summary>The same, and reports after each step.</summary>
+    internal async Task<SyncReport> CompareAsync(
+        SetName set, ClusterPeer peer, bool givesOnly, Action<SyncReport> advanced, CancellationToken ended)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        var session = new SyncSession(set, givesOnly);
+        var session = new SyncSession(set, givesOnly) { CopiesInBulk = CopiesInBulk() };
         using var turn = givesOnly ? null : turns.Begin(new SyncPair(set.Id, peer.Id));
         try
         {
             while (!ended.IsCancellationRequested && session.Next() is { } step)
             {
                 session.Handle(step.Side == SyncSide.Local ? await here(step.Request) : await AskAsync(turn, peer, step.Request, ended));
+                advanced(session.Report);
             }
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)

@@ -21,6 +21,9 @@ public sealed class SyncTurns(NodeId self, TimeProvider time)
     /// <summary>This node.</summary>
     public NodeId Self => self;
 
+    /// <summary>Told that another node begins a comparison, and how many records it has.</summary>
+    internal Action<SyncPair, long>? Offered { get; set; }
+
     /// <summary>This node begins a comparison; dispose it when that is over.</summary>
     public Turn Begin(SyncPair pair)
     {

@@ -73,7 +73,9 @@ internal sealed class RecordCalls(
 
         if (turns is not null && !question.Beginner.IsNone)
         {
-            await turns.AwaitAsync(new SyncPair(request.RangeId, question.Beginner), ended);
+            var pair = new SyncPair(request.RangeId, question.Beginner);
+            await turns.AwaitAsync(pair, ended);
+            turns.Offered?.Invoke(pair, question.BeginnerRecords);
         }
 
         return service.Answers.Answer(question) switch
@@ -111,6 +113,14 @@ internal sealed class RecordCalls(
 
         return GrpcStatus.Ok;
     }
+
+    /// <summary>Returns one page of a range's records.</summary>
+    public async Task<RpcAnswer<ScanRecordsResponse>> ScanAsync(ScanRecordsRequest request, CancellationToken ended) =>
+        await Task.Run(() => service.Answers.Answer(SyncMessages.Read(request)), ended) switch
+        {
+            SyncAnswer.Scanned page => SyncMessages.Write(page),
+            var refused => Refused(refused, request.RangeId),
+        };
 
     internal static GrpcStatus TooMany(string what, int count, int most) =>
         new(GrpcCode.InvalidArgument, $"{count} {what}; the limit per call is {most}");

@@ -53,6 +53,10 @@ public sealed class SyncClient(RpcClient calls)
                     peer, SyncMethods.FetchRecords, SyncMessages.Write(question, maxPages: 1), message => page = SyncMessages.Read(message), within, cancellation);
                 return Answer(peer, status, page);
 
+            case SyncRequest.ScanRecords question:
+                var scanned = await calls.CallAsync(peer, SyncMethods.ScanRecords, SyncMessages.Write(question), within, cancellation);
+                return Answer(peer, scanned.Status, scanned.IsOk ? SyncMessages.Read(scanned.Message) : null);
+
             case SyncRequest.StoreRecords question:
                 var message = new StoreRecordsRequest { Records = { question.Records.Select(UnsafeByteOperations.UnsafeWrap) } };
                 var stored = await calls.CallAsync(peer, SyncMethods.StoreRecords, message, within, cancellation);

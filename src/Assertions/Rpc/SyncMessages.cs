@@ -28,6 +28,7 @@ internal static class SyncMessages
         Level = (uint)request.Level,
         Nodes = { request.Nodes.Select(node => (uint)node) },
         Beginner = Write(request.Beginner),
+        BeginnerRecords = (ulong)request.BeginnerRecords,
     };
 
     /// <summary>Null if a number is none that a node can have.</summary>
@@ -37,6 +38,7 @@ internal static class SyncMessages
             : new SyncRequest.GetSubtree(new SetName(request.RangeId, request.Generation), (int)request.Level, [.. request.Nodes.Select(node => (ushort)node)])
             {
                 Beginner = request.Beginner.Length == NodeId.Size ? NodeId.Read(request.Beginner.Span) : NodeId.None,
+                BeginnerRecords = (long)request.BeginnerRecords,
             };
 
     public static SubtreeResponse Write(SyncAnswer.Subtree answer) => new()
@@ -78,4 +80,23 @@ internal static class SyncMessages
 
     public static SyncAnswer.Fetched Read(FetchRecordsResponse answer) =>
         new((int)Math.Min(answer.Looked, int.MaxValue), [.. answer.Records.Select(record => record.Memory)]);
+
+    public static ScanRecordsRequest Write(SyncRequest.ScanRecords request) => new()
+    {
+        RangeId = request.Set.Id,
+        Generation = request.Set.Generation,
+        From = UnsafeByteOperations.UnsafeWrap(request.From),
+    };
+
+    public static SyncRequest.ScanRecords Read(ScanRecordsRequest request) =>
+        new(new SetName(request.RangeId, request.Generation), request.From.Memory);
+
+    public static ScanRecordsResponse Write(SyncAnswer.Scanned answer) => new()
+    {
+        Records = { answer.Records.Select(UnsafeByteOperations.UnsafeWrap) },
+        Next = UnsafeByteOperations.UnsafeWrap(answer.Next),
+    };
+
+    public static SyncAnswer.Scanned Read(ScanRecordsResponse answer) =>
+        new([.. answer.Records.Select(record => record.Memory)], answer.Next.Memory);
 }

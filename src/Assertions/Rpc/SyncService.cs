@@ -30,6 +30,7 @@ public static class SyncService
             RpcHandler.Unary(SyncMethods.GetLeaves, assertions.GetLeavesAsync),
             RpcHandler.Unary(SyncMethods.GetSubtree, records.GetSubtreeAsync),
             RpcHandler.Streaming(SyncMethods.FetchRecords, records.FetchAsync),
+            RpcHandler.Unary(SyncMethods.ScanRecords, records.ScanAsync),
             RpcHandler.Unary(SyncMethods.StoreRecords, records.StoreAsync),
         ];
     }

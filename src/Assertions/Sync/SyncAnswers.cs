@@ -19,6 +19,7 @@ public sealed class SyncAnswers
         { Problem: { } problem } => new SyncAnswer.Refused(problem),
         SyncRequest.GetSubtree subtree => Subtree(subtree),
         SyncRequest.FetchRecords fetch => Fetch(fetch),
+        SyncRequest.ScanRecords scan => Scan(scan),
         _ => throw new ArgumentException($"{request?.GetType()} is not answered here", nameof(request)),
     };
 
@@ -87,6 +88,25 @@ public sealed class SyncAnswers
         }
 
         return new SyncAnswer.Fetched(looked, records);
+    }
+
+    private SyncAnswer Scan(SyncRequest.ScanRecords request)
+    {
+        var map = _ranges.Map;
+        if (_ranges.Refuse(request.Set) is { } refusal)
+        {
+            return new SyncAnswer.Refused(refusal);
+        }
+
+        // Redactions and models stand in no index, so the comparison after the scan brings them all.
+        if (map.Find(request.Set.Id) is not { } range)
+        {
+            return new SyncAnswer.Scanned([], default);
+        }
+
+        using var snapshot = _store.Snapshot();
+        using var page = new RangePage(snapshot, range, map.ShardCount);
+        return page.Read(request.From.Span);
     }
 
     private LeafScan Open(SetName set)

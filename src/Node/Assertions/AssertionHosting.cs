@@ -18,6 +18,7 @@ using Trefoil.Replication.Hints;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Storage.Ordered;
 
@@ -71,6 +72,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
 
     public string? Drain() =>
         _syncer?.HasGivenStrays == false ? "claims" : _hints?.Bytes > 0 ? "hints of claims" : null;
+
+    public IEnumerable<CopyProgress> Copies() => _syncer?.Progress is { } progress ? [progress] : [];
 
     /// <summary>Recovers the acknowledged records, then serves clients and other nodes.</summary>
     private StartFailure? Recover()
@@ -154,9 +157,12 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         var turns = new SyncTurns(_service!.Self, time);
         calls.Add(SyncService.Handlers(_service, _cluster, _clock!.Observe, KeepAsync, turns));
         stops.Push(calls.DisposeAsync);
+        var sides = new SyncSides(turns, _service.AnswerAsync, AskAsync)
+        {
+            CopiesInBulk = () => FeatureLevel.Of(source.Topology) >= FeatureLevel.RangeCopies,
+        };
         _syncer = new RangeSyncer(
-            _cluster!, _service!.Ranges, new SyncSides(turns, _service.AnswerAsync, AskAsync),
-            random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
+            _cluster!, _service.Ranges, sides, random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
         stops.Push(_syncer.DisposeAsync);
         var clocks = new ClockWatch(
             _cluster!, (peer, ended) => _records!.ReadClockAsync(peer, _service.WallClock, ClockTimeout, ended),

@@ -50,7 +50,10 @@ internal sealed class ShardSyncing(
         _askPoints = (peer, step, ended) =>
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request, ended) : AskAsync(peer.Rpc, step.Request, ended);
         var syncer = new ShardSyncer(
-            new SyncSurroundings(map, clock.Read, answers.AnswerAsync, AskAsync, ActAsync, Tell, () => service.Store.Rules),
+            new SyncSurroundings(map, clock.Read, answers.AnswerAsync, AskAsync, ActAsync, Tell, () => service.Store.Rules)
+            {
+                UsesGroups = () => service.Store.UsesGroups,
+            },
             NewPrng(), node.Time, after, Tell, isWoken: true);
         stops.Push(syncer.DisposeAsync);
         WakeOnNewMap(syncer.Wake);
@@ -72,7 +75,10 @@ internal sealed class ShardSyncing(
             schema.Handle(await _askSchema(peer, step, ended));
         }
 
-        var points = new ShardSession(shards, SyncSide.Remote, ulong.MaxValue, new TakenWindows());
+        var points = new ShardSession(shards, SyncSide.Remote, ulong.MaxValue, new TakenWindows())
+        {
+            UsesGroups = service.Store.UsesGroups,
+        };
         while (schema.Report.Failure is null && points.Next() is { } step)
         {
             points.Handle(await _askPoints(peer, step, ended));

@@ -10,6 +10,7 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Ordered;
@@ -82,6 +83,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     public string? Unready() => _service is null ? null
         : _staticPeers is { } peers ? Readiness.Unwritable(peers.Router, peers.IsUp)
         : node.Status.Unwritable(RangeKind.TimeSeries);
+
+    public IEnumerable<CopyProgress> Copies() => _syncer?.Progress is { } progress ? [progress] : [];
 
     /// <summary>Speeds up anti-entropy repair, which hands a shard to its owners and then drops it here.</summary>
     public string? Drain()
@@ -233,6 +236,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     {
         Placement = _staticPeers?.Router.Placement,
         KeepsPlacement = _staticPeers is null,
+        UsesGroups = () => FeatureLevel.Of(node.Cluster.Topology, _staticPeers is not null) >= FeatureLevel.RangeCopies,
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
     };
 

@@ -42,6 +42,9 @@ public abstract record SyncRequest(SetName Set)
         /// <summary>Who begins a comparison with this question; none if it goes on with one.</summary>
         public NodeId Beginner { get; init; }
 
+        /// <summary>The records of the set at the <see cref="Beginner"/>, if that copies in bulk; otherwise 0.</summary>
+        internal long BeginnerRecords { get; init; }
+
         public override int Bytes => SyncLimits.HeaderBytes + (3 * Nodes.Count);
     }
 
@@ -51,6 +54,14 @@ public abstract record SyncRequest(SetName Set)
     public sealed record FetchRecords(SetName Set, IReadOnlyList<ListedRecord> Records) : SyncRequest(Set)
     {
         public override int Bytes => SyncLimits.HeaderBytes + (ListedRecord.Size * Records.Count);
+    }
+
+    /// <summary>Records in the order in which they are stored. Answered by <see cref="SyncAnswer.Scanned"/>.</summary>
+    /// <param name="Set">Whose records.</param>
+    /// <param name="From">Empty, or <see cref="SyncAnswer.Scanned.Next"/> of the page before.</param>
+    internal sealed record ScanRecords(SetName Set, ReadOnlyMemory<byte> From) : SyncRequest(Set)
+    {
+        public override int Bytes => SyncLimits.HeaderBytes + From.Length;
     }
 
     /// <summary>Records to unite with. Answered by <see cref="SyncAnswer.Stored"/> once they are durable.</summary>
@@ -99,6 +110,14 @@ public abstract record SyncAnswer
     public sealed record Fetched(int Looked, IReadOnlyList<ReadOnlyMemory<byte>> Records) : SyncAnswer
     {
         public override int Bytes => SyncLimits.HeaderBytes + SyncLimits.SizeOf(Records);
+    }
+
+    /// <summary>A page of a scan. It may leave records out; the comparison that follows finds them.</summary>
+    /// <param name="Records">In their canonical bytes.</param>
+    /// <param name="Next">Where to go on, above where the page began; empty after the last page.</param>
+    internal sealed record Scanned(IReadOnlyList<ReadOnlyMemory<byte>> Records, ReadOnlyMemory<byte> Next) : SyncAnswer
+    {
+        public override int Bytes => SyncLimits.HeaderBytes + SyncLimits.SizeOf(Records) + Next.Length;
     }
 
     /// <summary>All that was good is durable.</summary>

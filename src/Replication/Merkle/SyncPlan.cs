@@ -46,6 +46,12 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     /// <summary>Comparisons that there are.</summary>
     public int Count => _entries.Count;
 
+    /// <summary>This node may lack a copy, so it retries after <see cref="Backoff"/> however often it failed.</summary>
+    internal bool IsUrgent { get; set; }
+
+    /// <summary>A set is compared with one node at a time, so that what it lacks comes only once.</summary>
+    internal bool IsOneNodeAtATime { get; init; }
+
     /// <summary>Takes in what is to be compared: with nodes that are there. What is new begins at once.</summary>
     public void Update(IEnumerable<SyncTarget> targets, TimeSpan now)
     {
@@ -77,9 +83,10 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     {
         SyncPair? next = null;
         var due = now;
+        var busy = _entries.Where(entry => IsOneNodeAtATime && entry.Value.IsUnderWay).Select(entry => entry.Key.Set).ToList();
         foreach (var (pair, entry) in _entries)
         {
-            if (!entry.IsUnderWay && entry.Due <= due && (next is null || entry.Due < due))
+            if (!entry.IsUnderWay && entry.Due <= due && (next is null || entry.Due < due) && !busy.Contains(pair.Set))
             {
                 (next, due) = (pair, entry.Due);
             }
@@ -106,9 +113,9 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
         }
 
         entry.IsUnderWay = false;
-        entry.Failures = isComplete ? 0 : entry.Failures + 1;
+        CountFailure(entry, isComplete, now);
         entry.CompleteSince = isComplete ? entry.Began : entry.CompleteSince;
-        var pause = isComplete ? _interval : Backoff * (1 << Math.Min(entry.Failures, 7));
+        var pause = isComplete ? _interval : IsUrgent ? Backoff : PauseAfter(entry.Failures);
         var spread = entry.IsGossiped && _gossiped > 2 && pause >= _interval ? (1.25 * _gossiped) - 2
             : isComplete ? 0.5 : 0;
         entry.Due = entry.IsWanted ? now
@@ -181,6 +188,21 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
         return times.Contains(null) ? null : times.Min();
     }
 
+    private static TimeSpan PauseAfter(int failures) => Backoff * (1 << Math.Min(failures, 7));
+
+    /// <summary>Urgent retries count no faster than usual ones, so that a node is waited for just as long.</summary>
+    private void CountFailure(Entry entry, bool isComplete, TimeSpan now)
+    {
+        if (isComplete)
+        {
+            entry.Failures = 0;
+        }
+        else if (!IsUrgent || entry.Failures == 0 || now >= entry.Failed + PauseAfter(entry.Failures))
+        {
+            (entry.Failures, entry.Failed) = (entry.Failures + 1, now);
+        }
+    }
+
     private sealed class Entry
     {
         public TimeSpan Due { get; set; }
@@ -191,6 +213,9 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
         public TimeSpan? CompleteSince { get; set; }
 
         public int Failures { get; set; }
+
+        /// <summary>When the last failure was counted.</summary>
+        public TimeSpan Failed { get; set; }
 
         public bool IsUnderWay { get; set; }
 

@@ -29,4 +29,13 @@ public sealed record SyncReport
 
     /// <summary>How often the roots were compared: once if they were equal.</summary>
     public int Passes { get; init; }
+
+    /// <summary>Records of the peer when they were last compared.</summary>
+    internal long PeerRecords { get; init; }
+
+    /// <summary>Those of <see cref="Refused"/> that this side would not take.</summary>
+    internal long RefusedHere { get; init; }
+
+    /// <summary>What the peer had when it began is here now, and the other way round, except what was refused.</summary>
+    internal bool IsComplete => Failure is null && (IsEqual || Passes > 1);
 }

@@ -21,21 +21,35 @@ public sealed record SyncStep(SyncSide Side, SyncRequest Request);
 /// only the other one has. Ask what <see cref="Next"/> says, give the answer to <see cref="Handle"/>, until there is no next.
 /// It can be dropped at any moment: what was stored stays, and another session begins with what still differs. It walks the depth first, so it keeps little,
 /// however much differs. One owner.
+/// A side that lacks half of the records first gets them all by a scan, which costs less than to find them.
 /// </remarks>
 /// <param name="set">Whose records.</param>
 /// <param name="givesOnly">This side keeps records for others: it sends what the peer lacks, and takes nothing. The cost follows what it has.</param>
 public sealed class SyncSession(SetName set, bool givesOnly = false)
 {
+    /// <summary>Fewer missing records are found through the tree as fast.</summary>
+    private const int FewRecords = 8;
+
+    /// <summary>A peer that lacks so many takes them itself. Otherwise each of the other owners would send them.</summary>
+    private const int LeftToPeer = 256;
+
     private readonly Stack<Nodes> _open = [];
     private readonly Transfer _incoming = new(SyncSide.Remote, SyncSide.Local);
     private readonly Transfer _outgoing = new(SyncSide.Local, SyncSide.Remote);
     private SyncStep? _asked;
     private SyncAnswer.Subtree? _mine;
     private long _movedBefore; // records, when the roots were compared last
+    private bool _hasScanned;
     private bool _ended;
 
     /// <summary>What it did so far, and how it ended.</summary>
     public SyncReport Report { get; private set; } = new();
+
+    /// <summary>The feature level allows scans.</summary>
+    internal bool CopiesInBulk { get; init; }
+
+    /// <summary>Whether a side with so many records lacks at least half of those of another.</summary>
+    internal static bool LacksMost(long records, long others) => others - records >= Math.Max(FewRecords, records);
 
     /// <summary>What to ask next; the same until it is answered. Null: it is over.</summary>
     public SyncStep? Next()
@@ -61,6 +75,7 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
             (_, SyncAnswer.Refused refused) => End(refused.Reason),
             (SyncRequest.GetSubtree request, SyncAnswer.Subtree subtree) => Descend(asked.Side, request, subtree),
             (SyncRequest.FetchRecords request, SyncAnswer.Fetched fetched) => TransferFrom(asked.Side).Take(request, fetched),
+            (SyncRequest.ScanRecords request, SyncAnswer.Scanned scanned) => TransferFrom(asked.Side).Take(request, scanned),
             (SyncRequest.StoreRecords, SyncAnswer.Stored stored) => Stored(asked.Side, stored),
             _ => false,
         };
@@ -83,7 +98,10 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
         }
 
         var nodes = _open.Peek();
-        return new SyncStep(_mine is null ? SyncSide.Local : SyncSide.Remote, new SyncRequest.GetSubtree(set, nodes.Level, nodes.Numbers));
+        var request = new SyncRequest.GetSubtree(set, nodes.Level, nodes.Numbers);
+        return _mine is null
+            ? new SyncStep(SyncSide.Local, request)
+            : new SyncStep(SyncSide.Remote, request with { BeginnerRecords = CopiesInBulk && nodes.Level == 0 ? _mine.Count : 0 });
     }
 
     private bool Descend(SyncSide side, SyncRequest.GetSubtree request, SyncAnswer.Subtree subtree)
@@ -104,7 +122,7 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
         var mine = _mine!;
         _mine = null;
         _open.Pop();
-        if (request.Level == 0 && IsOver(mine, subtree))
+        if (request.Level == 0 && (IsOver(mine, subtree) || IsLeftToScan(mine.Count, subtree.Count)))
         {
             return true;
         }
@@ -135,9 +153,29 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
     private bool IsOver(SyncAnswer.Subtree mine, SyncAnswer.Subtree theirs)
     {
         var moved = Report.RecordsReceived + Report.RecordsSent;
-        Report = Report with { IsEqual = mine.Root == theirs.Root, Records = mine.Count };
+        Report = Report with { IsEqual = mine.Root == theirs.Root, Records = mine.Count, PeerRecords = theirs.Count };
         _ended = Report.IsEqual || Report.Passes > (givesOnly ? 1 : SyncLimits.Passes) || (Report.Passes > 1 && moved == _movedBefore);
         _movedBefore = moved;
+        return _ended;
+    }
+
+    /// <summary>At the first root: one side lacks so much that the trees are not walked yet.</summary>
+    private bool IsLeftToScan(long mine, long theirs)
+    {
+        if (!CopiesInBulk || _hasScanned || Report.Passes > 1)
+        {
+            return false;
+        }
+
+        if (givesOnly ? LacksMost(theirs, mine) : LacksMost(mine, theirs))
+        {
+            // A scan is no pass: it goes one way, and may leave records out.
+            (givesOnly ? _outgoing : _incoming).BeginScan();
+            (_hasScanned, Report) = (true, Report with { Passes = 0 });
+            return true;
+        }
+
+        _ended = !givesOnly && LacksMost(theirs, mine) && mine - theirs >= LeftToPeer;
         return _ended;
     }
 
@@ -194,9 +232,10 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
     {
         var transfer = side == SyncSide.Local ? _incoming : _outgoing;
         var count = transfer.Delivered();
+        Report = Report with { Refused = Report.Refused + stored.Errors.Count };
         Report = side == SyncSide.Local
-            ? Report with { RecordsReceived = Report.RecordsReceived + count, Refused = Report.Refused + stored.Errors.Count }
-            : Report with { RecordsSent = Report.RecordsSent + count, Refused = Report.Refused + stored.Errors.Count };
+            ? Report with { RecordsReceived = Report.RecordsReceived + count, RefusedHere = Report.RefusedHere + stored.Errors.Count }
+            : Report with { RecordsSent = Report.RecordsSent + count };
         return true;
     }
 

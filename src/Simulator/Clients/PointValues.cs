@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
 using Trefoil.Simulator.Nodes;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
 
@@ -44,6 +45,24 @@ internal static class PointValues
                 var number = BinaryPrimitives.ReadInt64LittleEndian(reader.Values[(sizeof(long) * field)..]);
                 values.Add((new PointCell(shard, id, reader.Time, shapes[reader.Shape][field]), new PointValue(version, number)));
             }
+        }
+
+        return values;
+    }
+
+    /// <summary>All values of a <see cref="GroupBatch"/>.</summary>
+    public static List<(PointCell Cell, PointValue Value)> OfGroups(ReadOnlyMemory<byte> batch, ShardPlacement placement)
+    {
+        var (values, reader) = (new List<(PointCell, PointValue)>(), new GroupBatchReader());
+        for (reader.Open(batch); reader.MoveNext();)
+        {
+            var (id, times) = (SeriesKey.IdOf(reader.Key), reader.Rows.Times.ToArray());
+            var shard = placement.ShardOf(Hash64.Of(SeriesKey.MeasurementOf(reader.Key)), id, times[0]);
+            values.AddRange(
+                from column in reader.Rows.Columns
+                from row in Enumerable.Range(0, times.Length).Where(column.Has)
+                let cell = new PointCell(shard, id, times[row], Hash64.Of(column.Field.Utf8))
+                select (cell, new PointValue(column.VersionAt(row), (long)column.Values[row])));
         }
 
         return values;

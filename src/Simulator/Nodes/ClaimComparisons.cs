@@ -21,9 +21,11 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
 
     private RangeTrees Trees => node.Claims.Store.Ranges;
 
+    private bool CopiesInBulk => FeatureLevel.Of(node.Control.Topology) >= FeatureLevel.RangeCopies;
+
     public void Start()
     {
-        (_plan, _planned, _underWay, _isGiving) = (new SyncPlan(random), null, 0, false);
+        (_plan, _planned, _underWay, _isGiving) = (new SyncPlan(random) { IsOneNodeAtATime = true }, null, 0, false);
         _given.Clear();
         node.Claims.After(Tick * random.Fraction(), Turn);
     }
@@ -56,17 +58,17 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
         {
             _underWay++;
             var range = map.Ranges.Find(pair.Set);
-            Compare(new SyncSession(range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation)), map.Find(pair.Node), report =>
+            var set = range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation);
+            Compare(new SyncSession(set) { CopiesInBulk = CopiesInBulk }, map.Find(pair.Node), report =>
             {
                 _underWay--;
                 world.Note("claim", node.Index, -1, pair.Set, $"compared range {pair.Set}: {report}");
-                var isComplete = report.Failure is null && (report.IsEqual || report.Passes > 1);
-                if (isComplete && range?.IsServedBy(map.Self) == false && range.IsServedBy(pair.Node))
+                if (ClaimRefill.HasAll(report) && range?.IsServedBy(map.Self) == false && range.IsServedBy(pair.Node))
                 {
                     world.Workload.Propose(node, "RangeCaughtUp", id => new TopologyCommand.RangeCaughtUp(id, range.Id, range.Generation, map.Self));
                 }
 
-                _plan.End(pair, isComplete, node.Clock.Now);
+                _plan.End(pair, report.IsComplete, node.Clock.Now);
             });
         }
     }
@@ -80,7 +82,8 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
                 && map.OwnersOf(range).FirstOrDefault(owner => owner.IsAlive) is { } owner)
             {
                 _isGiving = true;
-                Compare(new SyncSession(new SetName(range.Id, range.Generation), givesOnly: true), owner, report =>
+                var set = new SetName(range.Id, range.Generation);
+                Compare(new SyncSession(set, givesOnly: true) { CopiesInBulk = CopiesInBulk }, owner, report =>
                 {
                     _isGiving = false;
                     if (report.Failure is null)

@@ -21,8 +21,11 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
     private TimeSpan? _last;
     private int _underWay;
 
-    public void Start() =>
-        (_comparisons, _contents, _last, _underWay) = (new ShardComparisons(random), new ShardContents(node.Points.Store, node.Points.Map.Placement), null, 0);
+    public void Start()
+    {
+        _comparisons = new ShardComparisons(random) { UsesGroups = () => node.Points.Store.UsesGroups };
+        (_contents, _last, _underWay) = (new ShardContents(node.Points.Store, node.Points.Map.Placement), null, 0);
+    }
 
     public void Turn()
     {
@@ -64,6 +67,7 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
         void Take(ShardAnswer answer)
         {
             comparison.Session.Handle(answer);
+            _comparisons.Advance(comparison, node.Clock.Now);
             Continue(comparison);
         }
     }

@@ -1,8 +1,10 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.Simulator.Clients;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
@@ -81,6 +83,7 @@ internal sealed class SimulatedPoints
             SealBytes = salt % 2 == 0 ? 1500 : 5000,
             SealBatchBytes = 1000,
             Salt = salt,
+            UsesGroups = () => !_world.Points.FollowsTopology || FeatureLevel.Of(_node.Control.Topology) >= FeatureLevel.RangeCopies,
         };
         var opened = TimeSeriesStore.Open(disk, Log, _ordered, options);
         if (opened is not StoreOpenResult.Opened { Store: var store })
@@ -115,6 +118,12 @@ internal sealed class SimulatedPoints
         for (var i = 0; i < outcomes.Length; i++)
         {
             var (place, write) = (i, request.Writes[i]);
+            if (GroupBatch.Is(write.Points.Span))
+            {
+                MergeGroups(write, outcome => Done(place, outcome));
+                continue;
+            }
+
             if (PointCalls.Load(write, Clock.WallMs, _received) is not PointStatus.Stored and var refusal)
             {
                 Done(place, new PointOutcome { Status = refusal });
@@ -140,11 +149,7 @@ internal sealed class SimulatedPoints
     {
         _unsynced.AddRange(PointValues.Of(batch, write.Version, Map.Placement));
         var result = Store.Merge(write.Database, write.RetentionPolicy, batch, _world.Sabotage.PointVersion(_node, write.Version));
-        _staged.Add(() => merged(PointMessages.Write(result)));
-        if (_staged.Count == 1)
-        {
-            After(_node.SyncTime(), Commit);
-        }
+        AfterSync(() => merged(PointMessages.Write(result)));
     }
 
     /// <summary>Drops a shard that its owners hold, unless it has changed since the repair.</summary>
@@ -204,6 +209,29 @@ internal sealed class SimulatedPoints
 
     /// <summary>Runs an action later in this process, but not while it is paused. A disk failure ends it.</summary>
     public void After(TimeSpan delay, Action action) => SimulatedKeys.InLife(_node, _world, delay, () => _node.Keys.Guarded(action));
+
+    private void MergeGroups(PointWrite write, Action<PointOutcome> merged)
+    {
+        if (PointCalls.IsAhead(write, Clock.WallMs))
+        {
+            merged(new PointOutcome { Status = PointStatus.ClockAhead });
+            return;
+        }
+
+        Clock.Observe(write.Version);
+        _unsynced.AddRange(PointValues.OfGroups(write.Points.Memory, Map.Placement));
+        var result = Store.MergeGroups(PointMessages.Read(write));
+        AfterSync(() => merged(PointMessages.Write(result)));
+    }
+
+    private void AfterSync(Action then)
+    {
+        _staged.Add(then);
+        if (_staged.Count == 1)
+        {
+            After(_node.SyncTime(), Commit);
+        }
+    }
 
     private void Sync()
     {

@@ -12,9 +12,11 @@ internal static class SyncSizes
         SyncRequest.StoreRecords store => store.Records.Sum(record => record.Length),
         SyncRequest.FetchRecords fetch => fetch.Records.Count * (sizeof(ushort) + sizeof(ulong)),
         SyncAnswer.Fetched fetched => fetched.Records.Sum(record => record.Length),
+        SyncAnswer.Scanned scanned => scanned.Records.Sum(record => record.Length),
         SyncAnswer.Subtree subtree => subtree.Nodes.Sum(sums => sums.Length * sizeof(ulong)),
         ShardRequest.StorePoints store => store.Points.Sum(batch => batch.Points.Length),
         ShardAnswer.Points points => points.Batches.Sum(batch => batch.Points.Length),
+        ShardAnswer.Groups groups => groups.Batches.Sum(batch => batch.Points.Length),
         IMessage encoded => encoded.CalculateSize(),
         _ => 0,
     };

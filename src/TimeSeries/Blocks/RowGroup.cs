@@ -94,19 +94,34 @@ internal sealed class RowGroup(bool keepsVersions)
         return bytes;
     }
 
-    /// <summary>Forgets the values of all rows from one time to another, both included.</summary>
-    public void Remove(long fromNs, long toNs)
+    /// <summary>Forgets the values of all rows from one time to another, both included, up to a version.</summary>
+    public void Remove(long fromNs, long toNs, ulong through = ulong.MaxValue)
     {
-        for (var row = 0; row < Count; row++)
+        for (var row = FirstAt(0, fromNs); row < Count && _times[row] <= toNs; row++)
         {
-            if (_times[row] >= fromNs && _times[row] <= toNs)
+            foreach (var column in Columns)
             {
-                foreach (var column in Columns)
+                if (column.VersionAt(row) <= through)
                 {
                     column.Remove(row);
                 }
             }
         }
+    }
+
+    /// <summary><see cref="ulong.MaxValue"/> if there are no values.</summary>
+    public ulong LowestVersion()
+    {
+        var lowest = ulong.MaxValue;
+        foreach (var column in Columns)
+        {
+            for (var row = 0; row < Count; row++)
+            {
+                lowest = column.Has(row) ? Math.Min(lowest, column.VersionAt(row)) : lowest;
+            }
+        }
+
+        return lowest;
     }
 
     /// <summary>Copies the values of other rows over those here: the row at i goes to <paramref name="places"/>[i], or nowhere if that is -1.</summary>

@@ -89,7 +89,8 @@ internal sealed class VersionBlock
         return false;
     }
 
-    private void Pack(ByteWriter writer, ReadOnlySpan<ulong> versions)
+    /// <summary>Writes versions as runs; their number is the caller's to keep.</summary>
+    public void Pack(ByteWriter writer, ReadOnlySpan<ulong> versions)
     {
         var runs = 0;
         for (var i = 0; i < versions.Length; i++)
@@ -120,7 +121,8 @@ internal sealed class VersionBlock
         PackedIntegers.Write(writer, part);
     }
 
-    private void Unpack(ref ByteReader reader, Span<ulong> versions)
+    /// <summary>Reads as many versions as there is room for. On bytes that are none the reader fails.</summary>
+    public void Unpack(ref ByteReader reader, Span<ulong> versions)
     {
         var runs = reader.Count(versions.Length);
         var lengths = _lengths.AsSpan(0, runs);

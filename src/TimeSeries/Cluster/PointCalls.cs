@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
@@ -28,16 +29,48 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
         }
 
         var answer = new StorePointsResponse();
-        answer.Outcomes.Add(await Task.WhenAll(request.Writes.Select(StoreAsync)));
+        if (!request.Writes.Any(write => GroupBatch.Is(write.Points.Span)))
+        {
+            answer.Outcomes.Add(await Task.WhenAll(request.Writes.Select(StoreAsync)));
+            return answer;
+        }
+
+        // One at a time, so that clients' writes get their turn in between.
+        foreach (var write in request.Writes)
+        {
+            ended.ThrowIfCancellationRequested();
+            answer.Outcomes.Add(await StoreGroupsAsync(write));
+        }
+
         return answer;
     }
+
+    /// <summary>Whether a peer's write has a version too far ahead of <paramref name="nowMs"/>, the wall clock.</summary>
+    public static bool IsAhead(PointWrite write, long nowMs) =>
+        HybridTime.Unpack(write.Version, NodeId.None).PhysicalMs > nowMs + MaxAheadMs;
 
     /// <summary>Decodes a peer's write into <paramref name="batch"/>, or returns why it is refused.
     /// <paramref name="nowMs"/> is the wall clock.</summary>
     public static PointStatus Load(PointWrite write, long nowMs, PointBatch batch) =>
-        HybridTime.Unpack(write.Version, NodeId.None).PhysicalMs > nowMs + MaxAheadMs ? PointStatus.ClockAhead
+        IsAhead(write, nowMs) ? PointStatus.ClockAhead
         : batch.TryLoad(write.Points.Span) ? PointStatus.Stored
         : PointStatus.Malformed;
+
+    private async Task<PointOutcome> StoreGroupsAsync(PointWrite write)
+    {
+        if (!service.Store.UsesGroups)
+        {
+            return new PointOutcome { Status = PointStatus.Malformed };
+        }
+
+        if (IsAhead(write, service.NowNs / 1_000_000))
+        {
+            return new PointOutcome { Status = PointStatus.ClockAhead };
+        }
+
+        observe(HybridTime.Unpack(write.Version, NodeId.None));
+        return PointMessages.Write(await service.Pump.MergeGroupsAsync(PointMessages.Read(write)));
+    }
 
     private async Task<PointOutcome> StoreAsync(PointWrite write)
     {

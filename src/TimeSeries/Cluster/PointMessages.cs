@@ -25,10 +25,16 @@ internal static class PointMessages
     public static PointWrite Write(string database, string policy, ulong version, PointBatch batch) =>
         new() { Database = database, RetentionPolicy = policy, Version = version, Points = UnsafeByteOperations.UnsafeWrap(batch.Memory) };
 
-    public static PointOutcome Write(WriteResult result)
+    public static VersionedPoints Read(PointWrite write) =>
+        new(write.Database, write.RetentionPolicy, write.Version, write.Points.Memory);
+
+    /// <summary>No result means that the bytes were malformed.</summary>
+    public static PointOutcome Write(WriteResult? result)
     {
         switch (result)
         {
+            case null:
+                return new PointOutcome { Status = PointStatus.Malformed };
             case WriteResult.Stored stored:
                 var outcome = new PointOutcome { Written = (uint)stored.Written, Refused = (uint)stored.Refused };
                 outcome.Refusals.Add(stored.Refusals.Select(refusal => new RefusedPoint { Point = (uint)refusal.Point, Reason = (uint)refusal.Kind, Error = refusal.Error }));

@@ -17,6 +17,12 @@ internal sealed class BatchCheck(bool checksContent)
     /// <summary>Whether the structure holds. The log may have any times, names and floats that a batch took.</summary>
     public static bool IsReadable(ReadOnlySpan<byte> bytes) => Count(bytes, new BatchCheck(checksContent: false)) >= 0;
 
+    /// <summary>Whether a batch could name a series so.</summary>
+    public static bool IsSeriesKey(ReadOnlySpan<byte> key) => new BatchCheck(checksContent: true).IsSeries(key);
+
+    /// <summary>Whether a batch could name a set of fields so.</summary>
+    public static bool AreFields(ReadOnlySpan<byte> fields) => new BatchCheck(checksContent: true).TryAddShape(fields);
+
     private static int Count(ReadOnlySpan<byte> bytes, BatchCheck check)
     {
         var count = 0;

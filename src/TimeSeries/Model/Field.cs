@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.Primitives;
 
 namespace Trefoil.TimeSeries.Model;
 
@@ -26,4 +27,12 @@ public sealed class Field
 
     /// <summary>Place among the fields of the measurement, in the order in which they came.</summary>
     internal int Number { get; }
+
+    /// <summary>Writes its type and name as <see cref="FieldsReader"/> reads them.</summary>
+    internal void Write(ByteWriter writer)
+    {
+        writer.Byte((byte)Type);
+        writer.UInt16((ushort)Utf8.Length);
+        writer.Raw(Utf8);
+    }
 }

@@ -27,6 +27,16 @@ internal struct DigestSum
         return sum;
     }
 
+    public static DigestSum Read(ref ByteReader reader) =>
+        new() { Count = (long)reader.Varint(), Digest = reader.UInt64(), Highest = reader.UInt64() };
+
+    public readonly void Write(ByteWriter writer)
+    {
+        writer.Varint((ulong)Count);
+        writer.UInt64(Digest);
+        writer.UInt64(Highest);
+    }
+
     /// <summary>Adds the values of some rows.</summary>
     /// <param name="series">Of <see cref="PointHash.OfSeries"/>.</param>
     /// <param name="slice">The rows.</param>

@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Schema;
 
@@ -28,6 +29,26 @@ internal sealed class DroppedPoints
         _drops.Clear();
         _drops.AddRange(agreed.DropsFrom(policy.Database.Name, version).Select(drop => Read(drop, policy)).OfType<Drop>());
         return _drops.Count == 0 ? 0 : Mark(policy, batch);
+    }
+
+    /// <summary>Takes them out of a series' rows, in which each value has its own version.</summary>
+    public void Remove(SchemaRegisters agreed, Policy policy, ReadOnlySpan<byte> key, RowGroup rows)
+    {
+        var lowest = rows.LowestVersion();
+        if (lowest > agreed.LastDrop.Packed)
+        {
+            return;
+        }
+
+        var name = Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key));
+        var series = new Series(new Measurement(policy, name), key.ToArray());
+        foreach (var record in agreed.DropsFrom(policy.Database.Name, lowest))
+        {
+            if (Read(record, policy) is { } drop && drop.Series.Has(name) && drop.Series.Where?.Holds(series) != false)
+            {
+                rows.Remove(drop.FromNs, drop.ToNs, through: record.At.Packed);
+            }
+        }
     }
 
     private int Mark(Policy policy, PointBatch batch)

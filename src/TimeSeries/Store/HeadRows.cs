@@ -126,7 +126,7 @@ internal sealed class HeadRows(bool keepsVersions)
             }
 
             var place = _places[row++];
-            var version = keepsVersions ? heads.VersionAt(reader.Lsn) : 0;
+            var version = keepsVersions ? reader.Version : 0;
             for (var i = 0; i < columns.Length; i++)
             {
                 var value = (ulong)reader.Value(i);

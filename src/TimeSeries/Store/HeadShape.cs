@@ -4,12 +4,15 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>The fields that a row of a head has, in order.</summary>
-internal sealed class HeadShape(Field[] fields)
+internal sealed class HeadShape(Field[] fields, bool hasVersions)
 {
     public Field[] Fields { get; } = fields;
 
+    /// <summary>Each row has a version of its own. Other rows have that of their WAL record.</summary>
+    public bool HasVersions { get; } = hasVersions;
+
     /// <summary>The fields by these names, which the measurement gets if it does not have them. Their types have been compared.</summary>
-    public static HeadShape Of(Measurement measurement, ReadOnlySpan<byte> fields)
+    public static HeadShape Of(Measurement measurement, ReadOnlySpan<byte> fields, bool hasVersions)
     {
         var found = new List<Field>();
         var reader = new FieldsReader(fields);
@@ -19,7 +22,7 @@ internal sealed class HeadShape(Field[] fields)
             found.Add(measurement.Find(name) ?? measurement.Add(name, reader.Type));
         }
 
-        return new HeadShape([.. found]);
+        return new HeadShape([.. found], hasVersions);
     }
 
     /// <summary>Which value of a row is the field's: the last, if a client named it twice; -1 if none is.</summary>

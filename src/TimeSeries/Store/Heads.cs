@@ -14,7 +14,7 @@ internal sealed class Heads(SealSpace space)
     private const int SlotBytes = 16;
     private const int MinSegmentBytes = 24;
     private const int MaxSegmentBytes = 4000;
-    private readonly Dictionary<Measurement, KnownShapes> _known = []; // looked up, never walked
+    private readonly Dictionary<(Measurement, bool HasVersions), KnownShapes> _known = []; // looked up, never walked
     private Slot[]?[] _pages = []; // by series number
     private ulong[] _versions = []; // by LSN, from the first that has one
     private ulong _firstVersion;
@@ -116,11 +116,11 @@ internal sealed class Heads(SealSpace space)
     public HeadShape ShapeAt(int number) => Volatile.Read(ref _shapes)[number]!;
 
     /// <summary>The number of a measurement's set of fields, as <see cref="FieldsReader"/> reads it; fields that the measurement does not have yet it gets.</summary>
-    public int NumberOf(Measurement measurement, ReadOnlySpan<byte> fields)
+    public int NumberOf(Measurement measurement, ReadOnlySpan<byte> fields, bool hasVersions = false)
     {
-        if (!_known.TryGetValue(measurement, out var known))
+        if (!_known.TryGetValue((measurement, hasVersions), out var known))
         {
-            known = _known[measurement] = new KnownShapes(new SpanTable(), []);
+            known = _known[(measurement, hasVersions)] = new KnownShapes(new SpanTable(), []);
         }
 
         var place = known.Bytes.Find(fields);
@@ -136,7 +136,7 @@ internal sealed class Heads(SealSpace space)
             Volatile.Write(ref _shapes, larger);
         }
 
-        _shapes[_shapeCount] = HeadShape.Of(measurement, fields);
+        _shapes[_shapeCount] = HeadShape.Of(measurement, fields, hasVersions);
         known.Bytes.Add(fields);
         known.Numbers.Add(_shapeCount);
         _otherBytes += 200 + (2 * fields.Length);
@@ -144,10 +144,16 @@ internal sealed class Heads(SealSpace space)
     }
 
     /// <summary>The measurement has other fields by the same names from here on.</summary>
-    public void Forget(Measurement measurement) => _known.Remove(measurement);
+    public void Forget(Measurement measurement)
+    {
+        _known.Remove((measurement, false));
+        _known.Remove((measurement, true));
+    }
 
+    /// <summary>Adds a row. It has a <paramref name="version"/> if and only if its shape says so.</summary>
     public void Add(
-        Series series, long time, ulong lsn, int shape, ReadOnlySpan<byte> values, ReadOnlySpan<byte> texts)
+        Series series, long time, ulong lsn, int shape, ReadOnlySpan<byte> values, ReadOnlySpan<byte> texts,
+        ulong? version = null)
     {
         if (Count == 0)
         {
@@ -161,6 +167,12 @@ internal sealed class Heads(SealSpace space)
         }
 
         var start = WriteVarint(lsn - FirstLsn, WriteVarint((ulong)shape, 0));
+        if (version is { } own)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(_row.AsSpan(start), own);
+            start += sizeof(ulong);
+        }
+
         var tags = _row.AsSpan(start);
         var at = 1 + count;
         at += PackedWord.Length(tags[0] = PackedWord.Write(tags[at..], time - BaseNs));
@@ -232,7 +244,7 @@ internal sealed class Heads(SealSpace space)
         return at + 1;
     }
 
-    private static int MaxRowBytes(int values) => (2 * 10) + ((1 + values) * (1 + sizeof(long)));
+    private static int MaxRowBytes(int values) => (2 * 10) + sizeof(ulong) + ((1 + values) * (1 + sizeof(long)));
 
     private static int WordsOf(int bytes) => (bytes + sizeof(long) - 1) / sizeof(long);
 

@@ -165,7 +165,7 @@ internal sealed class LatePoints
             }
             else if (reader.Time >= first && reader.Time <= last && _known.Times.BinarySearch(reader.Time) is var row and >= 0)
             {
-                var version = heads.VersionAt(reader.Lsn);
+                var version = reader.Version;
                 for (var i = 0; i < reader.Shape.Fields.Length; i++)
                 {
                     var (column, value) = (_known.Column(reader.Shape.Fields[i]), (ulong)reader.Value(i));

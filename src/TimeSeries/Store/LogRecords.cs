@@ -9,12 +9,14 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>The records of the log, and what they come to when they are read again.</summary>
 /// <remarks>
 /// A record is a kind, the time at which this node took it, and: for points the policy's number and the <see cref="PointBatch"/>; for changes a
-/// count and <see cref="CatalogRecord"/>s, each with its length.
+/// count and <see cref="CatalogRecord"/>s, each with its length; for copied groups the policy's number and the
+/// <see cref="Blocks.GroupBatch"/>.
 /// </remarks>
 internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, SealSpace space)
 {
     private const byte Points = 1;
     private const byte Changes = 2;
+    private const byte Groups = 3;
 
     /// <summary>With so much per series, larger heads would hardly give larger groups.</summary>
     private const long FullGroupBytes = 128 << 10;
@@ -32,6 +34,8 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
     private readonly ByteWriter _change = new();
     private readonly LatePoints _late = new();
     private readonly DroppedPoints _dropped = new();
+    private GroupStage? _groups;
+    private ShardDigests? _digests;
 
     public Catalog Catalog => catalog;
 
@@ -60,7 +64,44 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
     /// <summary>Where points came or went, for those who compare them.</summary>
     public TouchedSlices Touched => Stage.Touched;
 
+    /// <summary>The first call is that of the store's opener; from then on any thread may use it.</summary>
+    public ShardDigests Digests => _digests ??= new ShardDigests(Touched);
+
+    public StoredSums Sums { get; } = new();
+
     private BatchStage Stage { get; } = new(catalog, options);
+
+    private GroupStage GroupStage => _groups ??= new GroupStage(catalog, Touched);
+
+    /// <summary>The sums to store with everything that is committed; null if none are to be. Nothing may be staged.</summary>
+    public SortedDictionary<int, List<WindowSum>>? SumsToStore() =>
+        catalog.KeepsVersions && options.UsesGroups() ? Digests.Capture() : null;
+
+    /// <summary>Takes copied groups in, and puts what is new on its way to the log; see <see cref="GroupStage.Take"/>.</summary>
+    public WriteResult.Stored? TakeGroups(Wal wal, Policy policy, VersionedPoints groups, Lazy<SeriesRows> stored)
+    {
+        var intake = new Intake(policy, wal.NextLsn, groups.Version, Heads, null, IsNew: true);
+        var result = GroupStage.Take(intake, groups.Points, stored);
+        if (GroupStage.Taken.IsEmpty)
+        {
+            return result;
+        }
+
+        Begin(Groups, HybridTime.Unpack(groups.Version, NodeId.None));
+        _head.UInt32(policy.Number);
+        var lsn = wal.Append(_head.Written, GroupStage.Taken);
+        if (Backlog is { IsOn: true })
+        {
+            var batch = new PointBatch();
+            foreach (var points in GroupStage.TakenPoints(policy))
+            {
+                batch.TryLoad(points.Points.Span);
+                Backlog.Stage(lsn, policy, batch, HybridTime.Unpack(points.Version, NodeId.None));
+            }
+        }
+
+        return result;
+    }
 
     /// <summary>Takes a new batch in, and puts it on its way to the log.</summary>
     /// <param name="wal">The log.</param>
@@ -137,6 +178,12 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
             return true;
         }
 
+        if (kind == Groups)
+        {
+            return Catalog.KeepsVersions && Catalog.Find(reader.UInt32()) is { } target
+                && GroupStage.TryReplay(target, reader.Rest.ToArray(), Heads, lsn);
+        }
+
         ChangeBytes += record.Length;
         return kind == Changes && TryReplayChanges(ref reader, lsn);
     }
@@ -172,6 +219,7 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
                 return false;
             }
 
+            Touch([known], lsn);
             Catalog.Apply(known, lsn, Heads);
         }
 

@@ -24,6 +24,8 @@ public sealed class SealTask
     private readonly List<Series> _emptied = [];
     private readonly ulong _lsn;
     private readonly bool _keepsVersions;
+    private readonly StoredSums _storedSums;
+    private readonly SortedDictionary<int, List<WindowSum>>? _sums;
 
     /// <summary>Takes the current heads, and puts empty ones in their place.</summary>
     internal SealTask(IOrderedStore ordered, LogRecords records, ulong lsn, int batchBytes)
@@ -31,6 +33,7 @@ public sealed class SealTask
         var (catalog, heads) = (records.Catalog, records.Heads);
         (_ahead, _last, records.Heads) = (records.Space.Ahead, records.Space.Last, new Heads(records.Space));
         (_ordered, Heads, _lsn, _before, _batchBytes, _keepsVersions) = (ordered, heads, lsn, ordered.AppliedLsn, batchBytes, catalog.KeepsVersions);
+        (_storedSums, _sums) = (records.Sums, records.SumsToStore());
         _dropped = [.. catalog.Dropped];
         _expired = [.. Expiry.Due(catalog).Select(policy => (policy.Series.All().ToArray(), policy.SweptNs = policy.CutoffNs))];
         CatalogTables.Save(catalog, _last, _ahead, _before); // now: what the catalog gets later is not part of this
@@ -54,6 +57,11 @@ public sealed class SealTask
         }
 
         WriteAhead(atLeast: 1);
+        if (_sums is not null)
+        {
+            _storedSums.Save(_sums, _lsn, _last);
+        }
+
         _last.AppliedLsn = _lsn;
         Write(_last);
         _ordered.Flush();

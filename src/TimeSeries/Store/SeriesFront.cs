@@ -6,13 +6,21 @@ namespace Trefoil.TimeSeries.Store;
 internal sealed class SeriesFront(ulong version, bool knowsLast)
 {
     private ulong _newest; // LSN of the record that brought it
-    private long _lastNs = long.MinValue;
 
     /// <summary>No value of the series has a higher one.</summary>
     public ulong Version { get; private set; } = version;
 
     /// <summary>Whether the last time of what is sealed was looked up, or there was nothing.</summary>
     public bool KnowsLast { get; private set; } = knowsLast;
+
+    /// <summary>The series has no later point, if it <see cref="KnowsLast"/>.</summary>
+    public long LastNs { get; private set; } = long.MinValue;
+
+    /// <summary><see cref="Take"/> was told of a point that is not the latest, since this was cleared.</summary>
+    public bool HadLatePoint { get; set; }
+
+    /// <summary>Takes note of copied rows, by their highest version and their last time.</summary>
+    public void Cover(ulong version, long lastNs) => (Version, LastNs) = (Math.Max(Version, version), Math.Max(LastNs, lastNs));
 
     /// <summary>Takes note of a point; false if the series may have something newer at its time.</summary>
     /// <remarks>The first point of a record decides for all that follow: among those of one record the last counts, as on a node by itself.</remarks>
@@ -23,15 +31,16 @@ internal sealed class SeriesFront(ulong version, bool knowsLast)
             (Version, _newest) = (version, lsn);
         }
 
-        var isNews = _newest == lsn || (KnowsLast && timeNs > _lastNs);
-        _lastNs = Math.Max(_lastNs, timeNs);
+        var isNews = _newest == lsn || (KnowsLast && timeNs > LastNs);
+        HadLatePoint |= timeNs <= LastNs;
+        LastNs = Math.Max(LastNs, timeNs);
         return isNews;
     }
 
     /// <summary>The last time of what was sealed when the store was opened, or later; <see cref="long.MinValue"/> if nothing was.</summary>
     public void Know(long sealedNs)
     {
-        _lastNs = Math.Max(_lastNs, sealedNs);
+        LastNs = Math.Max(LastNs, sealedNs);
         KnowsLast = true;
     }
 }

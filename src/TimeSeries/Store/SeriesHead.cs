@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
@@ -7,8 +8,9 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>What came for one series since the last seal, as it came: points and deletions.</summary>
 /// <remarks>
 /// A chain of segments in a <see cref="HeadArena"/>, each a <see cref="SegmentHeader"/> and rows that never change.
-/// A row is the number of its shape and its LSN as varints, then the tags and the bytes of <see cref="PackedWord"/>s:
-/// the time and a value per field. LSN and time count from <see cref="Heads.FirstLsn"/> and <see cref="Heads.BaseNs"/>.
+/// A row is the number of its shape and its LSN as varints, its version as u64 if the shape has versions, then the tags
+/// and the bytes of <see cref="PackedWord"/>s: the time and a value per field.
+/// LSN and time count from <see cref="Heads.FirstLsn"/> and <see cref="Heads.BaseNs"/>.
 /// Shape 0 is a deletion, whose value is its last time. A reader stops at the first row above its LSN, so it sees
 /// whole commits without a lock. A text's value is its address and length, see <see cref="Heads.Text"/>.
 /// </remarks>
@@ -46,12 +48,18 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
     private int _place; // of the value that was read last
     private int _placeAt; // where its bytes are
     private int _number;
+    private bool _hasVersion;
 
     /// <summary>Of a deletion the first time that it is about.</summary>
     public long Time { get; private set; }
 
     /// <summary>Of the record that the row came with.</summary>
     public ulong Lsn { get; private set; }
+
+    /// <summary>Of the row's values; 0 where none are kept.</summary>
+    public readonly ulong Version => _hasVersion
+        ? BinaryPrimitives.ReadUInt64LittleEndian(_bytes[(_tags - 1 - sizeof(ulong))..])
+        : heads.VersionAt(Lsn);
 
     /// <summary>The fields of the row; null for a deletion, whose value is its last time.</summary>
     public HeadShape? Shape { get; private set; }
@@ -87,8 +95,10 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
         if (number != _number)
         {
             (_number, Shape) = (number, number == 0 ? null : heads.ShapeAt(number));
+            _hasVersion = Shape is { HasVersions: true };
         }
 
+        at += _hasVersion ? sizeof(ulong) : 0;
         var count = Shape?.Fields.Length ?? 1;
         var timeAt = at + 1 + count;
         Time = heads.BaseNs + PackedWord.Read(bytes[timeAt..], bytes[at]);

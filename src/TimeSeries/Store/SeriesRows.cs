@@ -57,6 +57,10 @@ internal sealed class SeriesRows(Generations generations, CursorPool cursors, ul
         }
     }
 
+    /// <summary>The last time of what is sealed of a series; <see cref="long.MinValue"/> if nothing is.</summary>
+    public long LastSealedNs(Series series) =>
+        _groups.LastUpTo(series.Number, long.MaxValue) is { Rows: > 0 } last ? last.LastNs : long.MinValue;
+
     /// <summary>What the heads have of a series, and into <see cref="_deleted"/> what they took away.</summary>
     private RowGroup Fresh(Series series)
     {

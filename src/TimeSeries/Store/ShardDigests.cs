@@ -3,7 +3,8 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>What the windows of each shard come to. Remembered: only what points came to, or went from, is read again.</summary>
 /// <remarks>
 /// Windows that are written to now are remembered by slices, so a question under load reads the last minutes and not the last hour.
-/// Any thread may ask; two that ask for one shard wait for each other. The first question about a shard reads all of it.
+/// Any thread may ask; two that ask for one shard wait for each other. The first question about a shard reads all of it,
+/// unless its sums were stored.
 /// </remarks>
 internal sealed class ShardDigests(TouchedSlices touched)
 {
@@ -13,14 +14,14 @@ internal sealed class ShardDigests(TouchedSlices touched)
     private const int SliceBits = TouchedSlices.SliceBits;
     private const int MaxSliced = 8; // windows of a shard; more are written to only when history is
     private readonly Lock _gate = new();
-    private readonly Dictionary<int, Known> _shards = []; // looked up, never walked
+    private readonly SortedDictionary<int, Known> _shards = [];
 
     /// <summary>The windows that have points, each under its first nanosecond.</summary>
     /// <param name="shard">Which.</param>
     /// <param name="open">Opens a reader of it.</param>
     /// <param name="through">Values with a higher version do not count.</param>
     /// <param name="cancel">Looked at between series.</param>
-    public SortedDictionary<long, ulong> Windows(int shard, Func<ShardReader> open, ulong through, CancellationToken cancel)
+    public SortedDictionary<long, DigestSum> Windows(int shard, Func<ShardReader> open, ulong through, CancellationToken cancel)
     {
         var known = Find(shard);
         lock (known)
@@ -28,13 +29,13 @@ internal sealed class ShardDigests(TouchedSlices touched)
             // In this order: what the reader sees has been touched by now.
             using var reader = open();
             Refresh(shard, known, reader, cancel);
-            var digests = new SortedDictionary<long, ulong>();
+            var digests = new SortedDictionary<long, DigestSum>();
             var mixed = new SortedSet<long>();
             foreach (var (start, window) in known.Windows!)
             {
                 if (window.Sum.Highest <= through)
                 {
-                    digests.Add(start, window.Sum.Digest);
+                    digests.Add(start, window.Sum);
                 }
                 else
                 {
@@ -43,11 +44,11 @@ internal sealed class ShardDigests(TouchedSlices touched)
             }
 
             var sums = mixed.Count > MaxSliced
-                ? Read(reader, mixed, WindowBits, WindowBits, through, cancel)
+                ? ReadWindows(known, reader, mixed, through, cancel)
                 : mixed.Select(start => KeyValuePair.Create(start, DigestSum.Of(Slices(known, reader, start, through, cancel).Values)));
             foreach (var (start, sum) in sums.Where(each => each.Value.Count > 0))
             {
-                digests.Add(start, sum.Digest);
+                digests.Add(start, sum);
             }
 
             return digests;
@@ -68,6 +69,58 @@ internal sealed class ShardDigests(TouchedSlices touched)
         }
     }
 
+    /// <summary>The sums of the shards that were asked about, as of the last commit. It waits for no reader.</summary>
+    /// <remarks>For the store's owner, while nothing is staged. Windows that changed since have an empty sum.</remarks>
+    public SortedDictionary<int, List<WindowSum>> Capture()
+    {
+        var captured = new SortedDictionary<int, List<WindowSum>>();
+        lock (_gate)
+        {
+            foreach (var (shard, known) in _shards)
+            {
+                // In this order: a window that is no longer among the touched ones has been published.
+                var stale = touched.Windows(shard).Select(window => window.Key << WindowBits).ToHashSet();
+                if (known.Published is var (lsn, sums) && touched.RangesAfter(lsn) is var ranges && !ranges.Exists(IsAllTime))
+                {
+                    stale.UnionWith(Overlapping(sums.Select(window => window.StartNs), ranges));
+                    var windows = sums.Where(window => !stale.Contains(window.StartNs));
+                    captured[shard] = [.. windows.Concat(stale.Select(start => new WindowSum(start, default))).OrderBy(window => window.StartNs)];
+                }
+            }
+        }
+
+        return captured;
+    }
+
+    /// <summary>Takes in what <see cref="Capture"/> returned at an LSN, before the WAL after it is replayed.</summary>
+    public void Restore(SortedDictionary<int, List<WindowSum>> shards, ulong lsn)
+    {
+        foreach (var (shard, windows) in shards)
+        {
+            var known = Find(shard);
+            (known.Windows, known.Lsn) = ([], lsn);
+            foreach (var (start, sum) in windows)
+            {
+                if (sum.Count > 0)
+                {
+                    known.Windows[start] = new Window(sum);
+                }
+                else
+                {
+                    touched.Touch(shard, [start], lsn);
+                }
+            }
+
+            known.Publish();
+        }
+    }
+
+    /// <summary>Such a change may also bring points back, in windows that had none.</summary>
+    private static bool IsAllTime((long FromNs, long ToNs, ulong Lsn) range) => range is (long.MinValue, long.MaxValue, _);
+
+    private static IEnumerable<long> Overlapping(IEnumerable<long> windows, List<(long FromNs, long ToNs, ulong Lsn)> ranges) =>
+        ranges.SelectMany(range => windows.Where(start => start <= range.ToNs && start + (1L << WindowBits) - 1 >= range.FromNs));
+
     private Known Find(int shard)
     {
         lock (_gate)
@@ -79,7 +132,9 @@ internal sealed class ShardDigests(TouchedSlices touched)
     private void Refresh(int shard, Known known, ShardReader reader, CancellationToken cancel)
     {
         var news = touched.Windows(shard);
-        if (known.Windows is null)
+        var ranges = touched.RangesAfter(known.Lsn);
+        var isChanged = known.Windows is null || news.Length > 0 || ranges.Count > 0;
+        if (known.Windows is null || ranges.Exists(IsAllTime))
         {
             var windows = new SortedDictionary<long, Window>();
             foreach (var (start, sum) in reader.Sum(WindowBits, long.MinValue, long.MaxValue, ulong.MaxValue, cancel))
@@ -91,10 +146,15 @@ internal sealed class ShardDigests(TouchedSlices touched)
         }
         else
         {
-            Refresh(known, reader, touched.RangesAfter(known.Lsn), news.SelectMany(TouchedSlices.SlicesOf), cancel);
+            Refresh(known, reader, ranges, news.SelectMany(TouchedSlices.SlicesOf), cancel);
         }
 
         known.Lsn = reader.Lsn;
+        if (isChanged)
+        {
+            known.Publish();
+        }
+
         foreach (var window in news.Where(window => window.Value.Lsn <= reader.Lsn))
         {
             touched.Settle(shard, window);
@@ -103,12 +163,7 @@ internal sealed class ShardDigests(TouchedSlices touched)
 
     private static void Refresh(Known known, ShardReader reader, List<(long FromNs, long ToNs, ulong Lsn)> ranges, IEnumerable<long> slices, CancellationToken cancel)
     {
-        var stale = new SortedSet<long>(); // windows to read as a whole
-        foreach (var (from, to, _) in ranges)
-        {
-            stale.UnionWith(known.Windows!.Keys.Where(start => start <= to && start + (1L << WindowBits) - 1 >= from));
-        }
-
+        var stale = new SortedSet<long>(Overlapping(known.Windows!.Keys, ranges)); // windows to read as a whole
         foreach (var news in slices.GroupBy(slice => slice >> WindowBits << WindowBits).Where(window => !stale.Contains(window.Key)).ToList())
         {
             if (known.Windows!.TryGetValue(news.Key, out var window) && window.Slices is { } sums)
@@ -125,7 +180,7 @@ internal sealed class ShardDigests(TouchedSlices touched)
         }
 
         // Read before anything is forgotten: it may be broken off.
-        var windows = Read(reader, stale, WindowBits, WindowBits, ulong.MaxValue, cancel);
+        var windows = ReadWindows(known, reader, stale, ulong.MaxValue, cancel);
         stale.ToList().ForEach(start => known.Windows!.Remove(start));
         windows.ForEach(window => known.Windows!.Add(window.Key, new Window(window.Value)));
     }
@@ -163,6 +218,22 @@ internal sealed class ShardDigests(TouchedSlices touched)
         return sums;
     }
 
+    /// <summary>Reads windows, and those at once that have no other between them: sparse rows share their groups.</summary>
+    private static List<KeyValuePair<long, DigestSum>> ReadWindows(
+        Known known, ShardReader reader, SortedSet<long> wanted, ulong through, CancellationToken cancel)
+    {
+        var sums = new List<KeyValuePair<long, DigestSum>>();
+        long[] starts = [.. wanted];
+        long[] others = starts.Length > 1 ? [.. known.Windows!.Keys.Where(start => !wanted.Contains(start))] : [];
+        foreach (var run in starts.GroupBy(start => Array.BinarySearch(others, start)))
+        {
+            var read = reader.Sum(WindowBits, run.First(), run.Last() + (1L << WindowBits) - 1, through, cancel);
+            sums.AddRange(read.Where(window => wanted.Contains(window.Key)));
+        }
+
+        return sums;
+    }
+
     /// <summary>Reads parts of time, neighbours at once.</summary>
     /// <param name="reader">Of the shard.</param>
     /// <param name="parts">Their first nanoseconds.</param>
@@ -191,13 +262,23 @@ internal sealed class ShardDigests(TouchedSlices touched)
     /// <summary>A shard as it was at an LSN.</summary>
     private sealed class Known
     {
+        private volatile Sums? _published;
+
+        /// <summary>A copy for threads that must not wait for the lock; null until the shard has been read.</summary>
+        public Sums? Published => _published;
+
         public SortedDictionary<long, Window>? Windows { get; set; }
 
         public ulong Lsn { get; set; }
 
         /// <summary>Windows whose slices are known, or were.</summary>
         public Queue<long> Sliced { get; } = new();
+
+        public void Publish() =>
+            _published = new Sums(Lsn, [.. Windows!.Select(window => new WindowSum(window.Key, window.Value.Sum))]);
     }
+
+    private sealed record Sums(ulong Lsn, WindowSum[] Windows);
 
     /// <summary>What a window comes to, and its slices if they are known.</summary>
     private sealed class Window(DigestSum sum)

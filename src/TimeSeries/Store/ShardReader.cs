@@ -117,6 +117,40 @@ public sealed class ShardReader : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _reader.Dispose();
 
+    /// <summary>Fills a page with the rows from one time to another. Returns where to go on; null after the last row.</summary>
+    /// <param name="wanted">The hashes of the series; null for all.</param>
+    /// <param name="fromNs">The first time, included.</param>
+    /// <param name="toNs">The last time, included.</param>
+    /// <param name="from">What is before it is left out.</param>
+    /// <param name="page">Empty.</param>
+    internal GroupCursor? ReadGroups(IReadOnlySet<long>? wanted, long fromNs, long toNs, GroupCursor from, GroupPage page)
+    {
+        var twin = 0;
+        for (var at = FirstAt(from.Series); at < _series.Count; at++)
+        {
+            var (key, series) = _series[at];
+            twin = at > 0 && _series[at - 1].Key == key ? twin + 1 : 0;
+            var isResumed = key == from.Series && twin == from.Twin;
+            if (wanted?.Contains(key) == false || (key == from.Series && twin < from.Twin))
+            {
+                continue;
+            }
+
+            foreach (var (rows, start, end) in _rows.Read(series, isResumed ? Math.Max(fromNs, from.TimeNs) : fromNs, toNs))
+            {
+                for (var row = start; row < end; row = page.Add(series, rows, row, end))
+                {
+                    if (page.IsFull)
+                    {
+                        return new GroupCursor(key, twin, rows.Times[row]);
+                    }
+                }
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>The same as <see cref="DigestTimes"/>, in no order, with what is needed to remember it.</summary>
     internal Dictionary<long, DigestSum> Sum(int bits, long fromNs, long toNs, ulong through, CancellationToken cancel)
     {
@@ -146,6 +180,17 @@ public sealed class ShardReader : IDisposable
     private List<Series> Find(long key)
     {
         var found = new List<Series>();
+        for (var at = FirstAt(key); at < _series.Count && _series[at].Key == key; at++)
+        {
+            found.Add(_series[at].Series);
+        }
+
+        return found;
+    }
+
+    /// <summary>The place of the first series whose hash is not below this one.</summary>
+    private int FirstAt(long key)
+    {
         var (low, high) = (0, _series.Count);
         while (low < high)
         {
@@ -153,11 +198,6 @@ public sealed class ShardReader : IDisposable
             (low, high) = _series[middle].Key < key ? (middle + 1, high) : (low, middle);
         }
 
-        for (; low < _series.Count && _series[low].Key == key; low++)
-        {
-            found.Add(_series[low].Series);
-        }
-
-        return found;
+        return low;
     }
 }

@@ -39,6 +39,7 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
                 + $"{CatalogTables.Format} only: start the version that wrote it. Upgrade Trefoil on this node.");
         }
 
+        _records.Digests.Restore(_records.Sums.Load(ordered), sealedLsn);
         var recovery = new StoreRecovery("store of time series", sealedLsn, TryReplay) { AllowsReset = true };
         var log = recovery.Run(disk, directory, new() { SegmentBytes = options.SegmentBytes, Salt = options.Salt });
         if (log is not WalOpenResult.Opened(var wal, var found))

@@ -85,6 +85,10 @@ public sealed class TimeSeriesPump : IDisposable
         return _writer.PostAsync(post, Full, Closed);
     }
 
+    /// <summary>Hands copied groups over, see <see cref="TimeSeriesStore.MergeGroups"/>; otherwise as <see cref="WriteAsync"/>.</summary>
+    internal Task<WriteResult?> MergeGroupsAsync(VersionedPoints groups) =>
+        _writer.PostAsync(new Post<WriteResult?>(groups.Points.Length, _ => _store.MergeGroups(groups)), Full, Closed);
+
     /// <summary>Has all points of a shard taken away that come to a digest: see <see cref="TimeSeriesStore.LetGo"/>. False if they are still there.</summary>
     /// <exception cref="IOException">The disk failed: whether they are there is unknown.</exception>
     public Task<bool> LetGoAsync(int shard, ulong digest) =>

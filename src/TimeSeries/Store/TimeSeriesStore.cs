@@ -41,7 +41,7 @@ public sealed class TimeSeriesStore : IDisposable
     {
         (_wal, _ordered, _options, _records, _catalog) = (wal, ordered, options, records, records.Catalog);
         _planner = new ChangePlanner(_catalog, () => Read(_wal.NextLsn, null));
-        _digests = new ShardDigests(records.Touched);
+        _digests = records.Digests;
         _said = new SchemaMutation(_catalog, _planner, _options.MaxFieldsPerMeasurement);
         _agreed = new AgreedSchema(_catalog, _said, _planner, Apply);
         _generations = new Generations(records.Heads, null);
@@ -81,6 +81,9 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>The continuous queries of the databases that exist. Any thread.</summary>
     internal IEnumerable<SchemaRecord.KeepQuery> ContinuousQueries =>
         _catalog.Registers.Queries.Where(query => _catalog.Find(query.Database) is not null);
+
+    /// <inheritdoc cref="TimeSeriesOptions.UsesGroups"/>
+    internal bool UsesGroups => _options.UsesGroups();
 
     /// <summary>Gets every commit for the archive. Set it before anything is staged.</summary>
     internal ChangeBacklog? Backlog { get => _records.Backlog; set => _records.Backlog = value; }
@@ -131,6 +134,23 @@ public sealed class TimeSeriesStore : IDisposable
     /// written. This requires a <see cref="TimeSeriesOptions.Placement"/>; without one, the last arrival
     /// wins.</remarks>
     public WriteResult Merge(string database, string policy, PointBatch batch, ulong version) => Stage(database, policy, batch, HybridTime.Unpack(version, NodeId.None));
+
+    /// <summary>Stages a <see cref="Blocks.GroupBatch"/> of another node, by the rules of <see cref="Merge"/>. Its
+    /// version is the highest in it. Null if it is malformed, or if this store keeps no versions.</summary>
+    internal WriteResult? MergeGroups(VersionedPoints groups)
+    {
+        ThrowIfFailed();
+        if (Find(groups.Database, groups.Policy, out var missing) is not { } target || !_catalog.KeepsVersions)
+        {
+            return missing;
+        }
+
+        _failed = true;
+        using var reader = Read(_wal.NextLsn, null);
+        var result = _records.TakeGroups(_wal, target, groups, new Lazy<SeriesRows>(reader.Rows));
+        _failed = false;
+        return result;
+    }
 
     /// <summary>Applies a change and stages it for the WAL.</summary>
     public ChangeResult Stage(StoreChange change, HybridTime at)
@@ -312,9 +332,13 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>Digests of a shard's points per window of 2^<see cref="WindowBits"/> ns, keyed by the window's first
     /// nanosecond. Empty windows are omitted. Versions above <paramref name="through"/> are ignored, since they may
     /// still be in flight to other nodes.</summary>
-    /// <remarks>The first call reads the whole shard; later calls reuse the digests of unchanged windows. Cancellation
+    /// <remarks>Only windows that changed since their digest was last taken, or stored, are read. Cancellation
     /// throws <see cref="OperationCanceledException"/>. Any thread.</remarks>
     public SortedDictionary<long, ulong> DigestWindows(int shard, ulong through, CancellationToken cancel = default) =>
+        new(SumWindows(shard, through, cancel).ToDictionary(window => window.Key, window => window.Value.Digest));
+
+    /// <summary>The same as <see cref="DigestWindows"/>, with the number of values.</summary>
+    internal SortedDictionary<long, DigestSum> SumWindows(int shard, ulong through, CancellationToken cancel) =>
         _digests.Windows(shard, () => ReadShard(shard), through, cancel);
 
     /// <summary>Digests per slice of 2^<see cref="SliceBits"/> ns for the window that starts at nanosecond
@@ -337,6 +361,13 @@ public sealed class TimeSeriesStore : IDisposable
         if (_visible > _ordered.AppliedLsn)
         {
             BeginSeal().Run();
+        }
+        else if (_records.SumsToStore() is { Count: > 0 } sums)
+        {
+            var batch = new OrderedBatch { AppliedLsn = _visible };
+            _records.Sums.Save(sums, _visible, batch);
+            _ordered.Write(batch);
+            _ordered.Flush();
         }
 
         Trim();

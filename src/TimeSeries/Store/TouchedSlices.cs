@@ -21,24 +21,33 @@ internal sealed class TouchedSlices
         var touch = (timeNs >> SliceBits, lsn);
         if (shard >= _recent.Length)
         {
-            Array.Resize(ref _recent, Math.Max(shard + 1, 2 * _recent.Length));
-            var larger = _shards;
-            Array.Resize(ref larger, _recent.Length);
-            Volatile.Write(ref _shards, larger);
+            Grow(shard);
         }
 
         if (_recent[shard] != touch)
         {
             _recent[shard] = touch;
-            var windows = _shards[shard];
-            if (windows is null)
+            Mark(shard, touch.Item1 >> SlicesBits, 1ul << (int)touch.Item1, lsn);
+        }
+    }
+
+    /// <summary>Points came with a record, at these ascending times.</summary>
+    public void Touch(int shard, ReadOnlySpan<long> times, ulong lsn)
+    {
+        if (shard >= _recent.Length)
+        {
+            Grow(shard);
+        }
+
+        for (var i = 0; i < times.Length;)
+        {
+            var (window, slices) = (times[i] >> ShardDigests.WindowBits, 0ul);
+            for (; i < times.Length && times[i] >> ShardDigests.WindowBits == window; i++)
             {
-                Volatile.Write(ref _shards[shard], windows = new ConcurrentDictionary<long, TouchedWindow>());
+                slices |= 1ul << (int)(times[i] >> SliceBits);
             }
 
-            // If it was settled in between, some slices are read once more.
-            var window = touch.Item1 >> SlicesBits;
-            windows[window] = new TouchedWindow(lsn, windows.GetValueOrDefault(window).Slices | (1ul << (int)touch.Item1));
+            Mark(shard, window, slices, lsn);
         }
     }
 
@@ -81,6 +90,31 @@ internal sealed class TouchedSlices
             {
                 yield return ((window.Key << SlicesBits) + slice) << SliceBits;
             }
+        }
+    }
+
+    private void Grow(int shard)
+    {
+        Array.Resize(ref _recent, Math.Max(shard + 1, 2 * _recent.Length));
+        var larger = _shards;
+        Array.Resize(ref larger, _recent.Length);
+        Volatile.Write(ref _shards, larger);
+    }
+
+    private void Mark(int shard, long window, ulong slices, ulong lsn)
+    {
+        var windows = _shards[shard];
+        if (windows is null)
+        {
+            Volatile.Write(ref _shards[shard], windows = new ConcurrentDictionary<long, TouchedWindow>());
+        }
+
+        // If it was settled in between, some slices are read once more.
+        var before = windows.GetValueOrDefault(window);
+        var after = new TouchedWindow(lsn, before.Slices | slices);
+        if (after != before)
+        {
+            windows[window] = after;
         }
     }
 

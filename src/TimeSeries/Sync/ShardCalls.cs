@@ -21,6 +21,7 @@ public sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<ShardA
     [
         RpcHandler.Unary(PointMethods.GetDigests, GetDigestsAsync),
         RpcHandler.Unary(PointMethods.GetPoints, GetPointsAsync),
+        RpcHandler.Unary(PointMethods.GetGroups, GetGroupsAsync),
     ];
 
     private async Task<RpcAnswer<GetDigestsResponse>> GetDigestsAsync(GetDigestsRequest request, CancellationToken ended)
@@ -51,6 +52,17 @@ public sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<ShardA
         }
 
         return await here(ShardMessages.Read(request), ended) is ShardAnswer.Points points ? ShardMessages.Write(points) : Busy;
+    }
+
+    private async Task<RpcAnswer<GetGroupsResponse>> GetGroupsAsync(GetGroupsRequest request, CancellationToken ended)
+    {
+        if (request.Series.Count > ShardLimits.SeriesPerRequest)
+        {
+            return new GrpcStatus(
+                GrpcCode.InvalidArgument, $"{request.Series.Count} series are asked for: the limit is {ShardLimits.SeriesPerRequest}");
+        }
+
+        return await here(ShardMessages.Read(request), ended) is ShardAnswer.Groups groups ? ShardMessages.Write(groups) : Busy;
     }
 
     private static GrpcStatus Busy => new(GrpcCode.Unavailable, "points cannot be read now: try again");

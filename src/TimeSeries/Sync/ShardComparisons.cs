@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Routing;
 
 namespace Trefoil.TimeSeries.Sync;
@@ -35,8 +36,11 @@ public sealed class ShardComparisons(Prng random)
     /// <summary>Writes get to all owners that are there within this time. What is younger is not compared: it would differ everywhere, always.</summary>
     public static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
 
-    /// <summary>A comparison has so long for itself: what one owner gives need not come from the next one, too.</summary>
+    /// <summary>A comparison has so long for itself after each of its steps: what one owner gives need not come from the next one, too.</summary>
     public static readonly TimeSpan Alone = TimeSpan.FromSeconds(10);
+
+    /// <summary>While this node lacks a copy, a peer that has not answered yet is waited for no longer.</summary>
+    private static readonly TimeSpan FirstAnswer = TimeSpan.FromSeconds(1);
 
     private const ulong Taking = 0; // sets of the plan: each covers all shards that it is about
     private const ulong Giving = 1;
@@ -45,15 +49,24 @@ public sealed class ShardComparisons(Prng random)
     private readonly Dictionary<SyncPair, TakenWindows> _taken = []; // looked up, never walked
     private readonly SortedDictionary<int, Joining> _joining = [];
     private readonly SortedDictionary<int, Given> _given = [];
+    private readonly RangeRefill _refill = new(CopyProgress.Points);
+    private readonly List<Running> _running = [];
     private SortedDictionary<NodeId, SharedShards> _shared = [];
     private ShardRouter? _map;
-    private int _underWay;
-    private TimeSpan _began;
     private TimeSpan _since;
     private TimeSpan? _again;
 
     /// <summary>This node has what was written while it was away, as far as the others that are there have it.</summary>
-    public bool HasCaughtUp => _map is not null && _plan.IsCaughtUp(_since + (2 * Settling));
+    public bool HasCaughtUp => _map is not null && !_refill.IsBehind && _plan.IsCaughtUp(_since + (2 * Settling));
+
+    /// <inheritdoc cref="ShardSession.UsesGroups"/>
+    internal Func<bool> UsesGroups { get; init; } = static () => false;
+
+    /// <inheritdoc cref="RangeRefill.IsLacking"/>
+    internal bool IsLacking => _refill.IsLacking;
+
+    /// <summary>Null if this node has all its shards.</summary>
+    internal CopyProgress? Progress => _refill.Progress();
 
     /// <inheritdoc cref="SyncPlan.NextUrgent"/>
     internal TimeSpan NextUrgent(TimeSpan now) =>
@@ -80,6 +93,9 @@ public sealed class ShardComparisons(Prng random)
             _again = null;
             _plan.Hurry(NodeId.None, now);
         }
+
+        Assess();
+        _refill.Tick(now);
     }
 
     /// <summary>The comparison that is due longest, which begins now; null if none is.</summary>
@@ -87,12 +103,10 @@ public sealed class ShardComparisons(Prng random)
     /// <param name="clock">The time that versions are read from.</param>
     public ShardComparison? Begin(TimeSpan now, HybridTime clock)
     {
-        if ((_underWay > 0 && now - _began < Alone) || _plan.Begin(now) is not { } pair)
+        if (_running.Exists(running => IsAlone(running, now)) || _plan.Begin(now) is not { } pair)
         {
             return null;
         }
-
-        (_underWay, _began) = (_underWay + 1, now);
 
         var shared = _shared[pair.Node];
         if (!_taken.TryGetValue(pair, out var taken))
@@ -102,9 +116,40 @@ public sealed class ShardComparisons(Prng random)
 
         var settled = new HybridTime(clock.PhysicalMs - (long)Settling.TotalMilliseconds, 0, clock.Node).Packed;
         var session = pair.Set == Taking
-            ? new ShardSession(shared.Takes, SyncSide.Remote, settled, taken)
-            : new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken);
+            ? new ShardSession(shared.Takes, SyncSide.Remote, settled, taken) { UsesGroups = UsesGroups() }
+            : new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken) { UsesGroups = UsesGroups() };
+        _running.Add(new Running(session, now));
         return new ShardComparison(pair, shared.Peer, session, now);
+    }
+
+    /// <summary>The session of a comparison has handled an answer.</summary>
+    internal void Advance(ShardComparison comparison, TimeSpan now)
+    {
+        var (report, source) = (comparison.Session.Report, comparison.Pair.Node);
+        if (_running.Find(running => running.Session == comparison.Session) is not { } running || report.Failure is not null)
+        {
+            return;
+        }
+
+        (running.Stepped, running.IsAnswered) = (now, true);
+        if (comparison.Pair.Set != Taking)
+        {
+            return;
+        }
+
+        _refill.Advanced(report.Values - running.Values, report.Bytes - running.Bytes);
+        (running.Values, running.Bytes) = (report.Values, report.Bytes);
+        foreach (var (shard, size) in report.Sizes)
+        {
+            if (report.Complete.ContainsKey(shard))
+            {
+                _refill.Compared((ulong)shard, source, size.There);
+            }
+            else if (size.IsFarBehind)
+            {
+                _refill.Lacks((ulong)shard, source, size.There, size.Here);
+            }
+        }
     }
 
     /// <summary>A comparison is over, or was broken off. Outcomes come again with later ones until the map, or what is here, has changed.</summary>
@@ -113,15 +158,23 @@ public sealed class ShardComparisons(Prng random)
         ArgumentNullException.ThrowIfNull(comparison);
         var (pair, report) = (comparison.Pair, comparison.Session.Report);
         var isComplete = report.Failure is null && comparison.Session.Next() is null;
+        Account(comparison, isComplete, now);
         _plan.End(pair, isComplete, now);
-        _underWay--;
+        _running.RemoveAll(running => running.Session == comparison.Session);
+        Assess();
         return !_shared.TryGetValue(pair.Node, out var shared) ? []
             : pair.Set == Taking ? [.. Taken(shared, pair.Node, report, isComplete, comparison.Began)]
             : [.. Gave(shared, pair.Node, report)];
     }
 
-    /// <summary>Another node asks for what is here.</summary>
-    public void Asked(NodeId node, TimeSpan now) => _plan.YieldTo(node, now);
+    /// <summary>Another node asks for what is here. A node that lacks a shard does not wait for it.</summary>
+    public void Asked(NodeId node, TimeSpan now)
+    {
+        if (!_refill.IsShort)
+        {
+            _plan.YieldTo(node, now);
+        }
+    }
 
     /// <summary>What was refused may be taken now: types of fields or limits have changed.</summary>
     public void Forget()
@@ -130,6 +183,37 @@ public sealed class ShardComparisons(Prng random)
         {
             taken.Value.Clear();
         }
+    }
+
+    private bool IsAlone(Running running, TimeSpan now) =>
+        now - running.Stepped < (running.IsAnswered || !_refill.IsLacking ? Alone : FirstAnswer);
+
+    private void Account(ShardComparison comparison, bool isComplete, TimeSpan now)
+    {
+        var (pair, report) = (comparison.Pair, comparison.Session.Report);
+        Advance(comparison, now);
+        if (report.Failure is { } failure)
+        {
+            _refill.Failed(comparison.Peer.Name, failure);
+        }
+        else if (isComplete && pair.Set == Taking)
+        {
+            // The peer may have lost, since an earlier session, all its points of a shard.
+            foreach (var shard in _map!.Shards.Where(shard => comparison.Session.Has(shard.Id)))
+            {
+                _refill.Compared((ulong)shard.Id, pair.Node, report.Sizes.GetValueOrDefault(shard.Id).There);
+            }
+        }
+    }
+
+    private void Assess()
+    {
+        if (_plan.IsCaughtUp(TimeSpan.MinValue))
+        {
+            _refill.Checked();
+        }
+
+        _plan.IsUrgent = _refill.IsLacking;
     }
 
     private void Change(ShardRouter map, TimeSpan now)
@@ -148,6 +232,9 @@ public sealed class ShardComparisons(Prng random)
         _plan.Update(_shared.Values.SelectMany(Targets), now);
         more.ForEach(node => _plan.Hurry(node, now));
         var joining = map.Shards.Where(shard => shard.Joining.Contains(map.Self)).ToDictionary(shard => shard.Id);
+        _refill.Follow(
+            map.LocalShards.Select(shard => shard.Id).Concat(joining.Keys).Select(shard => (ulong)shard).ToHashSet(),
+            joining.Keys.Select(shard => (ulong)shard));
         foreach (var ended in _joining.Keys.Where(shard => !joining.ContainsKey(shard)).ToList())
         {
             _joining.Remove(ended);
@@ -217,6 +304,20 @@ public sealed class ShardComparisons(Prng random)
                 yield return new ShardOutcome.LetGo(shard, digest);
             }
         }
+    }
+
+    /// <summary>A comparison under way, and what it had brought at its last step.</summary>
+    private sealed class Running(ShardSession session, TimeSpan began)
+    {
+        public ShardSession Session => session;
+
+        public TimeSpan Stepped { get; set; } = began;
+
+        public bool IsAnswered { get; set; }
+
+        public long Values { get; set; }
+
+        public long Bytes { get; set; }
     }
 
     /// <param name="Since">Sessions from then on have what was written by nodes that did not know of this one yet.</param>

@@ -18,26 +18,21 @@ public sealed class ShardContents(TimeSeriesStore store, ShardPlacement placemen
         ShardRequest.GetDigests { Level: DigestLevel.Shards } question => Page(question, DigestShards(question.Through, ended)),
         ShardRequest.GetDigests question when IsShard(question.Shard) => Page(question, Digest(question, ended)),
         ShardRequest.GetPoints question when IsShard(question.Shard) => Read(question),
+        ShardRequest.GetGroups question when IsShard(question.Shard) => Read(question),
         _ => new ShardAnswer.Refused($"there are {placement.ShardCount} shards here: {request}"),
     };
 
-    private static ShardAnswer.Digests Page(ShardRequest.GetDigests question, SortedDictionary<long, ulong> parts)
+    private static PartDigest PartOf(long key, DigestSum sum) => new(key, sum.Digest) { Count = sum.Count };
+
+    private static IEnumerable<PartDigest> PartsOf(SortedDictionary<long, ulong> digests) =>
+        digests.Select(part => new PartDigest(part.Key, part.Value));
+
+    private ShardAnswer.Digests Page(ShardRequest.GetDigests question, IEnumerable<PartDigest> parts)
     {
-        var page = new List<PartDigest>();
-        foreach (var (key, digest) in parts)
-        {
-            if (key >= question.From)
-            {
-                if (page.Count == ShardLimits.PartsPerAnswer)
-                {
-                    return new ShardAnswer.Digests(page, IsAll: false);
-                }
-
-                page.Add(new PartDigest(key, digest));
-            }
-        }
-
-        return new ShardAnswer.Digests(page, IsAll: true);
+        var usesGroups = question.UsesGroups && store.UsesGroups;
+        var page = parts.Where(part => part.Key >= question.From).Take(ShardLimits.PartsPerAnswer + 1).ToList();
+        var answered = page.Take(ShardLimits.PartsPerAnswer).Select(part => usesGroups ? part : part with { Count = 0 });
+        return new ShardAnswer.Digests([.. answered], IsAll: page.Count <= ShardLimits.PartsPerAnswer) { UsesGroups = usesGroups };
     }
 
     /// <summary>No more than a window, whatever is asked for.</summary>
@@ -50,38 +45,37 @@ public sealed class ShardContents(TimeSeriesStore store, ShardPlacement placemen
 
     private bool IsShard(int shard) => shard >= 0 && shard < placement.ShardCount;
 
-    private SortedDictionary<long, ulong> DigestShards(ulong through, CancellationToken ended)
-    {
-        var shards = new SortedDictionary<long, ulong>();
-        foreach (var shard in store.Shards())
-        {
-            var windows = store.DigestWindows(shard, through, ended);
-            if (windows.Count > 0)
-            {
-                shards.Add(shard, windows.Values.Aggregate(0ul, (sum, window) => sum + window));
-            }
-        }
+    private IEnumerable<PartDigest> DigestShards(ulong through, CancellationToken ended) => store.Shards()
+        .Select(shard => PartOf(shard, DigestSum.Of(store.SumWindows(shard, through, ended).Values)))
+        .Where(shard => shard.Count > 0);
 
-        return shards;
-    }
-
-    private SortedDictionary<long, ulong> Digest(ShardRequest.GetDigests question, CancellationToken ended)
+    private IEnumerable<PartDigest> Digest(ShardRequest.GetDigests question, CancellationToken ended)
     {
         if (question.Level == DigestLevel.Windows)
         {
-            return store.DigestWindows(question.Shard, question.Through, ended);
+            return store.SumWindows(question.Shard, question.Through, ended).Select(window => PartOf(window.Key, window.Value));
         }
 
         if (question.Level == DigestLevel.Slices)
         {
-            return store.DigestSlices(question.Shard, ShardWindows.WindowOf(question.StartNs), question.Through, ended);
+            return PartsOf(store.DigestSlices(question.Shard, ShardWindows.WindowOf(question.StartNs), question.Through, ended));
         }
 
         using var reader = store.ReadShard(question.Shard);
-        var (first, last) = RangeOf(question.StartNs, question.Bits);
-        return question.Level == DigestLevel.Moments
+        var (first, last) = question is { Level: DigestLevel.Series, LastNs: { } end }
+            ? (question.StartNs, end)
+            : RangeOf(question.StartNs, question.Bits);
+        return PartsOf(question.Level == DigestLevel.Moments
             ? reader.DigestTimes(ShardWindows.MomentBits, first, last, question.Through, ended)
-            : reader.DigestSeries(first, last, question.Through);
+            : reader.DigestSeries(first, last, question.Through));
+    }
+
+    private ShardAnswer.Groups Read(ShardRequest.GetGroups question)
+    {
+        using var reader = store.ReadShard(question.Shard);
+        var (page, wanted) = (new GroupPage(ShardLimits.PointBytes), question.Series.Count == 0 ? null : question.Series.ToHashSet());
+        var next = reader.ReadGroups(wanted, question.FirstNs, question.LastNs, question.From, page);
+        return new ShardAnswer.Groups(page.Batches(), page.Values, next);
     }
 
     private ShardAnswer.Points Read(ShardRequest.GetPoints question)

@@ -29,6 +29,9 @@ public readonly record struct PartDigest(long Key, ulong Digest)
 {
     /// <summary>What it takes in an answer, in bytes.</summary>
     public const int Size = 16;
+
+    /// <summary>The values of a shard or window, if the answer <see cref="ShardAnswer.Digests.UsesGroups"/>.</summary>
+    internal long Count { get; init; }
 }
 
 /// <summary>What a <see cref="ShardSession"/> asks either side. Each is one call, and may be repeated.</summary>
@@ -45,7 +48,14 @@ public abstract record ShardRequest
     /// <param name="Bits">It is 2^this ns long.</param>
     /// <param name="From">The first key that is wanted.</param>
     /// <param name="Through">Values with a higher version do not count: they may be on their way to one of the two.</param>
-    public sealed record GetDigests(DigestLevel Level, int Shard, long StartNs, int Bits, long From, ulong Through) : ShardRequest;
+    public sealed record GetDigests(DigestLevel Level, int Shard, long StartNs, int Bits, long From, ulong Through) : ShardRequest
+    {
+        /// <summary>The asker would copy groups, and wants the numbers of values.</summary>
+        internal bool UsesGroups { get; init; }
+
+        /// <summary>Where the parts are series: the part of time ends here, and <c>Bits</c> do not count.</summary>
+        internal long? LastNs { get; init; }
+    }
 
     /// <summary>Points in full. Answered by <see cref="ShardAnswer.Points"/>.</summary>
     /// <param name="Shard">Of which shard.</param>
@@ -54,6 +64,10 @@ public abstract record ShardRequest
     /// <param name="Series">Keys of what it has by series, ascending; 1..<see cref="ShardLimits.SeriesPerRequest"/>.</param>
     /// <param name="FromNs">Of the first of these only what is not earlier.</param>
     public sealed record GetPoints(int Shard, long StartNs, int Bits, IReadOnlyList<long> Series, long FromNs) : ShardRequest;
+
+    /// <summary>Compressed rows from one time to another, both included. Answered by <see cref="ShardAnswer.Groups"/>.</summary>
+    /// <remarks><c>Series</c> is empty for all, and has <see cref="ShardLimits.SeriesPerRequest"/> at most.</remarks>
+    internal sealed record GetGroups(int Shard, long FirstNs, long LastNs, IReadOnlyList<long> Series, GroupCursor From) : ShardRequest;
 
     /// <summary>Points to unite with. Answered by <see cref="ShardAnswer.Stored"/> once they are durable.</summary>
     public sealed record StorePoints(IReadOnlyList<VersionedPoints> Points) : ShardRequest;
@@ -69,7 +83,14 @@ public abstract record ShardAnswer
     /// <summary>Parts that have points.</summary>
     /// <param name="Parts">Keys ascend.</param>
     /// <param name="IsAll">There are no further ones; else there is at least one here, and the rest is asked for.</param>
-    public sealed record Digests(IReadOnlyList<PartDigest> Parts, bool IsAll) : ShardAnswer;
+    public sealed record Digests(IReadOnlyList<PartDigest> Parts, bool IsAll) : ShardAnswer
+    {
+        /// <summary>Both the asker and this side can copy groups.</summary>
+        internal bool UsesGroups { get; init; }
+    }
+
+    /// <summary>A page of <see cref="Blocks.GroupBatch"/>es with so many values; <c>Next</c> is null after the last.</summary>
+    internal sealed record Groups(IReadOnlyList<VersionedPoints> Batches, long Values, GroupCursor? Next) : ShardAnswer;
 
     /// <summary>Points of the first series of a request.</summary>
     /// <param name="Batches">As they were accepted.</param>

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Trefoil.Primitives;
+using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Store;
 
@@ -8,34 +9,77 @@ namespace Trefoil.TimeSeries.Sync;
 /// <summary>The questions and answers of a <see cref="ShardSession"/> as messages. What a peer sends need not make sense: whoever reads it looks.</summary>
 internal static class ShardMessages
 {
-    public static GetDigestsRequest Write(ShardRequest.GetDigests request, NodeId asker, string placement) => new()
+    public static GetDigestsRequest Write(ShardRequest.GetDigests request, NodeId asker, string placement)
     {
-        Level = (uint)request.Level,
-        Shard = (uint)request.Shard,
-        StartNs = request.StartNs,
-        Bits = (uint)request.Bits,
-        From = request.From,
-        Through = request.Through,
-        Asker = UnsafeByteOperations.UnsafeWrap(Bytes(asker)),
-        Placement = placement,
-    };
+        var message = new GetDigestsRequest
+        {
+            Level = (uint)request.Level,
+            Shard = (uint)request.Shard,
+            StartNs = request.StartNs,
+            Bits = (uint)request.Bits,
+            From = request.From,
+            Through = request.Through,
+            Asker = UnsafeByteOperations.UnsafeWrap(Bytes(asker)),
+            Placement = placement,
+            UsesGroups = request.UsesGroups,
+        };
+        if (request.LastNs is { } last)
+        {
+            message.LastNs = last;
+        }
+
+        return message;
+    }
 
     /// <summary>Null if there is no such level.</summary>
     public static ShardRequest.GetDigests? Read(GetDigestsRequest request) => request.Level > (uint)DigestLevel.Series
         ? null
-        : new ShardRequest.GetDigests((DigestLevel)request.Level, (int)request.Shard, request.StartNs, (int)request.Bits, request.From, request.Through);
+        : new ShardRequest.GetDigests((DigestLevel)request.Level, (int)request.Shard, request.StartNs, (int)request.Bits, request.From, request.Through)
+        {
+            UsesGroups = request.UsesGroups,
+            LastNs = request.HasLastNs ? request.LastNs : null,
+        };
 
     public static GetDigestsResponse Write(ShardAnswer.Digests answer) => new()
     {
         Keys = { answer.Parts.Select(part => part.Key) },
         Digests = { answer.Parts.Select(part => part.Digest) },
         IsAll = answer.IsAll,
+        UsesGroups = answer.UsesGroups,
+        Counts = { answer.Parts.TakeWhile(part => part.Count > 0).Select(part => (ulong)part.Count) },
     };
 
     /// <summary>Null if there are not as many keys as digests.</summary>
-    public static ShardAnswer.Digests? Read(GetDigestsResponse answer) => answer.Keys.Count != answer.Digests.Count
-        ? null
-        : new ShardAnswer.Digests([.. answer.Keys.Zip(answer.Digests, (key, digest) => new PartDigest(key, digest))], answer.IsAll);
+    public static ShardAnswer.Digests? Read(GetDigestsResponse answer)
+    {
+        var parts = answer.Keys.Select((key, i) => new PartDigest(key, answer.Digests[i])
+        {
+            Count = i < answer.Counts.Count ? CountOf(answer.Counts[i]) : 0,
+        });
+        return answer.Keys.Count != answer.Digests.Count ? null : new([.. parts], answer.IsAll) { UsesGroups = answer.UsesGroups };
+    }
+
+    public static GetGroupsRequest Write(ShardRequest.GetGroups request) => new()
+    {
+        Shard = (uint)request.Shard,
+        FirstNs = request.FirstNs,
+        LastNs = request.LastNs,
+        Series = { request.Series },
+        From = Write(request.From),
+    };
+
+    public static ShardRequest.GetGroups Read(GetGroupsRequest request) =>
+        new((int)request.Shard, request.FirstNs, request.LastNs, [.. request.Series], Read(request.From) ?? GroupCursor.First);
+
+    public static GetGroupsResponse Write(ShardAnswer.Groups answer) => new()
+    {
+        Writes = { answer.Batches.Select(Write) },
+        Values = (ulong)answer.Values,
+        Next = answer.Next is { } next ? Write(next) : null,
+    };
+
+    public static ShardAnswer.Groups Read(GetGroupsResponse answer) =>
+        new([.. answer.Writes.Select(PointMessages.Read)], CountOf(answer.Values), Read(answer.Next));
 
     public static GetPointsRequest Write(ShardRequest.GetPoints request) => new()
     {
@@ -56,7 +100,7 @@ internal static class ShardMessages
     };
 
     public static ShardAnswer.Points Read(GetPointsResponse answer) => new(
-        [.. answer.Writes.Select(write => new VersionedPoints(write.Database, write.RetentionPolicy, write.Version, write.Points.Memory))], (int)answer.Looked, answer.NextNs);
+        [.. answer.Writes.Select(PointMessages.Read)], (int)answer.Looked, answer.NextNs);
 
     public static PointWrite Write(VersionedPoints batch) => new()
     {
@@ -77,6 +121,15 @@ internal static class ShardMessages
         answer.Outcomes.FirstOrDefault(outcome => outcome.Status != PointStatus.Stored) is { } failed
             ? new ShardAnswer.Refused($"points cannot be stored now: {failed.Status}")
             : new ShardAnswer.Stored((int)answer.Outcomes.Sum(outcome => (long)outcome.Refused));
+
+    private static GroupPlace Write(GroupCursor place) =>
+        new() { Series = place.Series, Twin = (uint)place.Twin, TimeNs = place.TimeNs };
+
+    private static GroupCursor? Read(GroupPlace? place) =>
+        place is null ? null : new GroupCursor(place.Series, (int)place.Twin, place.TimeNs);
+
+    /// <summary>Small enough to be added up.</summary>
+    private static long CountOf(ulong values) => (long)Math.Min(values, 1ul << 44);
 
     private static byte[] Bytes(NodeId node)
     {

@@ -8,6 +8,7 @@ namespace Trefoil.TimeSeries.Sync;
 /// It goes down from shards to windows of time, slices and moments of these, and series; the points of those that differ are united with what is there, by their original versions. Ask
 /// what <see cref="Next"/> says, give the answer to <see cref="Handle"/>, until there is no next. It can be dropped at any moment: what was stored stays, and another session begins with
 /// what still differs. Nothing is taken away: the other way round is a session of the other node. One owner.
+/// Where both sides use groups, points travel compressed, and windows that are small or mostly missing are sent as a <see cref="WindowRun"/>.
 /// </remarks>
 /// <param name="shards">Which; others are left alone.</param>
 /// <param name="from">Who has what is brought.</param>
@@ -19,13 +20,12 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
     private const int MaxParts = 16;
 
     private readonly Stack<Place> _open = new([new Place(DigestLevel.Shards, 0, 0, 0)]);
-    private readonly List<long> _series = []; // of what is below, that are to be fetched
+    private readonly PointFetch _fetch = new();
     private ShardStep? _asked;
     private ShardAnswer.Digests? _there;
-    private Place _fetched;
-    private long _fetchFromNs;
     private IReadOnlyList<VersionedPoints> _page = [];
-    private bool _isWhole = true; // no point was refused of the window that is looked into
+    private long _pageValues;
+    private bool _isWhole = true; // no point was refused of the windows that are looked into
     private bool _ended;
 
     /// <summary>What it did so far, and how it ended.</summary>
@@ -33,6 +33,9 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
 
     /// <summary>Who has what is brought.</summary>
     public SyncSide From => from;
+
+    /// <summary>This node's feature level allows groups. They are used if the other side says the same.</summary>
+    internal bool UsesGroups { get; init; }
 
     private SyncSide To => from == SyncSide.Local ? SyncSide.Remote : SyncSide.Local;
 
@@ -58,7 +61,8 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
         {
             (_, ShardAnswer.Refused refused) => End(refused.Reason),
             (ShardRequest.GetDigests request, ShardAnswer.Digests digests) => Compare(asked.Side, request, digests),
-            (ShardRequest.GetPoints request, ShardAnswer.Points points) => Take(request, points),
+            (ShardRequest.GetPoints request, ShardAnswer.Points points) => _fetch.Take(request, points) && Hold(points.Batches, 0),
+            (ShardRequest.GetGroups request, ShardAnswer.Groups groups) => _fetch.Take(request, groups) && Hold(groups.Batches, groups.Values),
             (ShardRequest.StorePoints, ShardAnswer.Stored stored) => Store(stored),
             _ => false,
         };
@@ -68,42 +72,60 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
         }
     }
 
+    /// <summary>Whether it is about a shard.</summary>
+    internal bool Has(int shard) => shards.Contains(shard);
+
     private ShardStep? Transfer() =>
         _page.Count > 0 ? new ShardStep(To, new ShardRequest.StorePoints(_page))
-        : _series.Count > 0 ? new ShardStep(from, new ShardRequest.GetPoints(
-            _fetched.Shard, _fetched.StartNs, _fetched.Bits, _series[..Math.Min(_series.Count, ShardLimits.SeriesPerRequest)], _fetchFromNs))
+        : _fetch.Next is { } fetch ? new ShardStep(from, fetch)
         : null;
 
     private ShardStep? Descend()
     {
         while (_open.TryPeek(out var place))
         {
-            if (place.Level is { } level)
+            if (place.Run is { IsMostlyMissing: true } run && place.Level is not null)
             {
-                return new ShardStep(_there is null ? from : To, new ShardRequest.GetDigests(level, place.Shard, place.StartNs, place.Bits, place.From, through));
+                _open.Pop();
+                _fetch.BeginGroups(place.Shard, run.FirstNs, run.LastNs, series: null);
+                return Transfer();
             }
 
-            // Everything below it has been brought.
-            _open.Pop();
-            if (place.IsShard)
+            if (place.Level is { } level)
             {
-                Report.Complete[place.Shard] = place.Digest;
+                var request = new ShardRequest.GetDigests(level, place.Shard, place.StartNs, place.Bits, place.From, through);
+                return new ShardStep(_there is null ? from : To, request with { UsesGroups = UsesGroups, LastNs = place.Run?.LastNs });
             }
-            else
-            {
-                taken.Add(place.Shard, place.StartNs, place.Digest, _isWhole);
-                Finish(place.Shard, _isWhole);
-                _isWhole = true;
-            }
+
+            Close(_open.Pop());
         }
 
         return null;
     }
 
+    /// <summary>Everything below it has been brought.</summary>
+    private void Close(Place place)
+    {
+        if (place.IsShard)
+        {
+            Report.Complete[place.Shard] = place.Digest;
+            return;
+        }
+
+        foreach (var window in place.Run?.Windows ?? [new PartDigest(place.StartNs, place.Digest)])
+        {
+            taken.Add(place.Shard, window.Key, window.Digest, _isWhole);
+        }
+
+        Finish(place.Shard, _isWhole);
+        _isWhole = true;
+    }
+
     /// <summary>First from the side that has it: where that has nothing, the other one is not asked.</summary>
     private bool Compare(SyncSide side, ShardRequest.GetDigests request, ShardAnswer.Digests digests)
     {
-        if ((digests.Parts.Count == 0 && !digests.IsAll) || !Ascend(digests.Parts, request.From))
+        var ignoredRun = request.LastNs is not null && !digests.UsesGroups;
+        if ((digests.Parts.Count == 0 && !digests.IsAll) || !Ascend(digests.Parts, request.From) || ignoredRun)
         {
             return false;
         }
@@ -125,7 +147,7 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
             _open.Push(place with { From = end + 1 });
         }
 
-        var (next, differing) = (0, new List<PartDigest>());
+        var (next, pairs) = (0, new List<Pair>());
         foreach (var part in there.Parts.TakeWhile(part => part.Key <= end))
         {
             while (next < here.Count && here[next].Key < part.Key)
@@ -133,17 +155,10 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
                 next++;
             }
 
-            if (next == here.Count || here[next] != part)
-            {
-                differing.Add(part);
-            }
-            else if (place.Level == DigestLevel.Shards && shards.Contains((int)part.Key))
-            {
-                Report.Complete[(int)part.Key] = part.Digest;
-            }
+            pairs.Add(new Pair(part, next < here.Count && here[next].Key == part.Key ? here[next] : null));
         }
 
-        Open(place, differing);
+        Open(place, pairs, UsesGroups && there.UsesGroups && digests.UsesGroups);
         return true;
     }
 
@@ -161,34 +176,18 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
     }
 
     /// <summary>Has the parts looked into that differ. What is put on the stack last comes first: the latest times.</summary>
-    private void Open(Place parent, List<PartDigest> differing)
+    private void Open(Place parent, List<Pair> pairs, bool usesGroups)
     {
         var shard = parent.Shard;
+        var differing = pairs.Where(pair => pair.Differs).Select(pair => pair.There).ToList();
         switch (parent.Level)
         {
             case DigestLevel.Shards:
-                foreach (var part in differing.Where(part => shards.Contains((int)part.Key)))
-                {
-                    Report.Differing++;
-                    _open.Push(new Place(null, (int)part.Key, 0, 0) { Digest = part.Digest, IsShard = true });
-                    _open.Push(new Place(DigestLevel.Windows, (int)part.Key, 0, 0));
-                }
-
+                pairs.Where(pair => shards.Contains((int)pair.There.Key)).ToList().ForEach(pair => OpenShard(pair, usesGroups));
                 break;
 
             case DigestLevel.Windows:
-                foreach (var part in differing)
-                {
-                    if (taken.Find(shard, part) is { } isWhole)
-                    {
-                        Finish(shard, isWhole);
-                        continue;
-                    }
-
-                    _open.Push(new Place(null, shard, part.Key, 0) { Digest = part.Digest });
-                    _open.Push(new Place(DigestLevel.Slices, shard, part.Key, ShardWindows.WindowBits));
-                }
-
+                OpenWindows(shard, pairs, usesGroups);
                 break;
 
             case DigestLevel.Slices or DigestLevel.Moments when differing.Count > MaxParts:
@@ -203,11 +202,67 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
                 differing.ForEach(part => _open.Push(new Place(DigestLevel.Series, shard, part.Key, ShardWindows.MomentBits)));
                 break;
 
+            case DigestLevel.Series when usesGroups:
+                var last = parent.Run?.LastNs ?? (parent.StartNs + (1L << parent.Bits) - 1);
+                _fetch.BeginGroups(shard, parent.StartNs, last, differing.Select(part => part.Key));
+                break;
+
             case DigestLevel.Series:
-                (_fetched, _fetchFromNs) = (parent, long.MinValue);
-                _series.AddRange(differing.Select(part => part.Key));
+                _fetch.BeginPoints(shard, parent.StartNs, parent.Bits, differing.Select(part => part.Key));
                 break;
         }
+    }
+
+    private void OpenShard(Pair pair, bool hasCounts)
+    {
+        var shard = (int)pair.There.Key;
+        var (there, here) = hasCounts ? (pair.There.Count, pair.Here?.Count ?? 0) : (1, pair.Here is null ? 0 : 1);
+        Report.Sizes[shard] = new ShardSize(there, here);
+        if (!pair.Differs)
+        {
+            Report.Complete[shard] = pair.There.Digest;
+            return;
+        }
+
+        Report.Differing++;
+        _open.Push(new Place(null, shard, 0, 0) { Digest = pair.There.Digest, IsShard = true });
+        _open.Push(new Place(DigestLevel.Windows, shard, 0, 0));
+    }
+
+    private void OpenWindows(int shard, List<Pair> windows, bool usesGroups)
+    {
+        WindowRun? run = null; // that the window before is in
+        foreach (var (there, here) in windows)
+        {
+            if (there.Digest == here?.Digest)
+            {
+                run = null;
+            }
+            else if (taken.Find(shard, there) is { } isWhole)
+            {
+                run = null;
+                Finish(shard, isWhole);
+            }
+            else if (usesGroups && WindowRun.Takes(there.Count, here?.Count ?? 0))
+            {
+                run = run is { IsFull: false } ? run : OpenRun(shard, there.Key);
+                run.Add(there, here?.Count ?? 0);
+            }
+            else
+            {
+                run = null;
+                _open.Push(new Place(null, shard, there.Key, 0) { Digest = there.Digest });
+                _open.Push(new Place(DigestLevel.Slices, shard, there.Key, ShardWindows.WindowBits));
+            }
+        }
+    }
+
+    private WindowRun OpenRun(int shard, long startNs)
+    {
+        var run = new WindowRun();
+        _open.Push(new Place(null, shard, startNs, 0) { Run = run });
+        _open.Push(new Place(DigestLevel.Series, shard, startNs, 0) { Run = run });
+        return run;
     }
 
     private void Finish(int shard, bool isWhole)
@@ -218,15 +273,10 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
         }
     }
 
-    private bool Take(ShardRequest.GetPoints request, ShardAnswer.Points points)
+    /// <summary>Keeps a page until it is stored.</summary>
+    private bool Hold(IReadOnlyList<VersionedPoints> batches, long values)
     {
-        if (points.Looked < 0 || points.Looked > request.Series.Count || (points.Looked == 0 && points.NextNs <= request.FromNs))
-        {
-            return false;
-        }
-
-        _series.RemoveRange(0, points.Looked);
-        (_fetchFromNs, _page) = (points.NextNs, points.Batches);
+        (_page, _pageValues) = (batches, values);
         return true;
     }
 
@@ -234,6 +284,7 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
     {
         Report.Batches += _page.Count;
         Report.Bytes += _page.Sum(batch => (long)batch.Points.Length);
+        Report.Values += _pageValues;
         Report.Refused += stored.Rejected;
         _isWhole &= stored.Rejected == 0;
         _page = [];
@@ -244,6 +295,12 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
     {
         (_ended, Report.Failure) = (true, failure);
         return true;
+    }
+
+    /// <summary>A part on the side that has it, and on the other one.</summary>
+    private readonly record struct Pair(PartDigest There, PartDigest? Here)
+    {
+        public bool Differs => There.Digest != Here?.Digest;
     }
 
     /// <summary>Something that differs.</summary>
@@ -261,30 +318,8 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
 
         /// <summary>It is a whole shard.</summary>
         public bool IsShard { get; init; }
+
+        /// <summary>It is these windows.</summary>
+        public WindowRun? Run { get; init; }
     }
-}
-
-/// <summary>What a <see cref="ShardSession"/> came to.</summary>
-public sealed class ShardReport
-{
-    /// <summary>Shards of which everything that was there has been brought, and their digests there. One without points is not among them.</summary>
-    public SortedDictionary<int, ulong> Complete { get; } = [];
-
-    /// <summary>Those of them that have points which the other side would not take, now or in an earlier session.</summary>
-    public SortedSet<int> Refusing { get; } = [];
-
-    /// <summary>Shards that were not equal.</summary>
-    public int Differing { get; internal set; }
-
-    /// <summary>Batches that were brought.</summary>
-    public long Batches { get; internal set; }
-
-    /// <summary>Their bytes.</summary>
-    public long Bytes { get; internal set; }
-
-    /// <summary>Points that were brought and not taken.</summary>
-    public long Refused { get; internal set; }
-
-    /// <summary>Why it ended before its time; null if it did not.</summary>
-    public string? Failure { get; internal set; }
 }

@@ -1,6 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
+using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Routing;
 
 namespace Trefoil.TimeSeries.Sync;
@@ -20,7 +21,11 @@ public sealed record SyncSurroundings(
     Func<HostPort, ShardRequest, CancellationToken, Task<ShardAnswer>> There,
     Func<ShardOutcome, CancellationToken, Task> Act,
     Action<ShardComparison, TimeSpan> Compared,
-    Func<long> Rules);
+    Func<long> Rules)
+{
+    /// <inheritdoc cref="ShardSession.UsesGroups"/>
+    internal Func<bool> UsesGroups { get; init; } = static () => false;
+}
 
 /// <summary>Keeps the shards of this node equal to what their other owners have: runs what <see cref="ShardComparisons"/> decides.</summary>
 /// <remarks>Whatever a write missed (an owner that was away, a lost call, a hint that expired) is found here, without anybody's hand.</remarks>
@@ -34,6 +39,7 @@ public sealed class ShardSyncer : IAsyncDisposable
     private readonly ShardComparisons _comparisons;
     private long _rules;
     private volatile bool _hasCaughtUp;
+    private volatile CopyProgress? _progress;
 
     /// <summary>Starts it.</summary>
     /// <param name="surroundings">What it works with.</param>
@@ -51,8 +57,9 @@ public sealed class ShardSyncer : IAsyncDisposable
         SyncSurroundings surroundings, Prng random, TimeProvider time, Task after, Action<Exception> faulted, bool isWoken)
     {
         ArgumentNullException.ThrowIfNull(time);
-        (_surroundings, _comparisons) = (surroundings, new ShardComparisons(random));
-        _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted);
+        (_surroundings, _comparisons) = (surroundings, new ShardComparisons(random) { UsesGroups = surroundings.UsesGroups });
+        _progress = _comparisons.Progress;
+        _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted) { IsUrgent = () => _comparisons.IsLacking };
         _driver.Start(
             Update, now => _comparisons.Begin(now, surroundings.Clock()) is { } due ? () => CompareAsync(due) : null,
             isWoken ? _comparisons.NextUrgent : null, after);
@@ -60,6 +67,9 @@ public sealed class ShardSyncer : IAsyncDisposable
 
     /// <summary>This node has what was written while it was away; false for seconds after a start or a pause: other owners know more until then.</summary>
     public bool HasCaughtUp => _hasCaughtUp;
+
+    /// <summary>The copy that this node lacks; null if it has all its shards.</summary>
+    internal CopyProgress? Progress => _progress;
 
     private TimeSpan Now => _driver.Now;
 
@@ -105,9 +115,11 @@ public sealed class ShardSyncer : IAsyncDisposable
             }
 
             _comparisons.Follow(_surroundings.Map(), now);
-            _hasCaughtUp = _comparisons.HasCaughtUp;
+            Publish();
         }
     }
+
+    private void Publish() => (_hasCaughtUp, _progress) = (_comparisons.HasCaughtUp, _comparisons.Progress);
 
     private async Task CompareAsync(ShardComparison comparison)
     {
@@ -119,6 +131,11 @@ public sealed class ShardSyncer : IAsyncDisposable
                 session.Handle(step.Side == SyncSide.Local
                     ? await _surroundings.Here(step.Request, _driver.Stopping)
                     : await _surroundings.There(comparison.Peer.Rpc, step.Request, _driver.Stopping));
+                lock (_driver.Gate)
+                {
+                    _comparisons.Advance(comparison, Now);
+                    Publish();
+                }
             }
         });
 
@@ -126,6 +143,7 @@ public sealed class ShardSyncer : IAsyncDisposable
         lock (_driver.Gate)
         {
             outcomes = _comparisons.End(comparison, Now);
+            Publish();
         }
 
         _surroundings.Compared(comparison, Now - comparison.Began);

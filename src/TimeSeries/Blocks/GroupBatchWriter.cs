@@ -1,0 +1,136 @@
+using Trefoil.Primitives;
+using Trefoil.TimeSeries.Model;
+
+namespace Trefoil.TimeSeries.Blocks;
+
+/// <summary>Fills a <see cref="GroupBatch"/>. Reused with <see cref="Clear"/>.</summary>
+internal sealed class GroupBatchWriter
+{
+    private readonly ByteWriter _bytes = new();
+    private readonly ByteWriter _fields = new();
+    private readonly ByteWriter _lastKey = new();
+    private readonly ByteWriter _lastFields = new();
+    private readonly List<RowColumn> _columns = [];
+    private readonly long[] _scratch = new long[SealedBlock.MaxRows];
+    private readonly long[] _rows = new long[SealedBlock.MaxRows];
+    private readonly ulong[] _values = new ulong[SealedBlock.MaxRows];
+    private readonly VersionBlock _packing = new();
+    private ulong[] _versions = new ulong[SealedBlock.MaxRows];
+    private ulong[] _lastVersions = new ulong[SealedBlock.MaxRows];
+    private long _weight;
+
+    /// <summary>Empty until there is a group.</summary>
+    public ReadOnlySpan<byte> Bytes => _bytes.Written;
+
+    public bool IsFull => _weight >= GroupBatch.MaxWeight;
+
+    /// <summary>The number of values that <see cref="Add"/> took.</summary>
+    public long Values { get; private set; }
+
+    /// <summary>The highest of their versions.</summary>
+    public ulong Highest { get; private set; }
+
+    public void Clear()
+    {
+        _bytes.Clear();
+        _lastKey.Clear();
+        _lastFields.Clear();
+        (_weight, Values, Highest) = (0, 0, 0);
+    }
+
+    /// <summary>Adds as many rows as one group takes, at least one. Returns the first row that is left.</summary>
+    public int Add(ReadOnlySpan<byte> key, RowGroup rows, int start, int end)
+    {
+        end = Math.Min(end, start + SealedBlock.MaxRows);
+        while (end - start > 1 && GroupBatch.WeightOf(rows, start, end) > GroupBatch.MaxWeight)
+        {
+            end = start + ((end - start) / 2);
+        }
+
+        ChooseColumns(rows, start, end);
+        if (_columns.Count == 0)
+        {
+            return end;
+        }
+
+        WriteNames(key, _fields.Written);
+        _bytes.Varint((ulong)(end - start));
+        rows.Times[start..end].CopyTo(_scratch);
+        PackedIntegers.Write(_bytes, _scratch.AsSpan(0, end - start));
+        var lastCount = 0;
+        foreach (var column in _columns)
+        {
+            lastCount = WriteColumn(column, start, end, lastCount);
+        }
+
+        _weight += GroupBatch.GroupWeight + GroupBatch.WeightOf(rows, start, end);
+        return end;
+    }
+
+    /// <summary>Adds the current group of another batch as it is there.</summary>
+    public void Copy(GroupBatchReader group)
+    {
+        WriteNames(group.Key, group.Fields);
+        _bytes.Raw(group.Body);
+    }
+
+    private void ChooseColumns(RowGroup rows, int start, int end)
+    {
+        _columns.Clear();
+        _fields.Clear();
+        foreach (var column in rows.Columns)
+        {
+            if (!column.Field.IsReplaced && column.CountIn(start, end) > 0)
+            {
+                _columns.Add(column);
+                column.Field.Write(_fields);
+            }
+        }
+    }
+
+    private void WriteNames(ReadOnlySpan<byte> key, ReadOnlySpan<byte> fields)
+    {
+        _bytes.Raw(_bytes.Length == 0 ? GroupBatch.Marker : []);
+        WriteIfNew(key, _lastKey);
+        WriteIfNew(fields, _lastFields);
+    }
+
+    private void WriteIfNew(ReadOnlySpan<byte> name, ByteWriter last)
+    {
+        _bytes.Bytes(name.SequenceEqual(last.Written) ? [] : name);
+        last.Clear();
+        last.Raw(name);
+    }
+
+    /// <summary>Returns the number of values. <paramref name="lastCount"/> is that of the column before.</summary>
+    private int WriteColumn(RowColumn column, int start, int end, int lastCount)
+    {
+        var count = 0;
+        for (var row = start; row < end; row++)
+        {
+            if (column.Has(row))
+            {
+                (_rows[count], _values[count], _versions[count]) = (row - start, column.Values[row], column.VersionAt(row));
+                Highest = Math.Max(Highest, _versions[count++]);
+            }
+        }
+
+        _bytes.Varint((ulong)count);
+        if (count < end - start)
+        {
+            PackedIntegers.Write(_bytes, _rows.AsSpan(0, count));
+        }
+
+        BlockColumn.Write(_bytes, column.Field.Type, _values.AsSpan(0, count), column.Texts, _scratch);
+        var repeatsVersions = _versions.AsSpan(0, count).SequenceEqual(_lastVersions.AsSpan(0, lastCount));
+        _bytes.Bool(repeatsVersions);
+        if (!repeatsVersions)
+        {
+            _packing.Pack(_bytes, _versions.AsSpan(0, count));
+        }
+
+        (_versions, _lastVersions) = (_lastVersions, _versions);
+        Values += count;
+        return count;
+    }
+}

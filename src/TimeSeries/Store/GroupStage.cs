@@ -1,0 +1,153 @@
+using System.Text;
+using Trefoil.TimeSeries.Blocks;
+using Trefoil.TimeSeries.Model;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>Merges a <see cref="GroupBatch"/> into the heads. The WAL gets only the values that count. Reused.</summary>
+/// <remarks>
+/// Limits on series, tag values and fields do not apply: the cluster has acknowledged these points, and an owner
+/// without them would be no copy.
+/// </remarks>
+internal sealed class GroupStage(Catalog catalog, TouchedSlices touched)
+{
+    /// <summary>The keys of blocks number their columns with 16 bits, and the times take one.</summary>
+    private const int MaxFields = ushort.MaxValue - 1;
+
+    private readonly GroupBatchReader _group = new();
+    private readonly GroupBatchWriter _taken = new();
+    private readonly GroupHeads _heads = new(catalog, touched);
+    private readonly KnownValues _known = new(catalog);
+    private readonly DroppedPoints _dropped = new();
+
+    /// <summary>What the last <see cref="Take"/> added, for the WAL; empty if nothing was new.</summary>
+    public ReadOnlySpan<byte> Taken => _taken.Bytes;
+
+    /// <summary>Counts values, not points. Null if the batch is malformed; the groups before the flaw are taken.</summary>
+    /// <param name="intake">Its version is the highest that the batch may have.</param>
+    /// <param name="batch">From another node.</param>
+    /// <param name="stored">The store with everything that is staged.</param>
+    public WriteResult.Stored? Take(in Intake intake, ReadOnlyMemory<byte> batch, Lazy<SeriesRows> stored)
+    {
+        var (written, refused) = (0, 0);
+        _taken.Clear();
+        for (_group.Open(batch); _group.MoveNext();)
+        {
+            var id = SeriesKey.IdOf(_group.Key);
+            if (_group.Highest > intake.Version || ShardOfGroup(id) is not { } shard)
+            {
+                return null;
+            }
+
+            var offered = CountValues();
+            RemoveUnfit(intake.Policy);
+            var fit = CountValues();
+            (written, refused) = (written + fit, refused + offered - fit);
+            _dropped.Remove(catalog.Agreed!, intake.Policy, _group.Key, _group.Rows);
+            if (CountValues() > 0 && intake.Policy.Series.Find(_group.Key, id, shard) is { } series)
+            {
+                _known.RemoveFrom(_group.Rows, series, stored);
+            }
+
+            Add(intake, offered);
+        }
+
+        return _group.Failed ? null : new WriteResult.Stored(written, refused, []);
+    }
+
+    /// <summary>Takes a batch of the WAL in again; false if it is malformed.</summary>
+    public bool TryReplay(Policy policy, ReadOnlyMemory<byte> batch, Heads heads, ulong lsn)
+    {
+        for (_group.Open(batch); _group.MoveNext();)
+        {
+            _heads.Add(policy, _group, heads, lsn);
+        }
+
+        return !_group.Failed;
+    }
+
+    /// <summary>What was <see cref="Taken"/>, as the batches that it once came in.</summary>
+    public List<VersionedPoints> TakenPoints(Policy policy)
+    {
+        var points = new VersionedRows();
+        for (_group.Open(Taken.ToArray()); _group.MoveNext();)
+        {
+            var id = SeriesKey.IdOf(_group.Key);
+            var series = policy.Series.Find(_group.Key, id, ShardOfGroup(id)!.Value)!;
+            for (var row = 0; row < _group.Rows.Count; row++)
+            {
+                points.Add(series, _group.Rows, row);
+            }
+        }
+
+        return points.Batches();
+    }
+
+    private void Add(in Intake intake, int offered)
+    {
+        var left = CountValues();
+        if (left == 0)
+        {
+            return;
+        }
+
+        _heads.Add(intake.Policy, _group, intake.Heads, intake.Lsn);
+        if (left == offered)
+        {
+            _taken.Copy(_group);
+        }
+        else
+        {
+            _taken.Add(_group.Key, _group.Rows, 0, _group.Rows.Count);
+        }
+    }
+
+    /// <summary>Null if the rows belong to several shards.</summary>
+    private int? ShardOfGroup(ulong id)
+    {
+        var times = _group.Rows.Times;
+        var shard = catalog.ShardOf(_group.Key, id, times[0]);
+        foreach (var time in catalog.SplitsSeries ? times : [])
+        {
+            if (catalog.ShardOf(_group.Key, id, time) != shard)
+            {
+                return null;
+            }
+        }
+
+        return shard;
+    }
+
+    private int CountValues()
+    {
+        var count = 0;
+        foreach (var column in _group.Rows.Columns)
+        {
+            count += column.CountIn(0, _group.Rows.Count);
+        }
+
+        return count;
+    }
+
+    /// <summary>Removes what has expired here, and values of another type than their field has here.</summary>
+    private void RemoveUnfit(Policy policy)
+    {
+        var rows = _group.Rows;
+        if (rows.Times[0] < policy.CutoffNs)
+        {
+            rows.Remove(long.MinValue, policy.CutoffNs - 1);
+        }
+
+        var measurement = policy.Find(Encoding.UTF8.GetString(SeriesKey.MeasurementOf(_group.Key)));
+        var fields = measurement?.ByNumber.Length ?? 0;
+        foreach (var column in rows.Columns)
+        {
+            var known = measurement?.Find(column.Field.Name);
+            var fits = known is null ? ++fields <= MaxFields : known.Type == column.Field.Type;
+            if (!fits)
+            {
+                column.Begin(column.Field, rows.Count);
+            }
+        }
+    }
+}

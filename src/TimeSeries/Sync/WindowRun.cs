@@ -1,0 +1,38 @@
+namespace Trefoil.TimeSeries.Sync;
+
+/// <summary>Neighbouring windows that differ, and that cost less to send than to look into one by one.</summary>
+internal sealed class WindowRun
+{
+    /// <summary>So many compressed values cost about as much as the calls that would look into their window.</summary>
+    private const int FewValues = 4096;
+
+    /// <summary>A run that is broken off in its second half leaves its larger windows to be looked into.</summary>
+    private const int MaxLargeWindows = 1024;
+
+    private long _there;
+    private long _here;
+    private int _large;
+
+    /// <summary>As they are on the side that has them.</summary>
+    public List<PartDigest> Windows { get; } = [];
+
+    public long FirstNs => Windows[0].Key;
+
+    public long LastNs => Windows[^1].Key + (1L << ShardWindows.WindowBits) - 1;
+
+    public bool IsFull => _large == MaxLargeWindows;
+
+    /// <summary>At least half is missing, so all is sent. Otherwise only the series that differ are.</summary>
+    public bool IsMostlyMissing => _here <= _there / 2;
+
+    /// <summary>Whether a window belongs in a run, by its numbers of values on the two sides.</summary>
+    public static bool Takes(long there, long here) => there <= FewValues || here <= there / 2 || there <= here / 2;
+
+    public void Add(PartDigest there, long here)
+    {
+        Windows.Add(there);
+        _there += there.Count;
+        _here += Math.Min(here, there.Count);
+        _large += there.Count > FewValues ? 1 : 0;
+    }
+}
