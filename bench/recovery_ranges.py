@@ -122,16 +122,24 @@ def short_ranges(node: Node, load: Load) -> int:
 class LightWrites(threading.Thread):
     """One client that writes single items through one node, and notes when each began and how long it took."""
 
-    def __init__(self, node: Node, load: Load) -> None:
+    def __init__(self, node: Node, load: Load, first: int = 0) -> None:
         super().__init__(daemon=True)
-        self.node, self.load = node, load
+        self.node, self.load, self.first = node, load, load.count + first
         self.times: list[tuple[float, float]] = []
         self.failures = 0
         self.stopping = threading.Event()
 
+    def __enter__(self) -> "LightWrites":
+        self.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stopping.set()
+        self.join()
+
     def run(self) -> None:
         with closing(self.node.connect(self.load.port)) as link:
-            for n in itertools.count(self.load.count):
+            for n in itertools.count(self.first):
                 began = time.monotonic()
                 link.request("POST", self.load.path, self.load.line(n))
                 answer = link.getresponse()
@@ -157,29 +165,35 @@ def write(nodes: list[Node], load: Load) -> float:
     return cpu_seconds(nodes) - before
 
 
-def refill(nodes: list[Node], load: Load) -> dict[str, Any]:
-    """The refill's CPU is that of all nodes until they are idle again, less what the light writes cost before."""
-    *others, wiped = nodes
-    client = LightWrites(nodes[0], load)
-    client.start()
-    time.sleep(QUIET_SECONDS / 2)
-    quiet, quiet_cpu = time.monotonic(), cpu_seconds(nodes)
+def cpu_rate(nodes: list[Node]) -> float:
+    before = cpu_seconds(nodes)
     time.sleep(QUIET_SECONDS)
-    light_cpu = (cpu_seconds(nodes) - quiet_cpu) / QUIET_SECONDS
+    return (cpu_seconds(nodes) - before) / QUIET_SECONDS
 
-    wiped.wipe()
-    wait("the loss is noticed", lambda: short_ranges(nodes[0], load) > 0)
-    began, cpu, link = time.monotonic(), cpu_seconds(others), wiped.host.link_bytes()
-    wiped.start()
-    wait("the refill", lambda: short_ranges(nodes[0], load) == 0, LIMIT, 0.25)
-    ended, link = time.monotonic(), wiped.host.link_bytes() - link
-    client.stopping.set()
-    client.join()
+
+def refill(nodes: list[Node], load: Load) -> dict[str, Any]:
+    """The refill's CPU is that of all nodes, from the receiver's start until they are idle again.
+
+    The light writes' share is taken off, at the lower of their costs before and after the refill."""
+    *others, wiped = nodes
+    with LightWrites(nodes[0], load) as client:
+        time.sleep(QUIET_SECONDS / 2)
+        quiet, light_cpu = time.monotonic(), cpu_rate(nodes)
+        wiped.wipe()
+        wait("the loss is noticed", lambda: short_ranges(nodes[0], load) > 0)
+        began, cpu, link = time.monotonic(), cpu_seconds(others), wiped.host.link_bytes()
+        wiped.start()
+        wait("the refill", lambda: short_ranges(nodes[0], load) == 0, LIMIT, 0.25)
+        ended, link = time.monotonic(), wiped.host.link_bytes() - link
     settle(nodes)
+    cpu, receiver_cpu = cpu_seconds(nodes) - cpu, wiped.cpu_seconds()
+    with LightWrites(nodes[0], load, first=len(client.times)):
+        light_cpu = min(light_cpu, cpu_rate(nodes))
     return {
         "refill s": ended - began,
-        "refill cpu s": cpu_seconds(nodes) - cpu - light_cpu * (ended - began),
-        "receiver cpu s": wiped.cpu_seconds(),
+        "refill cpu s": cpu - light_cpu * (ended - began),
+        "all cpu s": cpu,
+        "receiver cpu s": receiver_cpu,
         "link bytes": link,
         "p99 before ms": client.p99_ms(quiet, quiet + QUIET_SECONDS),
         "p99 during ms": client.p99_ms(began, ended),

@@ -30,7 +30,8 @@ internal sealed class ClaimRefill
 
         if (after.Failure is null && after.BytesReceived > 0)
         {
-            Ranges.Advanced(after.RecordsReceived - before.RecordsReceived, after.BytesReceived - before.BytesReceived);
+            Ranges.Advanced(
+                after.RecordsReceived - before.RecordsReceived, after.RecordBytesReceived - before.RecordBytesReceived);
         }
     }
 

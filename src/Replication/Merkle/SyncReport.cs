@@ -33,6 +33,9 @@ public sealed record SyncReport
     /// <summary>Records of the peer when they were last compared.</summary>
     internal long PeerRecords { get; init; }
 
+    /// <summary>The bytes of <see cref="RecordsReceived"/>.</summary>
+    internal long RecordBytesReceived { get; init; }
+
     /// <summary>Those of <see cref="Refused"/> that this side would not take.</summary>
     internal long RefusedHere { get; init; }
 

@@ -76,7 +76,7 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
             (SyncRequest.GetSubtree request, SyncAnswer.Subtree subtree) => Descend(asked.Side, request, subtree),
             (SyncRequest.FetchRecords request, SyncAnswer.Fetched fetched) => TransferFrom(asked.Side).Take(request, fetched),
             (SyncRequest.ScanRecords request, SyncAnswer.Scanned scanned) => TransferFrom(asked.Side).Take(request, scanned),
-            (SyncRequest.StoreRecords, SyncAnswer.Stored stored) => Stored(asked.Side, stored),
+            (SyncRequest.StoreRecords request, SyncAnswer.Stored stored) => Stored(asked.Side, request, stored),
             _ => false,
         };
         if (!fits)
@@ -228,13 +228,18 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
         }
     }
 
-    private bool Stored(SyncSide side, SyncAnswer.Stored stored)
+    private bool Stored(SyncSide side, SyncRequest.StoreRecords request, SyncAnswer.Stored stored)
     {
         var transfer = side == SyncSide.Local ? _incoming : _outgoing;
         var count = transfer.Delivered();
         Report = Report with { Refused = Report.Refused + stored.Errors.Count };
         Report = side == SyncSide.Local
-            ? Report with { RecordsReceived = Report.RecordsReceived + count, RefusedHere = Report.RefusedHere + stored.Errors.Count }
+            ? Report with
+            {
+                RecordsReceived = Report.RecordsReceived + count,
+                RecordBytesReceived = Report.RecordBytesReceived + request.Bytes,
+                RefusedHere = Report.RefusedHere + stored.Errors.Count,
+            }
             : Report with { RecordsSent = Report.RecordsSent + count };
         return true;
     }

@@ -364,7 +364,7 @@ public sealed class TimeSeriesStore : IDisposable
         }
         else if (_records.SumsToStore() is { Count: > 0 } sums)
         {
-            var batch = new OrderedBatch { AppliedLsn = _visible };
+            var batch = new OrderedBatch();
             _records.Sums.Save(sums, _visible, batch);
             _ordered.Write(batch);
             _ordered.Flush();

@@ -70,6 +70,48 @@ public sealed class AntiEntropyDriverTests
         Assert.Equal(late, plan.NextUrgent(late));
     }
 
+    [Theory]
+    [InlineData(true, 20)]
+    [InlineData(false, 1)]
+    public async Task Urgent_sessions_follow_each_other_without_a_tick(bool isUrgent, int expected)
+    {
+        var (begun, ended) = (0, new TaskCompletionSource());
+        await using (var driver = new AntiEntropyDriver(1, _clock, fault => throw fault) { IsUrgent = () => isUrgent })
+        {
+            driver.Start((_, _) => { }, _ => begun == 20 ? null : Begin(), urgent: null);
+            await ended.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
+        }
+
+        Assert.Equal(expected, begun);
+
+        Func<Task> Begin() => ++begun == expected ? () => Task.FromResult(ended.TrySetResult()) : () => Task.CompletedTask;
+    }
+
+    [Fact]
+    public void Urgent_retries_do_not_back_off_and_a_peer_is_waited_for_as_long_as_usual()
+    {
+        var (plan, now) = (new SyncPlan(new Prng(1)) { IsUrgent = true }, TimeSpan.Zero);
+        plan.Update([new SyncTarget(Pair, IsServing: true)], now);
+        for (; now < Ms(10_000); now += SyncPlan.Backoff)
+        {
+            Assert.Equal(Pair, plan.Begin(now));
+            plan.End(Pair, isComplete: false, now);
+            Assert.Equal(now >= Ms(3500), plan.IsCaughtUp(TimeSpan.Zero));
+        }
+    }
+
+    [Fact]
+    public void A_set_may_be_compared_with_one_node_at_a_time()
+    {
+        SyncPair[] pairs = [Pair, Pair with { Node = new NodeId(0, 3) }, Pair with { Set = 2 }];
+        var plan = new SyncPlan(new Prng(1)) { IsOneNodeAtATime = true };
+        plan.Update(pairs.Select(pair => new SyncTarget(pair, IsServing: true)), Ms(0));
+
+        Assert.Equal((pairs[0], pairs[2], null), (plan.Begin(Ms(0)), plan.Begin(Ms(0)), plan.Begin(Ms(0))));
+        plan.End(pairs[0], isComplete: true, Ms(1));
+        Assert.Equal(pairs[1], plan.Begin(Ms(1)));
+    }
+
     private static TimeSpan Ms(double milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
     private AntiEntropyDriver Start(Func<TimeSpan, TimeSpan>? urgent)

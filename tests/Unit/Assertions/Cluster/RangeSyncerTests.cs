@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Primitives;
+using Trefoil.Replication.Merkle;
 using Trefoil.Unit.Assertions.Http;
+using Trefoil.Unit.Assertions.Store;
 using Trefoil.Unit.Sharding.Ranges;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -33,5 +35,42 @@ public sealed class RangeSyncerTests
         }
 
         Assert.Equal(["a mistake of ours", "a mistake of ours"], faults.Select(fault => fault.Message));
+    }
+
+    [Fact]
+    public async Task A_wiped_owner_reports_its_copy_and_answers_nothing_alone_until_it_has_it()
+    {
+        var (clock, ranges, isCut) = (new FakeClock(), new RangeCluster(2, [1, 2]), true);
+        using var wiped = LoneService.Open(clock, self: Member(1));
+        using var full = LoneService.Open(clock, self: Member(2));
+        using var cluster = new SilentCluster(wiped, () => MapOf(ranges, 1), clock);
+        await full.Pump.PostAsync([.. Enumerable.Range(0, 2000).Select(i => StoreWorld.Claim($"s/{i}", "p", "v", 1))]);
+        full.Ranges.Follow(cluster.View.Map.Ranges);
+        full.Ranges.Build();
+        var sides = new SyncSides(new SyncTurns(Member(1), clock), wiped.AnswerAsync, (_, request, _) => AskAsync(request))
+        {
+            CopiesInBulk = () => true,
+        };
+        await using var syncer = new RangeSyncer(cluster.View, wiped.Ranges, sides, new Prng(1), clock, (_, _, _) => { }, fault => throw fault);
+        Assert.NotNull(syncer.Progress);
+
+        var ticks = 0;
+        await PassAsync("the copy is stuck", () => ++ticks > 100 && syncer.Progress?.Obstacle?.Contains("cut off") == true);
+        Assert.StartsWith("copying", syncer.Progress!.Step);
+        Assert.False(cluster.View.AnswersAlone);
+
+        Volatile.Write(ref isCut, false);
+        await PassAsync("the copy is complete", () => syncer.Progress is null && cluster.View.AnswersAlone);
+        Assert.Equal(2000, wiped.Counts.Claims);
+
+        Task<SyncAnswer> AskAsync(SyncRequest request) => request is SyncRequest.ScanRecords && Volatile.Read(ref isCut)
+            ? Task.FromResult<SyncAnswer>(new SyncAnswer.Refused("cut off"))
+            : full.AnswerAsync(request);
+
+        Task PassAsync(string phase, Func<bool> isSo) => Eventually.True(phase, () =>
+        {
+            clock.Advance(TimeSpan.FromMilliseconds(100));
+            return isSo();
+        }, TimeSpan.FromSeconds(60));
     }
 }

@@ -50,7 +50,8 @@ internal sealed class ReplicaStorm : IDisposable
                     Write(one);
                     break;
                 case < 16 when one != other:
-                    _sessions.Add((one, other, new SyncSession(_random.Chance(0.2) ? RangeTrees.Bodiless : SetOf(_members[one].Map))));
+                    var set = _random.Chance(0.2) ? RangeTrees.Bodiless : SetOf(_members[one].Map);
+                    _sessions.Add((one, other, new SyncSession(set) { CopiesInBulk = i % 2 == 0 }));
                     break;
                 case < 32 when _sessions.Count > 0:
                     Step(_random.Below(_sessions.Count), questions: 1 + _random.Below(8));

@@ -46,6 +46,56 @@ public sealed class ShardComparisonsTests
     }
 
     [Fact]
+    public void A_wiped_owner_whose_source_dies_lacks_its_copy_until_another_one_has_given_it()
+    {
+        Write(1, 2);
+        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 2, 3]));
+        node.Return(_now);
+        node.Follow(map, _now);
+        var first = node.Begin(_now, Clock)!;
+        for (var step = 0; step < 2; step++)
+        {
+            var asked = first.Session.Next()!;
+            first.Session.Handle(_nodes[asked.Side == SyncSide.Local ? 3 : 1].Answer(asked.Request));
+            node.Advance(first, _now);
+        }
+
+        _dead.UnionWith([1, 2]);
+        node.End(first, _now);
+        Pass(node, map, 3, seconds: 120);
+        Assert.False(node.HasCaughtUp);
+        Assert.Equal("copying 1 of 2 ranges", node.Progress?.Step);
+        Assert.Contains("failed: dead", node.Progress!.Obstacle, StringComparison.Ordinal);
+
+        // No back-off has built up, and the peer's own comparison does not go first.
+        _dead.Remove(2);
+        _now += SyncPlan.Backoff;
+        node.Asked(Member(2), _now);
+        Work(node, map, 3);
+        Assert.Equal(_nodes[1].Points, _nodes[3].Points);
+        Assert.Null(node.Progress);
+    }
+
+    [Fact]
+    public void A_long_copy_is_not_begun_again_from_another_owner_while_it_advances()
+    {
+        Write(1, 2);
+        var node = new ShardComparisons(new Prng(1));
+        node.Follow(MapOf(3, [1, 2], joining: 3), _now);
+        var copy = node.Begin(_now, Clock)!;
+        while (copy.Session.Next() is { } step)
+        {
+            copy.Session.Handle(_nodes[step.Side == SyncSide.Local ? 3 : 1].Answer(step.Request));
+            node.Advance(copy, _now);
+            _now += ShardComparisons.Alone / 2;
+            Assert.Null(node.Begin(_now, Clock));
+        }
+
+        _now += ShardComparisons.Alone / 2;
+        Assert.NotNull(node.Begin(_now, Clock));
+    }
+
+    [Fact]
     public void A_node_that_is_asked_lets_the_other_one_finish_first()
     {
         var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(1, [1, 2]));

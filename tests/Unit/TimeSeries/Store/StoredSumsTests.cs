@@ -1,0 +1,100 @@
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Storage;
+using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Blocks;
+using Trefoil.TimeSeries.Store;
+using Trefoil.Unit.TimeSeries.Sync;
+using Xunit;
+
+namespace Trefoil.Unit.TimeSeries.Store;
+
+/// <summary>A start reads only the windows whose sums are not stored. Versions are ruined here so that a read shows.</summary>
+public sealed class StoredSumsTests : IDisposable
+{
+    private const long Window = 1L << TimeSeriesStore.WindowBits;
+
+    private readonly SeriesWorld _world = StoreSession.Open(new(new ShardingStrategy.BySeries(), 1), SeriesWorld.Small);
+
+    public StoredSumsTests()
+    {
+        _world.Merge(1 << 16, [.. Enumerable.Range(-300, 600).Select(window => $"old v=1 {window * Window}")]);
+        _world.Seal();
+    }
+
+    public void Dispose() => _world.Dispose();
+
+    [Fact]
+    public void After_a_clean_stop_no_point_is_read()
+    {
+        var before = _world.Digest(0);
+        _world.Restart(cleanly: true);
+        RuinOldSeries();
+
+        Assert.Equal(before, _world.Digest(0));
+    }
+
+    [Fact]
+    public void After_a_crash_only_the_windows_that_changed_are_read()
+    {
+        _world.Digest(0);
+        _world.Merge(2 << 16, $"new v=1 {1000 * Window}");
+        _world.Seal();
+        _world.Merge(3 << 16, $"new v=1 {2000 * Window}");
+        var before = _world.Digest(0);
+        _world.Crash(new Prng(1), default(CrashMode));
+        _world.Start();
+        RuinOldSeries();
+
+        Assert.Equal(602, before.Count);
+        Assert.Equal(before, _world.Digest(0));
+    }
+
+    [Fact]
+    public void A_deletion_in_the_WAL_outdates_the_stored_sums_of_its_windows()
+    {
+        _world.Digest(0);
+        _world.Restart(cleanly: true);
+        _world.Store.Stage(SeriesWorld.ChangeOf(new Operation.Delete("old", 0, 9 * Window)), SeriesWorld.At(5));
+        _world.Store.Commit();
+        _world.Restart();
+
+        Assert.Equal(590, _world.Digest(0).Count);
+    }
+
+    [Fact]
+    public void A_seal_that_writes_no_sums_voids_them()
+    {
+        _world.Digest(0);
+        var options = _world.Options;
+        _world.Options = options with { UsesGroups = () => false };
+        _world.Restart(cleanly: true);
+        _world.Merge(2 << 16, "old v=2 0");
+        var changed = _world.Digest(0);
+        _world.Options = options;
+        _world.Restart(cleanly: true);
+
+        Assert.Equal(changed, _world.Digest(0));
+    }
+
+    [Fact]
+    public void Below_the_feature_level_no_sums_are_stored()
+    {
+        _world.Options = _world.Options with { UsesGroups = () => false };
+        _world.Restart();
+        _world.Digest(0);
+        _world.Restart(cleanly: true);
+        RuinOldSeries();
+
+        Assert.Throws<OrderedStoreFailure>(() => _world.Digest(0));
+    }
+
+    private void RuinOldSeries()
+    {
+        var (batch, key) = (new OrderedBatch(), new byte[BlockKeys.Size]);
+        BlockKeys.WriteVersions(key, series: 1, -300 * Window);
+        Assert.True(_world.Ordered.Contains(key));
+        batch.Put(key, "ruined"u8);
+        _world.Ordered.Write(batch);
+    }
+}
