@@ -171,6 +171,9 @@ internal sealed partial class Catalog
         foreach (var series in _series.OfType<Series>())
         {
             series.Shard = ShardOf(series.Key, series.Id, 0);
+
+            // No front has noted the rows that the heads have of it.
+            FrontOf(series).Cover(version: 0, long.MaxValue);
         }
     }
 

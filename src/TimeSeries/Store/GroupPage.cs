@@ -3,14 +3,13 @@ using Trefoil.TimeSeries.Blocks;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Where a copy of a shard goes on.</summary>
-/// <param name="Series">The <see cref="PointHash.OfSeries"/> of the first series that is left.</param>
-/// <param name="Twin">Which of the series with that hash, counted from 0.</param>
+/// <param name="Series">The place of the first series that is left, which means something only to its store.</param>
 /// <param name="TimeNs">Its first time that is left.</param>
-internal readonly record struct GroupCursor(long Series, int Twin, long TimeNs)
+internal readonly record struct GroupCursor(long Series, long TimeNs)
 {
-    public static GroupCursor First => new(long.MinValue, 0, long.MinValue);
+    public static GroupCursor First => new(long.MinValue, long.MinValue);
 
-    public bool IsAfter(GroupCursor other) => (Series, Twin, TimeNs).CompareTo((other.Series, other.Twin, other.TimeNs)) > 0;
+    public bool IsAfter(GroupCursor other) => (Series, TimeNs).CompareTo((other.Series, other.TimeNs)) > 0;
 }
 
 /// <summary>Collects rows as <see cref="GroupBatch"/>es, each of one retention policy, until there are enough.</summary>

@@ -1,23 +1,27 @@
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>How far a series has come, in versions and in time: tells of most points that nothing newer can be there, without a look. For the writer only.</summary>
+/// <summary>How far a series has come, in versions and in time: tells of most points that nothing newer can be there, without a look. For the writer, except <see cref="EndsBefore"/>.</summary>
 /// <param name="version">No value of the series has a higher one.</param>
 /// <param name="knowsLast">It is new, so there are no times besides those that <see cref="Take"/> is told.</param>
 internal sealed class SeriesFront(ulong version, bool knowsLast)
 {
     private ulong _newest; // LSN of the record that brought it
+    private volatile bool _knowsLast = knowsLast;
 
     /// <summary>No value of the series has a higher one.</summary>
     public ulong Version { get; private set; } = version;
 
     /// <summary>Whether the last time of what is sealed was looked up, or there was nothing.</summary>
-    public bool KnowsLast { get; private set; } = knowsLast;
+    public bool KnowsLast => _knowsLast;
 
     /// <summary>The series has no later point, if it <see cref="KnowsLast"/>.</summary>
     public long LastNs { get; private set; } = long.MinValue;
 
     /// <summary><see cref="Take"/> was told of a point that is not the latest, since this was cleared.</summary>
     public bool HadLatePoint { get; set; }
+
+    /// <summary>True if no committed point is as late as a time. Any thread: a point is noted before its commit.</summary>
+    public bool EndsBefore(long timeNs) => KnowsLast && LastNs < timeNs;
 
     /// <summary>Takes note of copied rows, by their highest version and their last time.</summary>
     public void Cover(ulong version, long lastNs) => (Version, LastNs) = (Math.Max(Version, version), Math.Max(LastNs, lastNs));
@@ -41,6 +45,6 @@ internal sealed class SeriesFront(ulong version, bool knowsLast)
     public void Know(long sealedNs)
     {
         LastNs = Math.Max(LastNs, sealedNs);
-        KnowsLast = true;
+        _knowsLast = true;
     }
 }

@@ -24,6 +24,11 @@ internal sealed class SeriesRows(Generations generations, CursorPool cursors, ul
     public IEnumerable<RowSlice> Read(Series series, long fromNs, long toNs)
     {
         fromNs = Math.Max(fromNs, series.Measurement.Policy.CutoffNs);
+        if (series.Front?.EndsBefore(fromNs) == true)
+        {
+            yield break;
+        }
+
         var fresh = Fresh(series);
         var next = fresh.FirstAt(0, fromNs);
         foreach (var group in _groups.Between(series.Number, fromNs, toNs))

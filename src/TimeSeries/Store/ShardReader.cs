@@ -21,7 +21,8 @@ public sealed class ShardReader : IDisposable
 {
     private readonly StoreReader _reader;
     private readonly SeriesRows _rows;
-    private readonly List<(long Key, Series Series)> _series = [];
+    private readonly List<(long Key, Series Series)> _series = []; // in the order of their places
+    private List<(long Key, Series Series)>? _byKey;
 
     /// <param name="reader">Of this shard only; disposed with this.</param>
     internal ShardReader(StoreReader reader)
@@ -33,7 +34,7 @@ public sealed class ShardReader : IDisposable
             _series.AddRange(reader.Series(policy).Select(series => (PointHash.OfSeries(hash, series.Id), series)));
         }
 
-        _series.Sort((left, right) => left.Key != right.Key ? left.Key.CompareTo(right.Key) : left.Series.Number.CompareTo(right.Series.Number));
+        _series.Sort((left, right) => PlaceOf(left.Series).CompareTo(PlaceOf(right.Series)));
     }
 
     /// <summary>The record of the log up to which it is.</summary>
@@ -125,24 +126,22 @@ public sealed class ShardReader : IDisposable
     /// <param name="page">Empty.</param>
     internal GroupCursor? ReadGroups(IReadOnlySet<long>? wanted, long fromNs, long toNs, GroupCursor from, GroupPage page)
     {
-        var twin = 0;
-        for (var at = FirstAt(from.Series); at < _series.Count; at++)
+        foreach (var (key, series) in _series)
         {
-            var (key, series) = _series[at];
-            twin = at > 0 && _series[at - 1].Key == key ? twin + 1 : 0;
-            var isResumed = key == from.Series && twin == from.Twin;
-            if (wanted?.Contains(key) == false || (key == from.Series && twin < from.Twin))
+            var place = PlaceOf(series);
+            if (place < from.Series || wanted?.Contains(key) == false)
             {
                 continue;
             }
 
-            foreach (var (rows, start, end) in _rows.Read(series, isResumed ? Math.Max(fromNs, from.TimeNs) : fromNs, toNs))
+            var firstNs = place == from.Series ? Math.Max(fromNs, from.TimeNs) : fromNs;
+            foreach (var (rows, start, end) in _rows.Read(series, firstNs, toNs))
             {
                 for (var row = start; row < end; row = page.Add(series, rows, row, end))
                 {
                     if (page.IsFull)
                     {
-                        return new GroupCursor(key, twin, rows.Times[row]);
+                        return new GroupCursor(place, rows.Times[row]);
                     }
                 }
             }
@@ -177,27 +176,25 @@ public sealed class ShardReader : IDisposable
         return sums;
     }
 
+    /// <summary>Orders series by policy, and within one as the ordered store does.</summary>
+    private static long PlaceOf(Series series) => ((long)series.Measurement.Policy.Number << 32) | (uint)series.Number;
+
     private List<Series> Find(long key)
     {
+        _byKey ??= [.. _series.OrderBy(each => each.Key)];
         var found = new List<Series>();
-        for (var at = FirstAt(key); at < _series.Count && _series[at].Key == key; at++)
-        {
-            found.Add(_series[at].Series);
-        }
-
-        return found;
-    }
-
-    /// <summary>The place of the first series whose hash is not below this one.</summary>
-    private int FirstAt(long key)
-    {
-        var (low, high) = (0, _series.Count);
+        var (low, high) = (0, _byKey.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = _series[middle].Key < key ? (middle + 1, high) : (low, middle);
+            (low, high) = _byKey[middle].Key < key ? (middle + 1, high) : (low, middle);
         }
 
-        return low;
+        for (; low < _byKey.Count && _byKey[low].Key == key; low++)
+        {
+            found.Add(_byKey[low].Series);
+        }
+
+        return found;
     }
 }

@@ -7,6 +7,7 @@ internal sealed class PointFetch
 {
     private readonly List<long> _series = []; // that are left
     private ShardRequest? _next;
+    private long _owed; // values that the side was seen to have, and has not sent yet
 
     /// <summary>Null if all has been fetched.</summary>
     public ShardRequest? Next => _next;
@@ -18,16 +19,16 @@ internal sealed class PointFetch
         Continue(new ShardRequest.GetPoints(shard, startNs, bits, [], long.MinValue));
     }
 
-    /// <summary>Begins to fetch groups; <paramref name="series"/> is null for all.</summary>
-    public void BeginGroups(int shard, long firstNs, long lastNs, IEnumerable<long>? series)
+    /// <summary>Begins to fetch groups, from one time to another.</summary>
+    public void BeginGroups(int shard, long firstNs, long lastNs, IEnumerable<long> series)
     {
-        _series.AddRange(series ?? []);
-        _next = new ShardRequest.GetGroups(shard, firstNs, lastNs, [], GroupCursor.First);
-        if (series is not null)
-        {
-            Continue(_next);
-        }
+        _series.AddRange(series);
+        Continue(new ShardRequest.GetGroups(shard, firstNs, lastNs, [], GroupCursor.First));
     }
+
+    /// <summary>Begins to fetch the groups of all series in a run.</summary>
+    public void BeginRun(int shard, WindowRun run) =>
+        (_next, _owed) = (new ShardRequest.GetGroups(shard, run.FirstNs, run.LastNs, [], GroupCursor.First), run.Values);
 
     /// <summary>False if the answer does not fit the request.</summary>
     public bool Take(ShardRequest.GetPoints request, ShardAnswer.Points points)
@@ -43,9 +44,10 @@ internal sealed class PointFetch
         return true;
     }
 
-    /// <inheritdoc cref="Take(ShardRequest.GetPoints, ShardAnswer.Points)"/>
+    /// <summary>False also if the side has lost points since its digests, as one does that is wiped meanwhile.</summary>
     public bool Take(ShardRequest.GetGroups request, ShardAnswer.Groups groups)
     {
+        _owed = Math.Max(0, _owed - groups.Values);
         if (groups.Next is { } next)
         {
             _next = request with { From = next };
@@ -54,7 +56,7 @@ internal sealed class PointFetch
 
         _series.RemoveRange(0, request.Series.Count);
         Continue(request with { From = GroupCursor.First });
-        return true;
+        return _owed == 0;
     }
 
     private void Continue(ShardRequest request)

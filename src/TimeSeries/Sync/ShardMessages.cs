@@ -122,11 +122,10 @@ internal static class ShardMessages
             ? new ShardAnswer.Refused($"points cannot be stored now: {failed.Status}")
             : new ShardAnswer.Stored((int)answer.Outcomes.Sum(outcome => (long)outcome.Refused));
 
-    private static GroupPlace Write(GroupCursor place) =>
-        new() { Series = place.Series, Twin = (uint)place.Twin, TimeNs = place.TimeNs };
+    private static GroupPlace Write(GroupCursor place) => new() { Series = place.Series, TimeNs = place.TimeNs };
 
     private static GroupCursor? Read(GroupPlace? place) =>
-        place is null ? null : new GroupCursor(place.Series, (int)place.Twin, place.TimeNs);
+        place is null ? null : new GroupCursor(place.Series, place.TimeNs);
 
     /// <summary>Small enough to be added up.</summary>
     private static long CountOf(ulong values) => (long)Math.Min(values, 1ul << 44);

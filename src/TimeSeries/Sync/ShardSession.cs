@@ -87,7 +87,7 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
             if (place.Run is { IsMostlyMissing: true } run && place.Level is not null)
             {
                 _open.Pop();
-                _fetch.BeginGroups(place.Shard, run.FirstNs, run.LastNs, series: null);
+                _fetch.BeginRun(place.Shard, run);
                 return Transfer();
             }
 

@@ -9,12 +9,14 @@ internal sealed class WindowRun
     /// <summary>A run that is broken off in its second half leaves its larger windows to be looked into.</summary>
     private const int MaxLargeWindows = 1024;
 
-    private long _there;
     private long _here;
     private int _large;
 
     /// <summary>As they are on the side that has them.</summary>
     public List<PartDigest> Windows { get; } = [];
+
+    /// <summary>How many they hold there.</summary>
+    public long Values { get; private set; }
 
     public long FirstNs => Windows[0].Key;
 
@@ -23,7 +25,7 @@ internal sealed class WindowRun
     public bool IsFull => _large == MaxLargeWindows;
 
     /// <summary>At least half is missing, so all is sent. Otherwise only the series that differ are.</summary>
-    public bool IsMostlyMissing => _here <= _there / 2;
+    public bool IsMostlyMissing => _here <= Values / 2;
 
     /// <summary>Whether a window belongs in a run, by its numbers of values on the two sides.</summary>
     public static bool Takes(long there, long here) => there <= FewValues || here <= there / 2 || there <= here / 2;
@@ -31,7 +33,7 @@ internal sealed class WindowRun
     public void Add(PartDigest there, long here)
     {
         Windows.Add(there);
-        _there += there.Count;
+        Values += there.Count;
         _here += Math.Min(here, there.Count);
         _large += there.Count > FewValues ? 1 : 0;
     }

@@ -69,6 +69,48 @@ public sealed class GroupCopyTests
     }
 
     [Fact]
+    public void A_source_that_loses_its_points_during_a_copy_completes_no_shard()
+    {
+        using var source = StoreSession.Open(One, SeriesWorld.Small);
+        using var receiver = StoreSession.Open(One, SeriesWorld.Small);
+        source.Merge(1 << 16, "m v=1 1");
+        var copy = new StoreSession(receiver, source);
+        while (copy.Calls < 2)
+        {
+            Assert.True(copy.Step());
+        }
+
+        Assert.True(source.Store.LetGo(0, source.Digest(0).Values.Single(), SeriesWorld.At(2)));
+        source.Store.Commit();
+        while (copy.Step())
+        {
+            Assert.Empty(copy.Report.Complete);
+        }
+
+        Assert.Empty(copy.Report.Complete);
+        Assert.NotNull(copy.Report.Failure);
+    }
+
+    [Fact]
+    public void Unsealed_points_from_before_a_node_had_peers_are_copied()
+    {
+        using var source = new SeriesWorld { Options = SeriesWorld.Small with { UsesGroups = () => true } };
+        using var receiver = StoreSession.Open(One, SeriesWorld.Small);
+        source.Start();
+        source.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
+        source.Write($"m v=1 {100 * StepNs}");
+        Assert.Null(source.Store.Place(One, SeriesWorld.At(5)));
+        source.Merge(9 << 16, "m v=2 2");
+        source.Merge(8 << 16, "m v=3 1");
+        receiver.Merge(9 << 16, "m v=2 2");
+        receiver.Merge(8 << 16, "m v=3 1");
+
+        new StoreSession(receiver, source).Finish();
+
+        Assert.Equal($": 1=3 2=2 {100 * StepNs}=1", receiver.Read("m", "v"));
+    }
+
+    [Fact]
     public void Limits_do_not_keep_acknowledged_series_from_their_owner()
     {
         using var source = StoreSession.Open(One, new());
