@@ -33,7 +33,8 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
     /// <summary>The plan's time.</summary>
     public TimeSpan Now => time.GetElapsedTime(_began);
 
-    /// <summary>While true, a session follows the one before at once, not at the next tick. Called under <see cref="Gate"/>.</summary>
+    /// <summary>While true, a session follows the one before at once, not at the next tick. Called under
+    /// <see cref="Gate"/>.</summary>
     public Func<bool> IsUrgent { get; init; } = static () => false;
 
     public CancellationToken Stopping { get; private set; }

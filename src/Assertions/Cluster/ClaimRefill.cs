@@ -14,9 +14,12 @@ internal sealed class ClaimRefill
     public void Follow(ClusterMap map)
     {
         var owned = map.Ranges.Ranges.Where(range => range.IsOwnedBy(map.Self)).ToList();
+        var joining = owned.FindAll(range => !range.IsServedBy(map.Self));
+        Ranges.LacksSource = !joining.TrueForAll(
+            range => range.Owners.Any(owner => owner.IsServing && map.Find(owner.Node) is { IsAlive: true }));
         Ranges.Follow(
-            owned.Select(range => range.Id).ToHashSet(),
-            owned.Where(range => !range.IsServedBy(map.Self)).Select(range => range.Id));
+            owned.Select(range => range.Id).ToHashSet(), joining.Select(range => range.Id),
+            node => map.Find(node) is not null);
     }
 
     /// <summary>A comparison has made a step, from one report to another.</summary>

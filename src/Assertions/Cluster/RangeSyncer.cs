@@ -51,7 +51,8 @@ public sealed class RangeSyncer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(cluster);
         _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted) { IsUrgent = () => _refill.Ranges.IsLacking };
         (_trees, _sizing, _strays) = (trees, new RangeSizing(cluster.Map.Self), new StrayRecords(trees, sides));
-        (_cluster, _sides, _compared, _plan) = (cluster, sides, compared, new SyncPlan(random) { IsOneNodeAtATime = true });
+        (_cluster, _sides, _compared, _plan) =
+            (cluster, sides, compared, new SyncPlan(random) { IsOneNodeAtATime = true });
         _progress = cluster.Map.IsAlone ? null : _refill.Ranges.Progress();
         sides.Turns.Offered = TakeOffer;
         (cluster.AnswersAlone, cluster.OthersThroughMs) = (false, 0);
@@ -182,7 +183,8 @@ public sealed class RangeSyncer : IAsyncDisposable
     {
         var (range, peer, began) = (map.Ranges.Find(pair.Set), map.Find(pair.Node)!, Now);
         var accepted = await _cluster.Records.AcceptedThroughAsync(peer.Rpc, AskTimeout, _driver.Stopping);
-        var report = await RunSessionAsync(pair, range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation), peer);
+        var report = await RunSessionAsync(
+            pair, range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation), peer);
         var (took, isComplete) = (Now - began, report.IsComplete);
         lock (_driver.Gate)
         {

@@ -15,7 +15,8 @@ public sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnswer
     internal SyncTurns Turns => turns;
 
     /// <summary>Makes a set of records equal on both, as far as that goes; or only gives the peer what it lacks.</summary>
-    public Task<SyncReport> CompareAsync(SetName set, ClusterPeer peer, CancellationToken ended, bool givesOnly = false) =>
+    public Task<SyncReport> CompareAsync(
+        SetName set, ClusterPeer peer, CancellationToken ended, bool givesOnly = false) =>
         CompareAsync(set, peer, givesOnly, _ => { }, ended);
 
     /// <summary>The same, and reports after each step.</summary>

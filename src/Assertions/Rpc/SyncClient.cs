@@ -54,7 +54,8 @@ public sealed class SyncClient(RpcClient calls)
                 return Answer(peer, status, page);
 
             case SyncRequest.ScanRecords question:
-                var scanned = await calls.CallAsync(peer, SyncMethods.ScanRecords, SyncMessages.Write(question), within, cancellation);
+                var scanned = await calls.CallAsync(
+                    peer, SyncMethods.ScanRecords, SyncMessages.Write(question), within, cancellation);
                 return Answer(peer, scanned.Status, scanned.IsOk ? SyncMessages.Read(scanned.Message) : null);
 
             case SyncRequest.StoreRecords question:

@@ -15,6 +15,7 @@ internal static class SyncMethods
     public static readonly RpcMethod<GetLeavesRequest, GetLeavesResponse> GetLeaves = new(Service, "GetLeaves", RpcRight.ReadClaims);
     public static readonly RpcMethod<SubtreeRequest, SubtreeResponse> GetSubtree = new(Service, "GetSubtree", RpcRight.Peer);
     public static readonly RpcMethod<FetchRecordsRequest, FetchRecordsResponse> FetchRecords = new(Service, "FetchRecords", RpcRight.Peer);
-    public static readonly RpcMethod<ScanRecordsRequest, ScanRecordsResponse> ScanRecords = new(Service, "ScanRecords", RpcRight.Peer);
+    public static readonly RpcMethod<ScanRecordsRequest, ScanRecordsResponse> ScanRecords =
+        new(Service, "ScanRecords", RpcRight.Peer);
     public static readonly RpcMethod<StoreRecordsRequest, StoreRecordsResponse> StoreRecords = new(Service, "StoreRecords", RpcRight.Peer);
 }

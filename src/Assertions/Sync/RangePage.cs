@@ -8,7 +8,8 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Sync;
 
-/// <summary>Reads one page of a range's claims in the order of their subjects, each followed by the acts on it.</summary>
+/// <summary>Reads one page of a range's claims in the order of their subjects, each followed by the acts on
+/// it.</summary>
 internal sealed class RangePage(OrderedSnapshot snapshot, RangeDescriptor range, int shardCount) : IDisposable
 {
     /// <summary>A page is stored in one commit, which holds up the receiver's other writes.</summary>
@@ -57,7 +58,8 @@ internal sealed class RangePage(OrderedSnapshot snapshot, RangeDescriptor range,
             {
                 AddClaim(claims);
             }
-            else if (++skipped == StepsPerSeek && StoreKeys.PathStart(_key, _subject.Written, 1).SequenceCompareTo(end) < 0)
+            else if (++skipped == StepsPerSeek
+                && StoreKeys.PathStart(_key, _subject.Written, 1).SequenceCompareTo(end) < 0)
             {
                 claims.Seek(_key.Written);
             }

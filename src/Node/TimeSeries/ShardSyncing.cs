@@ -50,7 +50,8 @@ internal sealed class ShardSyncing(
         _askPoints = (peer, step, ended) =>
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request, ended) : AskAsync(peer.Rpc, step.Request, ended);
         var syncer = new ShardSyncer(
-            new SyncSurroundings(map, clock.Read, answers.AnswerAsync, AskAsync, ActAsync, Tell, () => service.Store.Rules)
+            new SyncSurroundings(
+                map, clock.Read, answers.AnswerAsync, AskAsync, ActAsync, Tell, () => service.Store.Rules)
             {
                 UsesGroups = () => service.Store.UsesGroups,
             },

@@ -42,7 +42,8 @@ public abstract record SyncRequest(SetName Set)
         /// <summary>Who begins a comparison with this question; none if it goes on with one.</summary>
         public NodeId Beginner { get; init; }
 
-        /// <summary>The records of the set at the <see cref="Beginner"/>, if that copies in bulk; otherwise 0.</summary>
+        /// <summary>The records of the set at the <see cref="Beginner"/>, if that copies in bulk; otherwise
+        /// 0.</summary>
         internal long BeginnerRecords { get; init; }
 
         public override int Bytes => SyncLimits.HeaderBytes + (3 * Nodes.Count);

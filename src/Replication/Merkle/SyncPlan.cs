@@ -83,7 +83,8 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     {
         SyncPair? next = null;
         var due = now;
-        var busy = _entries.Where(entry => IsOneNodeAtATime && entry.Value.IsUnderWay).Select(entry => entry.Key.Set).ToList();
+        var busy =
+            _entries.Where(entry => IsOneNodeAtATime && entry.Value.IsUnderWay).Select(entry => entry.Key.Set).ToList();
         foreach (var (pair, entry) in _entries)
         {
             if (!entry.IsUnderWay && entry.Due <= due && (next is null || entry.Due < due) && !busy.Contains(pair.Set))

@@ -39,6 +39,7 @@ public sealed record SyncReport
     /// <summary>Those of <see cref="Refused"/> that this side would not take.</summary>
     internal long RefusedHere { get; init; }
 
-    /// <summary>What the peer had when it began is here now, and the other way round, except what was refused.</summary>
+    /// <summary>What the peer had when it began is here now, and the other way round, except what was
+    /// refused.</summary>
     internal bool IsComplete => Failure is null && (IsEqual || Passes > 1);
 }

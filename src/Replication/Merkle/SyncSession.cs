@@ -17,7 +17,8 @@ public sealed record SyncStep(SyncSide Side, SyncRequest Request);
 
 /// <summary>Makes the records of a range equal on two nodes, at a cost that follows the difference and not the size.</summary>
 /// <remarks>
-/// Both sides answer the same three requests: it walks down their trees side by side, lists the leaves that differ, and lets each side store what
+/// Both sides answer the same requests: it walks down their trees side by side, lists the leaves that differ, and lets
+/// each side store what
 /// only the other one has. Ask what <see cref="Next"/> says, give the answer to <see cref="Handle"/>, until there is no next.
 /// It can be dropped at any moment: what was stored stays, and another session begins with what still differs. It walks the depth first, so it keeps little,
 /// however much differs. One owner.
@@ -30,7 +31,8 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
     /// <summary>Fewer missing records are found through the tree as fast.</summary>
     private const int FewRecords = 8;
 
-    /// <summary>A peer that lacks so many takes them itself. Otherwise each of the other owners would send them.</summary>
+    /// <summary>A peer that lacks so many takes them itself. Otherwise each of the other owners would send
+    /// them.</summary>
     private const int LeftToPeer = 256;
 
     private readonly Stack<Nodes> _open = [];
@@ -75,7 +77,8 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
             (_, SyncAnswer.Refused refused) => End(refused.Reason),
             (SyncRequest.GetSubtree request, SyncAnswer.Subtree subtree) => Descend(asked.Side, request, subtree),
             (SyncRequest.FetchRecords request, SyncAnswer.Fetched fetched) => TransferFrom(asked.Side).Take(request, fetched),
-            (SyncRequest.ScanRecords request, SyncAnswer.Scanned scanned) => TransferFrom(asked.Side).Take(request, scanned),
+            (SyncRequest.ScanRecords request, SyncAnswer.Scanned scanned) =>
+                TransferFrom(asked.Side).Take(request, scanned),
             (SyncRequest.StoreRecords request, SyncAnswer.Stored stored) => Stored(asked.Side, request, stored),
             _ => false,
         };
@@ -101,7 +104,8 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
         var request = new SyncRequest.GetSubtree(set, nodes.Level, nodes.Numbers);
         return _mine is null
             ? new SyncStep(SyncSide.Local, request)
-            : new SyncStep(SyncSide.Remote, request with { BeginnerRecords = CopiesInBulk && nodes.Level == 0 ? _mine.Count : 0 });
+            : new SyncStep(
+                SyncSide.Remote, request with { BeginnerRecords = CopiesInBulk && nodes.Level == 0 ? _mine.Count : 0 });
     }
 
     private bool Descend(SyncSide side, SyncRequest.GetSubtree request, SyncAnswer.Subtree subtree)

@@ -32,13 +32,19 @@ internal sealed class RangeRefill(string model)
     /// <summary>This node is not known to have all its ranges.</summary>
     public bool IsLacking => IsShort || !_isChecked;
 
-    /// <summary>Takes in this node's ranges, and those among them that it does not serve yet.</summary>
-    public void Follow(IReadOnlySet<ulong> owned, IEnumerable<ulong> joining)
+    /// <summary>A range that this node joins has no complete copy on a running node.</summary>
+    public bool LacksSource { get; set; }
+
+    /// <summary>Takes in this node's ranges, those among them that it does not serve yet, and the members.</summary>
+    public void Follow(IReadOnlySet<ulong> owned, IEnumerable<ulong> joining, Func<NodeId, bool> isMember)
     {
         (_owned, _joining) = (owned, [.. joining]);
-        foreach (var range in _behind.Keys.Where(range => !owned.Contains(range)).ToList())
+        foreach (var (range, (source, _)) in _behind.ToList())
         {
-            _behind.Remove(range);
+            if (!owned.Contains(range) || !isMember(source))
+            {
+                _behind.Remove(range);
+            }
         }
     }
 
@@ -64,7 +70,13 @@ internal sealed class RangeRefill(string model)
     /// <remarks>Agreeing with an owner that has just as little makes no copy complete.</remarks>
     public void Compared(ulong range, NodeId source, long there)
     {
-        if (_behind.TryGetValue(range, out var known) && (known.Source == source || known.Items <= there))
+        if (!_behind.TryGetValue(range, out var known))
+        {
+            return;
+        }
+
+        var hadAboutAsMany = known.Items - there < Math.Min(ManyItems, there);
+        if (known.Source == source || hadAboutAsMany)
         {
             _behind.Remove(range);
         }
@@ -74,7 +86,8 @@ internal sealed class RangeRefill(string model)
     public void Advanced(long items, long bytes) => (_items, _bytes, _failure) = (_items + items, _bytes + bytes, null);
 
     public void Failed(string peer, string reason) => _failure =
-        $"The copy from {peer} failed: {reason.TrimEnd('.')}. This node keeps trying; check that node and the link to it.";
+        $"The copy from {peer} failed: {reason.TrimEnd('.')}. "
+        + "This node keeps trying; check that node and the link to it.";
 
     /// <summary>Call it several times a second while the node <see cref="IsLacking"/>, and once after that.</summary>
     public void Tick(TimeSpan now)
@@ -92,10 +105,19 @@ internal sealed class RangeRefill(string model)
     /// <summary>Null unless the node <see cref="IsLacking"/>.</summary>
     public CopyProgress? Progress()
     {
+        if (!IsLacking)
+        {
+            return null;
+        }
+
         var lacking = _joining.Union(_behind.Keys).ToList();
-        var step = lacking.Count > 0 ? $"copying {lacking.Count} of {_owned.Count} ranges" : "comparing with the other owners";
-        var obstacle = _rate.PerSecond == 0 ? _failure : null;
-        return IsLacking ? new CopyProgress(model, step, _bytes, EstimateBytes(lacking), _rate.PerSecond, obstacle) : null;
+        var step = lacking.Count > 0
+            ? $"copying {lacking.Count} of {_owned.Count} ranges"
+            : "comparing with the other owners";
+        var obstacle = _rate.PerSecond > 0 ? null
+            : LacksSource ? "No running node has a complete copy. Start the nodes that are down."
+            : _failure;
+        return new CopyProgress(model, step, _bytes, EstimateBytes(lacking), _rate.PerSecond, obstacle);
     }
 
     /// <summary>Ranges that were not compared yet count as the average, and items as those that have arrived.</summary>

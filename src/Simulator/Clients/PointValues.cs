@@ -51,7 +51,8 @@ internal static class PointValues
     }
 
     /// <summary>All values of a <see cref="GroupBatch"/>.</summary>
-    public static List<(PointCell Cell, PointValue Value)> OfGroups(ReadOnlyMemory<byte> batch, ShardPlacement placement)
+    public static List<(PointCell Cell, PointValue Value)> OfGroups(
+        ReadOnlyMemory<byte> batch, ShardPlacement placement)
     {
         var (values, reader) = (new List<(PointCell, PointValue)>(), new GroupBatchReader());
         for (reader.Open(batch); reader.MoveNext();)

@@ -83,7 +83,8 @@ internal sealed class SimulatedPoints
             SealBytes = salt % 2 == 0 ? 1500 : 5000,
             SealBatchBytes = 1000,
             Salt = salt,
-            UsesGroups = () => !_world.Points.FollowsTopology || FeatureLevel.Of(_node.Control.Topology) >= FeatureLevel.RangeCopies,
+            UsesGroups = () =>
+                !_world.Points.FollowsTopology || FeatureLevel.Of(_node.Control.Topology) >= FeatureLevel.RangeCopies,
         };
         var opened = TimeSeriesStore.Open(disk, Log, _ordered, options);
         if (opened is not StoreOpenResult.Opened { Store: var store })

@@ -1,6 +1,7 @@
 namespace Trefoil.TimeSeries.Blocks;
 
-/// <summary>Compressed rows with their versions, as nodes copy them and the WAL holds them, from feature level 4.</summary>
+/// <summary>Compressed rows with their versions, as nodes copy them and the WAL holds them, from feature level
+/// 4.</summary>
 /// <remarks>
 /// The <see cref="Marker"/>, then groups to the end. A group is the key of its series and its fields, each with its
 /// length and empty if it is that of the group before, then its body. The fields are laid out as in a

@@ -155,7 +155,8 @@ internal sealed class GroupBatchReader
         static bool IsTooHeavy(int rows, long weight) => rows > 1 && weight > GroupBatch.MaxWeight;
     }
 
-    /// <summary><paramref name="count"/> is the number of values: first of the column before, then of this one.</summary>
+    /// <summary><paramref name="count"/> is the number of values: first of the column before, then of this
+    /// one.</summary>
     private bool TryReadColumn(ref ByteReader reader, RowColumn column, ref int count)
     {
         var lastCount = count;

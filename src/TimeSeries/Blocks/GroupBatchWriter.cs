@@ -110,7 +110,8 @@ internal sealed class GroupBatchWriter
         {
             if (column.Has(row))
             {
-                (_rows[count], _values[count], _versions[count]) = (row - start, column.Values[row], column.VersionAt(row));
+                (_rows[count], _values[count], _versions[count]) =
+                    (row - start, column.Values[row], column.VersionAt(row));
                 Highest = Math.Max(Highest, _versions[count++]);
             }
         }

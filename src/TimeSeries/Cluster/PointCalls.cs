@@ -45,7 +45,8 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
         return answer;
     }
 
-    /// <summary>Whether a peer's write has a version too far ahead of <paramref name="nowMs"/>, the wall clock.</summary>
+    /// <summary>Whether a peer's write has a version too far ahead of <paramref name="nowMs"/>, the wall
+    /// clock.</summary>
     public static bool IsAhead(PointWrite write, long nowMs) =>
         HybridTime.Unpack(write.Version, NodeId.None).PhysicalMs > nowMs + MaxAheadMs;
 

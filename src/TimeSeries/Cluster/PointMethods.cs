@@ -11,7 +11,8 @@ internal static class PointMethods
     public static readonly RpcMethod<StorePointsRequest, StorePointsResponse> StorePoints = new(Service, "StorePoints", RpcRight.Peer);
     public static readonly RpcMethod<GetDigestsRequest, GetDigestsResponse> GetDigests = new(Service, "GetDigests", RpcRight.Peer);
     public static readonly RpcMethod<GetPointsRequest, GetPointsResponse> GetPoints = new(Service, "GetPoints", RpcRight.Peer);
-    public static readonly RpcMethod<GetGroupsRequest, GetGroupsResponse> GetGroups = new(Service, "GetGroups", RpcRight.Peer);
+    public static readonly RpcMethod<GetGroupsRequest, GetGroupsResponse> GetGroups =
+        new(Service, "GetGroups", RpcRight.Peer);
     public static readonly RpcMethod<MergeSchemaRequest, MergeSchemaResponse> MergeSchema = new(Service, "MergeSchema", RpcRight.Peer);
     public static readonly RpcMethod<GetSchemaDigestsRequest, GetSchemaDigestsResponse> GetSchemaDigests = new(Service, "GetSchemaDigests", RpcRight.Peer);
     public static readonly RpcMethod<GetSchemaRequest, GetSchemaResponse> GetSchema = new(Service, "GetSchema", RpcRight.Peer);

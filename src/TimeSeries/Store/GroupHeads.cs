@@ -4,7 +4,8 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Adds the values of a copied group to the heads, as one row for each time and version. It decides nothing.</summary>
+/// <summary>Adds the values of a copied group to the heads, as one row for each time and version. It decides
+/// nothing.</summary>
 internal sealed class GroupHeads(Catalog catalog, TouchedSlices touched)
 {
     private readonly ByteWriter _fields = new();
@@ -47,7 +48,8 @@ internal sealed class GroupHeads(Catalog catalog, TouchedSlices touched)
         return lowest;
     }
 
-    /// <summary>Collects the row's values of one version. Returns the row's next higher version, if it has one.</summary>
+    /// <summary>Collects the row's values of one version. Returns the row's next higher version, if it has
+    /// one.</summary>
     private ulong? Gather(ReadOnlySpan<RowColumn> columns, int row, ulong version)
     {
         _values.Clear();

@@ -12,7 +12,8 @@ internal readonly record struct GroupCursor(long Series, long TimeNs)
     public bool IsAfter(GroupCursor other) => (Series, TimeNs).CompareTo((other.Series, other.TimeNs)) > 0;
 }
 
-/// <summary>Collects rows as <see cref="GroupBatch"/>es, each of one retention policy, until there are enough.</summary>
+/// <summary>Collects rows as <see cref="GroupBatch"/>es, each of one retention policy, until there are
+/// enough.</summary>
 /// <param name="maxBytes">The page ends with the group that brings it here.</param>
 internal sealed class GroupPage(int maxBytes)
 {

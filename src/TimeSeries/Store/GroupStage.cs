@@ -4,7 +4,8 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Merges a <see cref="GroupBatch"/> into the heads. The WAL gets only the values that count. Reused.</summary>
+/// <summary>Merges a <see cref="GroupBatch"/> into the heads. The WAL gets only the values that count.
+/// Reused.</summary>
 /// <remarks>
 /// Limits on series, tag values and fields do not apply: the cluster has acknowledged these points, and an owner
 /// without them would be no copy.
@@ -23,7 +24,8 @@ internal sealed class GroupStage(Catalog catalog, TouchedSlices touched)
     /// <summary>What the last <see cref="Take"/> added, for the WAL; empty if nothing was new.</summary>
     public ReadOnlySpan<byte> Taken => _taken.Bytes;
 
-    /// <summary>Counts values, not points. Null if the batch is malformed; the groups before the flaw are taken.</summary>
+    /// <summary>Counts values, not points. Null if the batch is malformed; the groups before the flaw are
+    /// taken.</summary>
     /// <param name="intake">Its version is the highest that the batch may have.</param>
     /// <param name="batch">From another node.</param>
     /// <param name="stored">The store with everything that is staged.</param>

@@ -51,7 +51,8 @@ internal sealed class KnownValues(Catalog catalog)
 
     private static void RemoveFrom(RowGroup rows, RowSlice known)
     {
-        var current = known.Rows.Columns.Where(column => !column.Field.IsReplaced).ToDictionary(column => column.Field.Name);
+        var current =
+            known.Rows.Columns.Where(column => !column.Field.IsReplaced).ToDictionary(column => column.Field.Name);
         foreach (var column in rows.Columns)
         {
             if (current.TryGetValue(column.Field.Name, out var knownColumn))

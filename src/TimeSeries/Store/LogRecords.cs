@@ -73,11 +73,13 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
 
     private GroupStage GroupStage => _groups ??= new GroupStage(catalog, Touched);
 
-    /// <summary>The sums to store with everything that is committed; null if none are to be. Nothing may be staged.</summary>
+    /// <summary>The sums to store with everything that is committed; null if none are to be. Nothing may be
+    /// staged.</summary>
     public SortedDictionary<int, List<WindowSum>>? SumsToStore() =>
         catalog.KeepsVersions && options.UsesGroups() ? Digests.Capture() : null;
 
-    /// <summary>Takes copied groups in, and puts what is new on its way to the log; see <see cref="GroupStage.Take"/>.</summary>
+    /// <summary>Takes copied groups in, and puts what is new on its way to the log; see
+    /// <see cref="GroupStage.Take"/>.</summary>
     public WriteResult.Stored? TakeGroups(Wal wal, Policy policy, VersionedPoints groups, Lazy<SeriesRows> stored)
     {
         var intake = new Intake(policy, wal.NextLsn, groups.Version, Heads, null, IsNew: true);

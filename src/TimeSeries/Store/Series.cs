@@ -61,7 +61,8 @@ public sealed class Series
     /// <summary>The value of a tag; empty if it has none of this key, which is how InfluxDB compares.</summary>
     public string this[string tagKey] => Encoding.UTF8.GetString(ValueOf(tagKey));
 
-    /// <summary>How far it has come; null where no versions are kept, and until the first point since the store was opened. Set by the writer.</summary>
+    /// <summary>How far it has come; null where no versions are kept, and until the first point since the store was
+    /// opened. Set by the writer.</summary>
     internal SeriesFront? Front { get; set; }
 
     /// <summary>Its last group in the ordered store; null if that is to be looked up. For who seals.</summary>

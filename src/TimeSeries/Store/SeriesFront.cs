@@ -1,6 +1,7 @@
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>How far a series has come, in versions and in time: tells of most points that nothing newer can be there, without a look. For the writer, except <see cref="EndsBefore"/>.</summary>
+/// <summary>How far a series has come, in versions and in time: tells of most points that nothing newer can be there,
+/// without a look. For the writer, except <see cref="EndsBefore"/>.</summary>
 /// <param name="version">No value of the series has a higher one.</param>
 /// <param name="knowsLast">It is new, so there are no times besides those that <see cref="Take"/> is told.</param>
 internal sealed class SeriesFront(ulong version, bool knowsLast)
@@ -20,11 +21,13 @@ internal sealed class SeriesFront(ulong version, bool knowsLast)
     /// <summary><see cref="Take"/> was told of a point that is not the latest, since this was cleared.</summary>
     public bool HadLatePoint { get; set; }
 
-    /// <summary>True if no committed point is as late as a time. Any thread: a point is noted before its commit.</summary>
+    /// <summary>True if no committed point is as late as a time. Any thread: a point is noted before its
+    /// commit.</summary>
     public bool EndsBefore(long timeNs) => KnowsLast && LastNs < timeNs;
 
     /// <summary>Takes note of copied rows, by their highest version and their last time.</summary>
-    public void Cover(ulong version, long lastNs) => (Version, LastNs) = (Math.Max(Version, version), Math.Max(LastNs, lastNs));
+    public void Cover(ulong version, long lastNs) =>
+        (Version, LastNs) = (Math.Max(Version, version), Math.Max(LastNs, lastNs));
 
     /// <summary>Takes note of a point; false if the series may have something newer at its time.</summary>
     /// <remarks>The first point of a record decides for all that follow: among those of one record the last counts, as on a node by itself.</remarks>

@@ -3,7 +3,8 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>What the windows of each shard come to. Remembered: only what points came to, or went from, is read again.</summary>
 /// <remarks>
 /// Windows that are written to now are remembered by slices, so a question under load reads the last minutes and not the last hour.
-/// Any thread may ask; two that ask for one shard wait for each other. The first question about a shard reads all of it,
+/// Any thread may ask; two that ask for one shard wait for each other. The first question about a shard reads all of
+/// it,
 /// unless its sums were stored.
 /// </remarks>
 internal sealed class ShardDigests(TouchedSlices touched)
@@ -21,7 +22,8 @@ internal sealed class ShardDigests(TouchedSlices touched)
     /// <param name="open">Opens a reader of it.</param>
     /// <param name="through">Values with a higher version do not count.</param>
     /// <param name="cancel">Looked at between series.</param>
-    public SortedDictionary<long, DigestSum> Windows(int shard, Func<ShardReader> open, ulong through, CancellationToken cancel)
+    public SortedDictionary<long, DigestSum> Windows(
+        int shard, Func<ShardReader> open, ulong through, CancellationToken cancel)
     {
         var known = Find(shard);
         lock (known)
@@ -80,11 +82,18 @@ internal sealed class ShardDigests(TouchedSlices touched)
             {
                 // In this order: a window that is no longer among the touched ones has been published.
                 var stale = touched.Windows(shard).Select(window => window.Key << WindowBits).ToHashSet();
-                if (known.Published is var (lsn, sums) && touched.RangesAfter(lsn) is var ranges && !ranges.Exists(IsAllTime))
+                if (known.Published is not var (lsn, sums))
+                {
+                    continue;
+                }
+
+                var ranges = touched.RangesAfter(lsn);
+                if (!ranges.Exists(IsAllTime))
                 {
                     stale.UnionWith(Overlapping(sums.Select(window => window.StartNs), ranges));
-                    var windows = sums.Where(window => !stale.Contains(window.StartNs));
-                    captured[shard] = [.. windows.Concat(stale.Select(start => new WindowSum(start, default))).OrderBy(window => window.StartNs)];
+                    var current = sums.Where(window => !stale.Contains(window.StartNs));
+                    var marks = stale.Select(start => new WindowSum(start, default));
+                    captured[shard] = [.. current.Concat(marks).OrderBy(window => window.StartNs)];
                 }
             }
         }
@@ -116,10 +125,13 @@ internal sealed class ShardDigests(TouchedSlices touched)
     }
 
     /// <summary>Such a change may also bring points back, in windows that had none.</summary>
-    private static bool IsAllTime((long FromNs, long ToNs, ulong Lsn) range) => range is (long.MinValue, long.MaxValue, _);
+    private static bool IsAllTime((long FromNs, long ToNs, ulong Lsn) range) =>
+        range is (long.MinValue, long.MaxValue, _);
 
-    private static IEnumerable<long> Overlapping(IEnumerable<long> windows, List<(long FromNs, long ToNs, ulong Lsn)> ranges) =>
-        ranges.SelectMany(range => windows.Where(start => start <= range.ToNs && start + (1L << WindowBits) - 1 >= range.FromNs));
+    private static IEnumerable<long> Overlapping(
+        IEnumerable<long> windows, List<(long FromNs, long ToNs, ulong Lsn)> ranges) =>
+        ranges.SelectMany(
+            range => windows.Where(start => start <= range.ToNs && start + (1L << WindowBits) - 1 >= range.FromNs));
 
     private Known Find(int shard)
     {
@@ -218,7 +230,8 @@ internal sealed class ShardDigests(TouchedSlices touched)
         return sums;
     }
 
-    /// <summary>Reads windows, and those at once that have no other between them: sparse rows share their groups.</summary>
+    /// <summary>Reads windows, and those at once that have no other between them: sparse rows share their
+    /// groups.</summary>
     private static List<KeyValuePair<long, DigestSum>> ReadWindows(
         Known known, ShardReader reader, SortedSet<long> wanted, ulong through, CancellationToken cancel)
     {

@@ -118,13 +118,15 @@ public sealed class ShardReader : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _reader.Dispose();
 
-    /// <summary>Fills a page with the rows from one time to another. Returns where to go on; null after the last row.</summary>
+    /// <summary>Fills a page with the rows from one time to another. Returns where to go on; null after the last
+    /// row.</summary>
     /// <param name="wanted">The hashes of the series; null for all.</param>
     /// <param name="fromNs">The first time, included.</param>
     /// <param name="toNs">The last time, included.</param>
     /// <param name="from">What is before it is left out.</param>
     /// <param name="page">Empty.</param>
-    internal GroupCursor? ReadGroups(IReadOnlySet<long>? wanted, long fromNs, long toNs, GroupCursor from, GroupPage page)
+    internal GroupCursor? ReadGroups(
+        IReadOnlySet<long>? wanted, long fromNs, long toNs, GroupCursor from, GroupPage page)
     {
         foreach (var (key, series) in _series)
         {

@@ -7,7 +7,8 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>What a window of a shard comes to. A sum without values means that the window must be read again.</summary>
 internal readonly record struct WindowSum(long StartNs, DigestSum Sum);
 
-/// <summary>The sums of windows in the ordered store, from feature level 4, so that a start need not read the points.</summary>
+/// <summary>The sums of windows in the ordered store, from feature level 4, so that a start need not read the
+/// points.</summary>
 /// <remarks>
 /// W: the LSN of the seal that wrote them as u64, and the shards that have sums as u16. They count only while the store
 /// is at that LSN, so a seal that does not write them, as that of an older release, voids them. W, shard u16, and the
@@ -97,7 +98,8 @@ internal sealed class StoredSums
         }
     }
 
-    private static byte[] KeyOf(int shard, short run) => [Table, (byte)(shard >> 8), (byte)shard, (byte)(run >> 8), (byte)run];
+    private static byte[] KeyOf(int shard, short run) =>
+        [Table, (byte)(shard >> 8), (byte)shard, (byte)(run >> 8), (byte)run];
 
     private static (int Shard, short Run) PlaceOf(ReadOnlySpan<byte> key) =>
         (BinaryPrimitives.ReadUInt16BigEndian(key[1..]), BinaryPrimitives.ReadInt16BigEndian(key[3..]));

@@ -39,6 +39,7 @@ public sealed record TimeSeriesOptions
     /// <summary>A random number for a new log: records are clients' bytes, and must not pass for groups of it (<c>WalOptions.Salt</c>).</summary>
     public uint Salt { get; init; }
 
-    /// <summary>Whether the feature level allows a <see cref="Blocks.GroupBatch"/> and <see cref="StoredSums"/>. Any thread.</summary>
+    /// <summary>Whether the feature level allows a <see cref="Blocks.GroupBatch"/> and <see cref="StoredSums"/>. Any
+    /// thread.</summary>
     internal Func<bool> UsesGroups { get; init; } = static () => false;
 }

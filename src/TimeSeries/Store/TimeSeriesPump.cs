@@ -85,7 +85,8 @@ public sealed class TimeSeriesPump : IDisposable
         return _writer.PostAsync(post, Full, Closed);
     }
 
-    /// <summary>Hands copied groups over, see <see cref="TimeSeriesStore.MergeGroups"/>; otherwise as <see cref="WriteAsync"/>.</summary>
+    /// <summary>Hands copied groups over, see <see cref="TimeSeriesStore.MergeGroups"/>; otherwise as
+    /// <see cref="WriteAsync"/>.</summary>
     internal Task<WriteResult?> MergeGroupsAsync(VersionedPoints groups) =>
         _writer.PostAsync(new Post<WriteResult?>(groups.Points.Length, _ => _store.MergeGroups(groups)), Full, Closed);
 

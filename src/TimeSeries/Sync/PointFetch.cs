@@ -28,7 +28,8 @@ internal sealed class PointFetch
 
     /// <summary>Begins to fetch the groups of all series in a run.</summary>
     public void BeginRun(int shard, WindowRun run) =>
-        (_next, _owed) = (new ShardRequest.GetGroups(shard, run.FirstNs, run.LastNs, [], GroupCursor.First), run.Values);
+        (_next, _owed) =
+            (new ShardRequest.GetGroups(shard, run.FirstNs, run.LastNs, [], GroupCursor.First), run.Values);
 
     /// <summary>False if the answer does not fit the request.</summary>
     public bool Take(ShardRequest.GetPoints request, ShardAnswer.Points points)
@@ -44,7 +45,8 @@ internal sealed class PointFetch
         return true;
     }
 
-    /// <summary>False also if the side has lost points since its digests, as one does that is wiped meanwhile.</summary>
+    /// <summary>False also if the side has lost points since its digests, as one does that is wiped
+    /// meanwhile.</summary>
     public bool Take(ShardRequest.GetGroups request, ShardAnswer.Groups groups)
     {
         _owed = Math.Max(0, _owed - groups.Values);

@@ -59,10 +59,13 @@ public sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<ShardA
         if (request.Series.Count > ShardLimits.SeriesPerRequest)
         {
             return new GrpcStatus(
-                GrpcCode.InvalidArgument, $"{request.Series.Count} series are asked for: the limit is {ShardLimits.SeriesPerRequest}");
+                GrpcCode.InvalidArgument,
+                $"{request.Series.Count} series are asked for: the limit is {ShardLimits.SeriesPerRequest}");
         }
 
-        return await here(ShardMessages.Read(request), ended) is ShardAnswer.Groups groups ? ShardMessages.Write(groups) : Busy;
+        return await here(ShardMessages.Read(request), ended) is ShardAnswer.Groups groups
+            ? ShardMessages.Write(groups)
+            : Busy;
     }
 
     private static GrpcStatus Busy => new(GrpcCode.Unavailable, "points cannot be read now: try again");

@@ -13,7 +13,8 @@ namespace Trefoil.TimeSeries.Sync;
 /// <param name="placement">What puts points into shards: only where it is the same are shards, too.</param>
 public sealed class ShardClient(RpcClient calls, NodeId self, ShardPlacement placement)
 {
-    /// <summary>How long an answer may take: a node without stored sums reads all points of a shard before it knows their digest.</summary>
+    /// <summary>How long an answer may take: a node without stored sums reads all points of a shard before it knows
+    /// their digest.</summary>
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
     private readonly string _placement = PlacementCodec.Describe(placement);
@@ -35,7 +36,8 @@ public sealed class ShardClient(RpcClient calls, NodeId self, ShardPlacement pla
                 return Answer(peer, points.Status, points.IsOk ? ShardMessages.Read(points.Message) : null);
 
             case ShardRequest.GetGroups question:
-                var groups = await calls.CallAsync(peer, PointMethods.GetGroups, ShardMessages.Write(question), Within, ended);
+                var groups =
+                    await calls.CallAsync(peer, PointMethods.GetGroups, ShardMessages.Write(question), Within, ended);
                 return Answer(peer, groups.Status, groups.IsOk ? ShardMessages.Read(groups.Message) : null);
 
             case ShardRequest.StorePoints question:

@@ -36,7 +36,8 @@ public sealed class ShardComparisons(Prng random)
     /// <summary>Writes get to all owners that are there within this time. What is younger is not compared: it would differ everywhere, always.</summary>
     public static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
 
-    /// <summary>A comparison has so long for itself after each of its steps: what one owner gives need not come from the next one, too.</summary>
+    /// <summary>A comparison has so long for itself after each of its steps: what one owner gives need not come from
+    /// the next one, too.</summary>
     public static readonly TimeSpan Alone = TimeSpan.FromSeconds(10);
 
     /// <summary>While this node lacks a copy, a peer that has not answered yet is waited for no longer.</summary>
@@ -126,7 +127,8 @@ public sealed class ShardComparisons(Prng random)
     internal void Advance(ShardComparison comparison, TimeSpan now)
     {
         var (report, source) = (comparison.Session.Report, comparison.Pair.Node);
-        if (_running.Find(running => running.Session == comparison.Session) is not { } running || report.Failure is not null)
+        if (_running.Find(running => running.Session == comparison.Session) is not { } running
+            || report.Failure is not null)
         {
             return;
         }
@@ -234,7 +236,7 @@ public sealed class ShardComparisons(Prng random)
         var joining = map.Shards.Where(shard => shard.Joining.Contains(map.Self)).ToDictionary(shard => shard.Id);
         _refill.Follow(
             map.LocalShards.Select(shard => shard.Id).Concat(joining.Keys).Select(shard => (ulong)shard).ToHashSet(),
-            joining.Keys.Select(shard => (ulong)shard));
+            joining.Keys.Select(shard => (ulong)shard), shared.ContainsKey);
         foreach (var ended in _joining.Keys.Where(shard => !joining.ContainsKey(shard)).ToList())
         {
             _joining.Remove(ended);

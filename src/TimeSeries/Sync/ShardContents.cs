@@ -31,8 +31,10 @@ public sealed class ShardContents(TimeSeriesStore store, ShardPlacement placemen
     {
         var usesGroups = question.UsesGroups && store.UsesGroups;
         var page = parts.Where(part => part.Key >= question.From).Take(ShardLimits.PartsPerAnswer + 1).ToList();
-        var answered = page.Take(ShardLimits.PartsPerAnswer).Select(part => usesGroups ? part : part with { Count = 0 });
-        return new ShardAnswer.Digests([.. answered], IsAll: page.Count <= ShardLimits.PartsPerAnswer) { UsesGroups = usesGroups };
+        var answered =
+            page.Take(ShardLimits.PartsPerAnswer).Select(part => usesGroups ? part : part with { Count = 0 });
+        var isAll = page.Count <= ShardLimits.PartsPerAnswer;
+        return new ShardAnswer.Digests([.. answered], isAll) { UsesGroups = usesGroups };
     }
 
     /// <summary>No more than a window, whatever is asked for.</summary>
@@ -53,12 +55,14 @@ public sealed class ShardContents(TimeSeriesStore store, ShardPlacement placemen
     {
         if (question.Level == DigestLevel.Windows)
         {
-            return store.SumWindows(question.Shard, question.Through, ended).Select(window => PartOf(window.Key, window.Value));
+            return store.SumWindows(question.Shard, question.Through, ended)
+                .Select(window => PartOf(window.Key, window.Value));
         }
 
         if (question.Level == DigestLevel.Slices)
         {
-            return PartsOf(store.DigestSlices(question.Shard, ShardWindows.WindowOf(question.StartNs), question.Through, ended));
+            return PartsOf(
+                store.DigestSlices(question.Shard, ShardWindows.WindowOf(question.StartNs), question.Through, ended));
         }
 
         using var reader = store.ReadShard(question.Shard);
@@ -73,7 +77,8 @@ public sealed class ShardContents(TimeSeriesStore store, ShardPlacement placemen
     private ShardAnswer.Groups Read(ShardRequest.GetGroups question)
     {
         using var reader = store.ReadShard(question.Shard);
-        var (page, wanted) = (new GroupPage(ShardLimits.PointBytes), question.Series.Count == 0 ? null : question.Series.ToHashSet());
+        var (page, wanted) =
+            (new GroupPage(ShardLimits.PointBytes), question.Series.Count == 0 ? null : question.Series.ToHashSet());
         var next = reader.ReadGroups(wanted, question.FirstNs, question.LastNs, question.From, page);
         return new ShardAnswer.Groups(page.Batches(), page.Values, next);
     }

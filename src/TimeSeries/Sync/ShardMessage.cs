@@ -48,7 +48,8 @@ public abstract record ShardRequest
     /// <param name="Bits">It is 2^this ns long.</param>
     /// <param name="From">The first key that is wanted.</param>
     /// <param name="Through">Values with a higher version do not count: they may be on their way to one of the two.</param>
-    public sealed record GetDigests(DigestLevel Level, int Shard, long StartNs, int Bits, long From, ulong Through) : ShardRequest
+    public sealed record GetDigests(DigestLevel Level, int Shard, long StartNs, int Bits, long From, ulong Through)
+        : ShardRequest
     {
         /// <summary>The asker would copy groups, and wants the numbers of values.</summary>
         internal bool UsesGroups { get; init; }
@@ -65,9 +66,11 @@ public abstract record ShardRequest
     /// <param name="FromNs">Of the first of these only what is not earlier.</param>
     public sealed record GetPoints(int Shard, long StartNs, int Bits, IReadOnlyList<long> Series, long FromNs) : ShardRequest;
 
-    /// <summary>Compressed rows from one time to another, both included. Answered by <see cref="ShardAnswer.Groups"/>.</summary>
+    /// <summary>Compressed rows from one time to another, both included. Answered by
+    /// <see cref="ShardAnswer.Groups"/>.</summary>
     /// <remarks><c>Series</c> is empty for all, and has <see cref="ShardLimits.SeriesPerRequest"/> at most.</remarks>
-    internal sealed record GetGroups(int Shard, long FirstNs, long LastNs, IReadOnlyList<long> Series, GroupCursor From) : ShardRequest;
+    internal sealed record GetGroups(int Shard, long FirstNs, long LastNs, IReadOnlyList<long> Series, GroupCursor From)
+        : ShardRequest;
 
     /// <summary>Points to unite with. Answered by <see cref="ShardAnswer.Stored"/> once they are durable.</summary>
     public sealed record StorePoints(IReadOnlyList<VersionedPoints> Points) : ShardRequest;
@@ -89,7 +92,8 @@ public abstract record ShardAnswer
         internal bool UsesGroups { get; init; }
     }
 
-    /// <summary>A page of <see cref="Blocks.GroupBatch"/>es with so many values; <c>Next</c> is null after the last.</summary>
+    /// <summary>A page of <see cref="Blocks.GroupBatch"/>es with so many values; <c>Next</c> is null after the
+    /// last.</summary>
     internal sealed record Groups(IReadOnlyList<VersionedPoints> Batches, long Values, GroupCursor? Next) : ShardAnswer;
 
     /// <summary>Points of the first series of a request.</summary>

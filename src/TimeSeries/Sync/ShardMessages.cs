@@ -34,7 +34,8 @@ internal static class ShardMessages
     /// <summary>Null if there is no such level.</summary>
     public static ShardRequest.GetDigests? Read(GetDigestsRequest request) => request.Level > (uint)DigestLevel.Series
         ? null
-        : new ShardRequest.GetDigests((DigestLevel)request.Level, (int)request.Shard, request.StartNs, (int)request.Bits, request.From, request.Through)
+        : new ShardRequest.GetDigests((DigestLevel)request.Level, (int)request.Shard, request.StartNs,
+            (int)request.Bits, request.From, request.Through)
         {
             UsesGroups = request.UsesGroups,
             LastNs = request.HasLastNs ? request.LastNs : null,
@@ -56,7 +57,9 @@ internal static class ShardMessages
         {
             Count = i < answer.Counts.Count ? CountOf(answer.Counts[i]) : 0,
         });
-        return answer.Keys.Count != answer.Digests.Count ? null : new([.. parts], answer.IsAll) { UsesGroups = answer.UsesGroups };
+        return answer.Keys.Count != answer.Digests.Count
+            ? null
+            : new([.. parts], answer.IsAll) { UsesGroups = answer.UsesGroups };
     }
 
     public static GetGroupsRequest Write(ShardRequest.GetGroups request) => new()
@@ -69,7 +72,8 @@ internal static class ShardMessages
     };
 
     public static ShardRequest.GetGroups Read(GetGroupsRequest request) =>
-        new((int)request.Shard, request.FirstNs, request.LastNs, [.. request.Series], Read(request.From) ?? GroupCursor.First);
+        new((int)request.Shard, request.FirstNs, request.LastNs, [.. request.Series],
+            Read(request.From) ?? GroupCursor.First);
 
     public static GetGroupsResponse Write(ShardAnswer.Groups answer) => new()
     {

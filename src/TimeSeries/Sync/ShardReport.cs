@@ -5,10 +5,12 @@ namespace Trefoil.TimeSeries.Sync;
 /// <summary>What a <see cref="ShardSession"/> came to.</summary>
 public sealed class ShardReport
 {
-    /// <summary>Shards of which everything that was there has been brought, and their digests there. One without points is not among them.</summary>
+    /// <summary>Shards of which everything that was there has been brought, and their digests there. One without points
+    /// is not among them.</summary>
     public SortedDictionary<int, ulong> Complete { get; } = [];
 
-    /// <summary>Those of them that have points which the other side would not take, now or in an earlier session.</summary>
+    /// <summary>Those of them that have points which the other side would not take, now or in an earlier
+    /// session.</summary>
     public SortedSet<int> Refusing { get; } = [];
 
     /// <summary>Shards that were not equal.</summary>

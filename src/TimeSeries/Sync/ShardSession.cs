@@ -8,7 +8,8 @@ namespace Trefoil.TimeSeries.Sync;
 /// It goes down from shards to windows of time, slices and moments of these, and series; the points of those that differ are united with what is there, by their original versions. Ask
 /// what <see cref="Next"/> says, give the answer to <see cref="Handle"/>, until there is no next. It can be dropped at any moment: what was stored stays, and another session begins with
 /// what still differs. Nothing is taken away: the other way round is a session of the other node. One owner.
-/// Where both sides use groups, points travel compressed, and windows that are small or mostly missing are sent as a <see cref="WindowRun"/>.
+/// Where both sides use groups, points travel compressed, and windows that are small or mostly missing are sent as a
+/// <see cref="WindowRun"/>.
 /// </remarks>
 /// <param name="shards">Which; others are left alone.</param>
 /// <param name="from">Who has what is brought.</param>
@@ -61,8 +62,10 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
         {
             (_, ShardAnswer.Refused refused) => End(refused.Reason),
             (ShardRequest.GetDigests request, ShardAnswer.Digests digests) => Compare(asked.Side, request, digests),
-            (ShardRequest.GetPoints request, ShardAnswer.Points points) => _fetch.Take(request, points) && Hold(points.Batches, 0),
-            (ShardRequest.GetGroups request, ShardAnswer.Groups groups) => _fetch.Take(request, groups) && Hold(groups.Batches, groups.Values),
+            (ShardRequest.GetPoints request, ShardAnswer.Points points) =>
+                _fetch.Take(request, points) && Hold(points.Batches, 0),
+            (ShardRequest.GetGroups request, ShardAnswer.Groups groups) =>
+                _fetch.Take(request, groups) && Hold(groups.Batches, groups.Values),
             (ShardRequest.StorePoints, ShardAnswer.Stored stored) => Store(stored),
             _ => false,
         };
@@ -93,8 +96,10 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
 
             if (place.Level is { } level)
             {
-                var request = new ShardRequest.GetDigests(level, place.Shard, place.StartNs, place.Bits, place.From, through);
-                return new ShardStep(_there is null ? from : To, request with { UsesGroups = UsesGroups, LastNs = place.Run?.LastNs });
+                var request =
+                    new ShardRequest.GetDigests(level, place.Shard, place.StartNs, place.Bits, place.From, through);
+                return new ShardStep(
+                    _there is null ? from : To, request with { UsesGroups = UsesGroups, LastNs = place.Run?.LastNs });
             }
 
             Close(_open.Pop());
@@ -183,7 +188,8 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
         switch (parent.Level)
         {
             case DigestLevel.Shards:
-                pairs.Where(pair => shards.Contains((int)pair.There.Key)).ToList().ForEach(pair => OpenShard(pair, usesGroups));
+                pairs.Where(pair => shards.Contains((int)pair.There.Key)).ToList()
+                    .ForEach(pair => OpenShard(pair, usesGroups));
                 break;
 
             case DigestLevel.Windows:

@@ -57,7 +57,8 @@ public sealed class ShardSyncer : IAsyncDisposable
         SyncSurroundings surroundings, Prng random, TimeProvider time, Task after, Action<Exception> faulted, bool isWoken)
     {
         ArgumentNullException.ThrowIfNull(time);
-        (_surroundings, _comparisons) = (surroundings, new ShardComparisons(random) { UsesGroups = surroundings.UsesGroups });
+        (_surroundings, _comparisons) =
+            (surroundings, new ShardComparisons(random) { UsesGroups = surroundings.UsesGroups });
         _progress = _comparisons.Progress;
         _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted) { IsUrgent = () => _comparisons.IsLacking };
         _driver.Start(

@@ -67,11 +67,13 @@ public sealed class RefillTests
     }
 
     private static IEnumerable<string> PointBatches() => Enumerable.Range(0, Series * Rows)
-        .Select(n => $"m,host={n % Series} v={n % 97} {n / Series * StepNs}").Chunk(5000).Select(lines => string.Join('\n', lines));
+        .Select(n => $"m,host={n % Series} v={n % 97} {n / Series * StepNs}").Chunk(5000)
+            .Select(lines => string.Join('\n', lines));
 
     private static async Task WriteAsync(SeededNode node)
     {
-        await Eventually.See("the database", "200", () => node.QueryAsync("CREATE DATABASE d"), answer => answer.Status == 200, Deadline);
+        await Eventually.See("the database", "200", () => node.QueryAsync("CREATE DATABASE d"),
+            answer => answer.Status == 200, Deadline);
         foreach (var batch in PointBatches())
         {
             await PostAllAsync($"{node.Influx}/write?db=d&consistency=all", batch, 204);
@@ -79,7 +81,8 @@ public sealed class RefillTests
 
         Assert.Equal(200, (await node.QueryAsync("DELETE FROM m WHERE host = '7'")).Status);
         var claims = Enumerable.Range(0, Claims).Select(n =>
-            $$"""{"subject":"s/{{n % 1000}}","predicate":"p","object":{"type":"Text","value":"{{n}}"},"confidence":0.5,"sourceClass":1}""");
+            $$"""{"subject":"s/{{n % 1000}}","predicate":"p","object":{"type":"Text","value":"{{n}}"},"""
+            + "\"confidence\":0.5,\"sourceClass\":1}");
         foreach (var batch in claims.Chunk(5000))
         {
             await PostAllAsync($"{node.Api}/v1/assertions:batch?ack=all", string.Join('\n', batch), 200);

@@ -84,7 +84,8 @@ public sealed class AntiEntropyDriverTests
 
         Assert.Equal(expected, begun);
 
-        Func<Task> Begin() => ++begun == expected ? () => Task.FromResult(ended.TrySetResult()) : () => Task.CompletedTask;
+        Func<Task> Begin() =>
+            ++begun == expected ? () => Task.FromResult(ended.TrySetResult()) : () => Task.CompletedTask;
     }
 
     [Fact]

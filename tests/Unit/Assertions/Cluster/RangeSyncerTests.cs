@@ -47,15 +47,18 @@ public sealed class RangeSyncerTests
         await full.Pump.PostAsync([.. Enumerable.Range(0, 2000).Select(i => StoreWorld.Claim($"s/{i}", "p", "v", 1))]);
         full.Ranges.Follow(cluster.View.Map.Ranges);
         full.Ranges.Build();
-        var sides = new SyncSides(new SyncTurns(Member(1), clock), wiped.AnswerAsync, (_, request, _) => AskAsync(request))
+        var sides =
+            new SyncSides(new SyncTurns(Member(1), clock), wiped.AnswerAsync, (_, request, _) => AskAsync(request))
         {
             CopiesInBulk = () => true,
         };
-        await using var syncer = new RangeSyncer(cluster.View, wiped.Ranges, sides, new Prng(1), clock, (_, _, _) => { }, fault => throw fault);
+        await using var syncer = new RangeSyncer(
+            cluster.View, wiped.Ranges, sides, new Prng(1), clock, (_, _, _) => { }, fault => throw fault);
         Assert.NotNull(syncer.Progress);
 
         var ticks = 0;
-        await PassAsync("the copy is stuck", () => ++ticks > 100 && syncer.Progress?.Obstacle?.Contains("cut off") == true);
+        await PassAsync(
+            "the copy is stuck", () => ++ticks > 100 && syncer.Progress?.Obstacle?.Contains("cut off") == true);
         Assert.StartsWith("copying", syncer.Progress!.Step);
         Assert.False(cluster.View.AnswersAlone);
 

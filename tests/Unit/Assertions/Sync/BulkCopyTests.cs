@@ -42,7 +42,8 @@ public sealed class BulkCopyTests : IDisposable
 
         Assert.All(reports, report => Assert.True(report.IsEqual && ClaimRefill.HasAll(report)));
         Assert.DoesNotContain(_steps, step => step.Request is SyncRequest.GetSubtree { Level: > 0 });
-        Assert.InRange(_steps.Count(step => step.Side == SyncSide.Remote), 1, (3 * Map.Count) + (Records.Length / 2000));
+        Assert.InRange(
+            _steps.Count(step => step.Side == SyncSide.Remote), 1, (3 * Map.Count) + (Records.Length / 2000));
         Assert.Equal(Records.Length, reports.Sum(report => report.RecordsReceived));
         var bytes = Records.Sum(record => RecordCodec.Encode(record).Length);
         Assert.InRange(reports.Sum(report => report.BytesSent + report.BytesReceived), bytes, 1.1 * bytes);
@@ -107,7 +108,8 @@ public sealed class BulkCopyTests : IDisposable
         var set = new SetName(range.Id, range.Generation);
         for (var i = 0; i < 50; i++)
         {
-            byte[] from = [(byte)('r' + (i % 3)), .. Enumerable.Range(0, random.Below(4)).Select(_ => (byte)random.Below(256))];
+            byte[] from =
+                [(byte)('r' + (i % 3)), .. Enumerable.Range(0, random.Below(4)).Select(_ => (byte)random.Below(256))];
             var page = (SyncAnswer.Scanned)_full.Store.Answer(new SyncRequest.ScanRecords(set, from));
             _wiped.Store.Answer(new SyncRequest.StoreRecords(set, page.Records));
         }

@@ -9,7 +9,8 @@ using Xunit;
 
 namespace Trefoil.Unit.TimeSeries.Store;
 
-/// <summary>A start reads only the windows whose sums are not stored. Versions are ruined here so that a read shows.</summary>
+/// <summary>A start reads only the windows whose sums are not stored. Versions are ruined here so that a read
+/// shows.</summary>
 public sealed class StoredSumsTests : IDisposable
 {
     private const long Window = 1L << TimeSeriesStore.WindowBits;

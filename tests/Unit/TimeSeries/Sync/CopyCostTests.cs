@@ -36,7 +36,8 @@ public sealed class CopyCostTests : IDisposable
         var copy = new StoreSession(_short, _full).Finish(maxCalls: 1 + (2 * Placement.ShardCount));
 
         Assert.InRange(copy.Syncs, 1, 3 * Placement.ShardCount);
-        Assert.InRange(copy.Report.Bytes, 1, _full.Ordered.ApproximateBytes([BlockKeys.Table], [BlockKeys.VersionTable + 1]));
+        Assert.InRange(
+            copy.Report.Bytes, 1, _full.Ordered.ApproximateBytes([BlockKeys.Table], [BlockKeys.VersionTable + 1]));
         Assert.Equal((long)series * rows, copy.Report.Values);
         Assert.Equal(StoreSession.Digests(_full), StoreSession.Digests(_short));
         Assert.Equal(1, new StoreSession(_short, _full).Finish().Calls);
@@ -45,7 +46,8 @@ public sealed class CopyCostTests : IDisposable
     [Theory]
     [InlineData(300, 400, 1.1)] // sparse: the windows at both ends come whole
     [InlineData(1, 10, 1)] // dense: most of the window is there
-    public void A_node_that_missed_a_stretch_of_time_gets_little_more_than_that(int stepSeconds, int missed, double factor)
+    public void A_node_that_missed_a_stretch_of_time_gets_little_more_than_that(
+        int stepSeconds, int missed, double factor)
     {
         const int Series = 200, Rows = 2000;
         Write(_full, Series, Rows, stepSeconds * Second, (_, _) => true);
@@ -79,7 +81,8 @@ public sealed class CopyCostTests : IDisposable
         for (var version = 1ul << 60; copy.Step(); version++)
         {
             string[] points = [$"m,host=0 v=-1 {(Rows - 100_000) * (Second / 1000)}", $"m,host=0 v=-2 {Rows * Second}"];
-            Array.ForEach<SeriesWorld>(copy.Report.Values > 0 ? [_full, _short] : [], world => world.Merge(version, points));
+            Array.ForEach<SeriesWorld>(
+                copy.Report.Values > 0 ? [_full, _short] : [], world => world.Merge(version, points));
         }
 
         Assert.Equal((null, 4), (copy.Report.Failure, copy.Calls));

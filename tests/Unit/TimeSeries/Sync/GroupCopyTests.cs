@@ -20,7 +20,8 @@ public sealed class GroupCopyTests
 {
     private const long StepNs = 1L << 37; // 32 to a window
     private static readonly ShardPlacement One = new(new ShardingStrategy.BySeries(), 1);
-    private static readonly ShardPlacement[] Placements = [One, new(new ShardingStrategy.BySeries(), 3), new(new ShardingStrategy.ByTime(20 * StepNs), 3)];
+    private static readonly ShardPlacement[] Placements =
+        [One, new(new ShardingStrategy.BySeries(), 3), new(new ShardingStrategy.ByTime(20 * StepNs), 3)];
 
     [Fact]
     [Trait(Soak.Trait, "yes")]
@@ -47,7 +48,8 @@ public sealed class GroupCopyTests
         new StoreSession(receiver, source).Finish();
         receiver.Restart();
 
-        Assert.Equal((": 50=1", ": 5=3", ": 5=1"), (receiver.Read("m", "a"), receiver.Read("m", "b"), receiver.Read("n", "a")));
+        Assert.Equal(
+            (": 50=1", ": 5=3", ": 5=1"), (receiver.Read("m", "a"), receiver.Read("m", "b"), receiver.Read("n", "a")));
     }
 
     [Fact]
@@ -200,7 +202,8 @@ public sealed class GroupCopyTests
     private static VersionedPoints GroupsOf(SeriesWorld world, long firstNs, long lastNs)
     {
         var request = new ShardRequest.GetGroups(0, firstNs, lastNs, [], GroupCursor.First);
-        return ((ShardAnswer.Groups)new ShardContents(world.Store, One).Answer(request, CancellationToken.None)).Batches.Single();
+        return ((ShardAnswer.Groups)new ShardContents(world.Store, One).Answer(request, CancellationToken.None))
+            .Batches.Single();
     }
 
     private static bool Run(ulong seed, int operations, int maxPoints, int span)
@@ -243,12 +246,15 @@ public sealed class GroupCopyTests
         if (operation is Operation.Write write)
         {
             var points = write.Points.Select(point => point.Split(' '))
-                .Select(parts => $"{parts[0]} {parts[1]} {long.Parse(parts[2], CultureInfo.InvariantCulture) * stepNs}");
+                .Select(
+                    parts => $"{parts[0]} {parts[1]} {long.Parse(parts[2], CultureInfo.InvariantCulture) * stepNs}");
             world.Merge((ulong)ms << 16, [.. points]);
             return;
         }
 
-        operation = operation is Operation.Delete delete ? delete with { From = Scale(delete.From), To = Scale(delete.To) } : operation;
+        operation = operation is Operation.Delete delete
+            ? delete with { From = Scale(delete.From), To = Scale(delete.To) }
+            : operation;
         world.Store.Stage(SeriesWorld.ChangeOf(operation), SeriesWorld.At(ms));
         world.Store.Commit();
 

@@ -11,7 +11,8 @@ using Xunit;
 
 namespace Trefoil.Unit.TimeSeries.Sync;
 
-/// <summary>One store takes from another what it lacks. Counts the calls and bytes between them, and the syncs.</summary>
+/// <summary>One store takes from another what it lacks. Counts the calls and bytes between them, and the
+/// syncs.</summary>
 internal sealed class StoreSession(SeriesWorld here, SeriesWorld there)
 {
     private readonly ShardSession _session = new(
@@ -106,9 +107,9 @@ internal sealed class StoreSession(SeriesWorld here, SeriesWorld there)
         var isGroups = GroupBatch.Is(points.Points.Span);
         Assert.Equal(here.Store.UsesGroups && there.Store.UsesGroups, isGroups);
         var batch = new PointBatch();
-        var result = isGroups ? here.Store.MergeGroups(points)
-            : batch.TryLoad(points.Points.Span) ? here.Store.Merge(points.Database, points.Policy, batch, points.Version)
-            : null;
+        var result = batch.TryLoad(points.Points.Span)
+            ? here.Store.Merge(points.Database, points.Policy, batch, points.Version)
+            : here.Store.MergeGroups(points);
         here.Store.Commit();
         Syncs++;
         return Assert.IsType<WriteResult.Stored>(result).Refused;
