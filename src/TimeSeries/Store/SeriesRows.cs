@@ -24,6 +24,11 @@ internal sealed class SeriesRows(Generations generations, CursorPool cursors, ul
     public IEnumerable<RowSlice> Read(Series series, long fromNs, long toNs)
     {
         fromNs = Math.Max(fromNs, series.Measurement.Policy.CutoffNs);
+        if (series.Front?.EndsBefore(fromNs) == true)
+        {
+            yield break;
+        }
+
         var fresh = Fresh(series);
         var next = fresh.FirstAt(0, fromNs);
         foreach (var group in _groups.Between(series.Number, fromNs, toNs))
@@ -56,6 +61,10 @@ internal sealed class SeriesRows(Generations generations, CursorPool cursors, ul
             yield return new RowSlice(fresh, next, end);
         }
     }
+
+    /// <summary>The last time of what is sealed of a series; <see cref="long.MinValue"/> if nothing is.</summary>
+    public long LastSealedNs(Series series) =>
+        _groups.LastUpTo(series.Number, long.MaxValue) is { Rows: > 0 } last ? last.LastNs : long.MinValue;
 
     /// <summary>What the heads have of a series, and into <see cref="_deleted"/> what they took away.</summary>
     private RowGroup Fresh(Series series)

@@ -21,7 +21,8 @@ public sealed class ShardReader : IDisposable
 {
     private readonly StoreReader _reader;
     private readonly SeriesRows _rows;
-    private readonly List<(long Key, Series Series)> _series = [];
+    private readonly List<(long Key, Series Series)> _series = []; // in the order of their places
+    private List<(long Key, Series Series)>? _byKey;
 
     /// <param name="reader">Of this shard only; disposed with this.</param>
     internal ShardReader(StoreReader reader)
@@ -33,7 +34,7 @@ public sealed class ShardReader : IDisposable
             _series.AddRange(reader.Series(policy).Select(series => (PointHash.OfSeries(hash, series.Id), series)));
         }
 
-        _series.Sort((left, right) => left.Key != right.Key ? left.Key.CompareTo(right.Key) : left.Series.Number.CompareTo(right.Series.Number));
+        _series.Sort((left, right) => PlaceOf(left.Series).CompareTo(PlaceOf(right.Series)));
     }
 
     /// <summary>The record of the log up to which it is.</summary>
@@ -117,6 +118,40 @@ public sealed class ShardReader : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _reader.Dispose();
 
+    /// <summary>Fills a page with the rows from one time to another. Returns where to go on; null after the last
+    /// row.</summary>
+    /// <param name="wanted">The hashes of the series; null for all.</param>
+    /// <param name="fromNs">The first time, included.</param>
+    /// <param name="toNs">The last time, included.</param>
+    /// <param name="from">What is before it is left out.</param>
+    /// <param name="page">Empty.</param>
+    internal GroupCursor? ReadGroups(
+        IReadOnlySet<long>? wanted, long fromNs, long toNs, GroupCursor from, GroupPage page)
+    {
+        foreach (var (key, series) in _series)
+        {
+            var place = PlaceOf(series);
+            if (place < from.Series || wanted?.Contains(key) == false)
+            {
+                continue;
+            }
+
+            var firstNs = place == from.Series ? Math.Max(fromNs, from.TimeNs) : fromNs;
+            foreach (var (rows, start, end) in _rows.Read(series, firstNs, toNs))
+            {
+                for (var row = start; row < end; row = page.Add(series, rows, row, end))
+                {
+                    if (page.IsFull)
+                    {
+                        return new GroupCursor(place, rows.Times[row]);
+                    }
+                }
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>The same as <see cref="DigestTimes"/>, in no order, with what is needed to remember it.</summary>
     internal Dictionary<long, DigestSum> Sum(int bits, long fromNs, long toNs, ulong through, CancellationToken cancel)
     {
@@ -143,19 +178,23 @@ public sealed class ShardReader : IDisposable
         return sums;
     }
 
+    /// <summary>Orders series by policy, and within one as the ordered store does.</summary>
+    private static long PlaceOf(Series series) => ((long)series.Measurement.Policy.Number << 32) | (uint)series.Number;
+
     private List<Series> Find(long key)
     {
+        _byKey ??= [.. _series.OrderBy(each => each.Key)];
         var found = new List<Series>();
-        var (low, high) = (0, _series.Count);
+        var (low, high) = (0, _byKey.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = _series[middle].Key < key ? (middle + 1, high) : (low, middle);
+            (low, high) = _byKey[middle].Key < key ? (middle + 1, high) : (low, middle);
         }
 
-        for (; low < _series.Count && _series[low].Key == key; low++)
+        for (; low < _byKey.Count && _byKey[low].Key == key; low++)
         {
-            found.Add(_series[low].Series);
+            found.Add(_byKey[low].Series);
         }
 
         return found;

@@ -1,0 +1,71 @@
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.TimeSeries.Sync;
+
+/// <summary>Asks for the points of some series page by page: as batches, or as compressed groups.</summary>
+internal sealed class PointFetch
+{
+    private readonly List<long> _series = []; // that are left
+    private ShardRequest? _next;
+    private long _owed; // values that the side was seen to have, and has not sent yet
+
+    /// <summary>Null if all has been fetched.</summary>
+    public ShardRequest? Next => _next;
+
+    /// <summary>Begins to fetch batches, of a part of time that is 2^<paramref name="bits"/> ns long.</summary>
+    public void BeginPoints(int shard, long startNs, int bits, IEnumerable<long> series)
+    {
+        _series.AddRange(series);
+        Continue(new ShardRequest.GetPoints(shard, startNs, bits, [], long.MinValue));
+    }
+
+    /// <summary>Begins to fetch groups, from one time to another.</summary>
+    public void BeginGroups(int shard, long firstNs, long lastNs, IEnumerable<long> series)
+    {
+        _series.AddRange(series);
+        Continue(new ShardRequest.GetGroups(shard, firstNs, lastNs, [], GroupCursor.First));
+    }
+
+    /// <summary>Begins to fetch the groups of all series in a run.</summary>
+    public void BeginRun(int shard, WindowRun run) =>
+        (_next, _owed) =
+            (new ShardRequest.GetGroups(shard, run.FirstNs, run.LastNs, [], GroupCursor.First), run.Values);
+
+    /// <summary>False if the answer does not fit the request.</summary>
+    public bool Take(ShardRequest.GetPoints request, ShardAnswer.Points points)
+    {
+        var isStuck = points.Looked == 0 && points.NextNs <= request.FromNs;
+        if (points.Looked < 0 || points.Looked > request.Series.Count || isStuck)
+        {
+            return false;
+        }
+
+        _series.RemoveRange(0, points.Looked);
+        Continue(request with { FromNs = points.NextNs });
+        return true;
+    }
+
+    /// <summary>False also if the side has lost points since its digests, as one does that is wiped
+    /// meanwhile.</summary>
+    public bool Take(ShardRequest.GetGroups request, ShardAnswer.Groups groups)
+    {
+        _owed = Math.Max(0, _owed - groups.Values);
+        if (groups.Next is { } next)
+        {
+            _next = request with { From = next };
+            return next.IsAfter(request.From);
+        }
+
+        _series.RemoveRange(0, request.Series.Count);
+        Continue(request with { From = GroupCursor.First });
+        return _owed == 0;
+    }
+
+    private void Continue(ShardRequest request)
+    {
+        var series = _series[..Math.Min(_series.Count, ShardLimits.SeriesPerRequest)];
+        _next = series.Count == 0 ? null
+            : request is ShardRequest.GetGroups groups ? groups with { Series = series }
+            : (ShardRequest.GetPoints)request with { Series = series };
+    }
+}
