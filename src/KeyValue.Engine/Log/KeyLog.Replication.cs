@@ -70,26 +70,6 @@ internal sealed partial class KeyLog
         }
     }
 
-    /// <summary>What the shard last said that it needs of this log.</summary>
-    public LogNeeds Needs
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _needs;
-            }
-        }
-
-        set
-        {
-            lock (_gate)
-            {
-                _needs = value;
-            }
-        }
-    }
-
     public long BacklogBytes => _backlog?.Bytes ?? 0;
 
     /// <summary>The oldest LSN that <see cref="Read"/> can return; the next LSN if there is none.</summary>
@@ -252,6 +232,25 @@ internal sealed partial class KeyLog
         {
             Pinning?.Pin(transfer, _nextLsn);
             return (LastLsn, _history);
+        }
+    }
+
+    /// <summary>Takes in what the shard needs of this log.</summary>
+    public void Keep(LogNeeds needs)
+    {
+        lock (_gate)
+        {
+            _needs = needs;
+            Monitor.PulseAll(_gate);
+        }
+    }
+
+    /// <summary>Blocks for a while at most; true if the shard has acknowledged the records up to this LSN.</summary>
+    public bool AwaitAcknowledged(ulong lsn, TimeSpan timeout)
+    {
+        lock (_gate)
+        {
+            return _needs.Acknowledged >= lsn || (Monitor.Wait(_gate, timeout) && _needs.Acknowledged >= lsn);
         }
     }
 

@@ -179,15 +179,14 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
     /// <summary>False if it was cancelled meanwhile.</summary>
     private bool AwaitAcknowledged(ulong lsn)
     {
-        var looks = _mayWait && log.IsWritten ? Patience / LookEvery : 0;
-        for (; looks > 0 && log.Needs.Acknowledged < Math.Max(lsn, _covered); looks--)
+        var began = time.GetTimestamp();
+        while (_mayWait && log.IsWritten && time.GetElapsedTime(began) < Patience
+            && !log.AwaitAcknowledged(Math.Max(lsn, _covered), LookEvery))
         {
             if (IsCancelled())
             {
                 return false;
             }
-
-            Thread.Sleep(LookEvery);
         }
 
         return true;

@@ -118,7 +118,7 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
 
     void IRecoverableLog.Keep(LogNeeds needs)
     {
-        _log.Needs = needs;
+        _log.Keep(needs);
         if (needs.Connected >= _log.FirstLsn)
         {
             _stored.Forget();
