@@ -18,7 +18,7 @@ internal sealed class ClaimRefill
         Ranges.LacksSource = !joining.TrueForAll(
             range => range.Owners.Any(owner => owner.IsServing && map.Find(owner.Node) is { IsAlive: true }));
         Ranges.Follow(
-            owned.Select(range => range.Id).ToHashSet(), joining.Select(range => range.Id),
+            owned.Select(range => range.Id), joining.Select(range => range.Id),
             node => map.Find(node) is not null);
     }
 

@@ -15,7 +15,7 @@ internal sealed class RangeRefill(string model)
 
     private readonly SortedDictionary<ulong, (NodeId Source, long Items)> _behind = [];
     private readonly SortedDictionary<ulong, long> _missing = []; // items by range, since the refill began
-    private IReadOnlySet<ulong> _owned = new SortedSet<ulong>();
+    private SortedSet<ulong> _owned = [];
     private SortedSet<ulong> _joining = [];
     private RateMeter _rate = new();
     private long _items;
@@ -36,12 +36,12 @@ internal sealed class RangeRefill(string model)
     public bool LacksSource { get; set; }
 
     /// <summary>Takes in this node's ranges, those among them that it does not serve yet, and the members.</summary>
-    public void Follow(IReadOnlySet<ulong> owned, IEnumerable<ulong> joining, Func<NodeId, bool> isMember)
+    public void Follow(IEnumerable<ulong> owned, IEnumerable<ulong> joining, Func<NodeId, bool> isMember)
     {
-        (_owned, _joining) = (owned, [.. joining]);
+        (_owned, _joining) = ([.. owned], [.. joining]);
         foreach (var (range, (source, _)) in _behind.ToList())
         {
-            if (!owned.Contains(range) || !isMember(source))
+            if (!_owned.Contains(range) || !isMember(source))
             {
                 _behind.Remove(range);
             }

@@ -1,5 +1,4 @@
 using Trefoil.Primitives;
-using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Blocks;
 

@@ -235,7 +235,7 @@ public sealed class ShardComparisons(Prng random)
         more.ForEach(node => _plan.Hurry(node, now));
         var joining = map.Shards.Where(shard => shard.Joining.Contains(map.Self)).ToDictionary(shard => shard.Id);
         _refill.Follow(
-            map.LocalShards.Select(shard => shard.Id).Concat(joining.Keys).Select(shard => (ulong)shard).ToHashSet(),
+            map.LocalShards.Select(shard => shard.Id).Concat(joining.Keys).Select(shard => (ulong)shard),
             joining.Keys.Select(shard => (ulong)shard), shared.ContainsKey);
         foreach (var ended in _joining.Keys.Where(shard => !joining.ContainsKey(shard)).ToList())
         {

@@ -2,7 +2,6 @@ using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
-using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.TimeSeries.Store;
 using Xunit;
 
