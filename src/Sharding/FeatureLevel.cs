@@ -81,8 +81,8 @@ internal static class FeatureLevel
     /// <summary>The messages that rewind a replica's diverged log, and that stream a full copy of keys.</summary>
     public const int KeyRecovery = 4;
 
-    /// <summary>The calls that copy ranges in bulk, groups of points in the WAL, and the stored sums of
-    /// windows.</summary>
+    /// <summary>The calls that copy ranges in bulk, groups of points in the WAL, the stored sums of windows,
+    /// and the saved trees of claims.</summary>
     public const int RangeCopies = 4;
 
     /// <summary>The highest level that this build supports.</summary>

@@ -67,7 +67,7 @@ public sealed class AssertionStore : IDisposable
     {
         ArgumentNullException.ThrowIfNull(ordered);
         ArgumentNullException.ThrowIfNull(options);
-        var staged = new StagedRecords(ordered);
+        var staged = new StagedRecords(ordered, new RangeTrees(ordered, options.LeastSavedRecords));
         if (staged.Load() is var format and not StoreCounts.Format)
         {
             return new StoreOpenResult.Refused(format > StoreCounts.Format
@@ -77,6 +77,7 @@ public sealed class AssertionStore : IDisposable
                 + "with 'trefoil assert export', then start this version with an empty data directory and 'trefoil assert import' them.");
         }
 
+        staged.Ranges.Load();
         var flushed = ordered.AppliedLsn;
         var recovery = new StoreRecovery("ordered store", flushed, TryReplay);
         var log = recovery.Run(disk, directory, new() { SegmentBytes = options.SegmentBytes, Salt = options.Salt });
@@ -178,6 +179,7 @@ public sealed class AssertionStore : IDisposable
     public void Close()
     {
         Commit();
+        Ranges.Save();
         Flush();
         _wal.Seal(mark: 0);
         Dispose();

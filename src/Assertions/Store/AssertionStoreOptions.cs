@@ -18,6 +18,9 @@ public sealed record AssertionStoreOptions
     /// <summary>Records that replay applies in one batch.</summary>
     public int ReplayBatchBytes { get; init; } = 4 << 20;
 
+    /// <summary>From so many records on, the trees of the ranges are saved. A walk over fewer takes a moment.</summary>
+    internal long LeastSavedRecords { get; init; } = 50_000;
+
     /// <summary>A random number for a new log: records are clients' bytes, and must not pass for groups of it (<c>WalOptions.Salt</c>).</summary>
     public uint Salt { get; init; }
 }

@@ -9,7 +9,7 @@ namespace Trefoil.Assertions.Store;
 /// <summary>The next batch for the sorted store: records merged with stored ones, and their index entries.</summary>
 /// <remarks>Staged records affect later staging but are invisible to readers. The same records in the same order give
 /// the same batch, so replay is deterministic.</remarks>
-internal sealed class StagedRecords(IOrderedStore store)
+internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
 {
     private readonly RecordLookup _stored = new(store);
     private readonly Dictionary<AssertionId, KnownClaim> _claims = []; // these two are looked up, never walked
@@ -30,7 +30,7 @@ internal sealed class StagedRecords(IOrderedStore store)
     public StoreCounts Counts => Volatile.Read(ref _counts);
 
     /// <summary>The Merkle trees over this node's ranges, updated with every batch.</summary>
-    public RangeTrees Ranges { get; } = new(store);
+    public RangeTrees Ranges => ranges;
 
     public ContestedIndex Contested { get; } = new(store);
 

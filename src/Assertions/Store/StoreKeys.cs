@@ -17,7 +17,7 @@ namespace Trefoil.Assertions.Store;
 /// s subject 0 predicate 0 time(24) id(32)   → flags(1) body       the claims; names have no byte 0
 /// </code>
 /// A claim stands where it is read: those that compete are neighbours, and a lens reads them in one walk. c and s hold exactly the claims that have
-/// a body; c can be derived from s, a and i from s and r. <see cref="ContestedKeys"/> has w to z.
+/// a body; c can be derived from s, a and i from s and r. <see cref="Sync.SavedTrees"/> has t, and <see cref="ContestedKeys"/> w to z.
 /// </remarks>
 internal static class StoreKeys
 {
@@ -28,6 +28,7 @@ internal static class StoreKeys
     public const byte Meta = (byte)'m';
     public const byte Acts = (byte)'r';
     public const byte Subjects = (byte)'s';
+    public const byte Trees = (byte)'t';
 
     /// <summary>Bytes behind subject and predicate in a key of <see cref="Subjects"/>, their zero included.</summary>
     public const int SubjectTail = 1 + HybridTime.Size + AssertionId.Size;

@@ -1,4 +1,5 @@
 using Trefoil.Assertions.Model;
+using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 
 namespace Trefoil.Assertions.Sync;
@@ -33,11 +34,15 @@ internal sealed class RangeTree
 
     public TreeState State { get; set; }
 
+    /// <summary>The changes of leaves that are not saved yet; null unless the tree is among the <see cref="SavedTrees"/>.</summary>
+    public ByteWriter? Unsaved { get; set; }
+
     public RangeSize Size => new(Digests.Count, _bytes, Digests.Root, _sample.Middle() is { } middle ? new ReadOnlyMemory<byte>(middle) : default(ReadOnlyMemory<byte>?));
 
     public void Add(AssertionId id, SetDigest digest, ReadOnlySpan<byte> subject, int bytes)
     {
         Digests.Add(RecordDigests.LeafOf(id), digest);
+        Note(id, digest.Short);
         _bytes += bytes;
         _sample.Add(subject, bytes);
     }
@@ -45,6 +50,7 @@ internal sealed class RangeTree
     public void Remove(AssertionId id, SetDigest digest, int bytes)
     {
         Digests.Remove(RecordDigests.LeafOf(id), digest);
+        Note(id, 0 - digest.Short);
         _bytes -= bytes;
     }
 
@@ -52,6 +58,7 @@ internal sealed class RangeTree
     {
         Digests.Remove(RecordDigests.LeafOf(id), before);
         Digests.Add(RecordDigests.LeafOf(id), after);
+        Note(id, after.Short - before.Short);
     }
 
     public void Unite(RangeTree other)
@@ -59,5 +66,50 @@ internal sealed class RangeTree
         Digests.Unite(other.Digests);
         _sample.Unite(other._sample);
         _bytes += other._bytes;
+    }
+
+    /// <summary>Appends the whole tree, and begins to note its changes.</summary>
+    public void Write(ByteWriter writer)
+    {
+        Digests.WriteLeaves(Unsaved = new ByteWriter());
+        WriteChanges(writer);
+        _sample.Write(writer);
+        Unsaved = new ByteWriter();
+    }
+
+    /// <summary>Appends the totals, and the changes since the last call. The sample goes without them.</summary>
+    public void WriteChanges(ByteWriter writer)
+    {
+        writer.Raw(Digests.Root.ToArray());
+        writer.Varint((ulong)Digests.Count);
+        writer.Varint((ulong)_bytes);
+        writer.Bytes(Unsaved!.Written);
+        Unsaved.Clear();
+    }
+
+    /// <summary>Reads what <see cref="Write"/> wrote.</summary>
+    public static RangeTree Read(ref ByteReader reader)
+    {
+        var tree = new RangeTree { State = TreeState.Complete, Unsaved = new ByteWriter() };
+        tree.ReadChanges(ref reader);
+        tree._sample.Read(ref reader);
+        return tree;
+    }
+
+    /// <summary>Applies what <see cref="WriteChanges"/> wrote.</summary>
+    public void ReadChanges(ref ByteReader reader)
+    {
+        var root = new SetDigest(reader.UInt64(), reader.UInt64(), reader.UInt64(), reader.UInt64());
+        var count = (long)reader.Varint();
+        _bytes = (long)reader.Varint();
+        Digests.Restore(reader.Bytes(int.MaxValue), root, count);
+    }
+
+    private void Note(AssertionId id, ulong added)
+    {
+        if (Unsaved is { } unsaved)
+        {
+            DigestTree.WriteChange(unsaved, RecordDigests.LeafOf(id), added);
+        }
     }
 }

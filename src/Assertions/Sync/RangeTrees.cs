@@ -7,7 +7,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Sync;
 
-/// <summary>What this node holds of each range, as trees that peers compare with theirs: kept up by every commit, and rebuilt by a walk over the store.</summary>
+/// <summary>What this node holds of each range, as trees that peers compare with theirs: kept up by every commit, and saved with it or rebuilt by a walk.</summary>
 /// <remarks>
 /// Any thread may call it. <see cref="Follow"/> whenever the map of ranges changes, then <see cref="Build"/> on a thread that has time. A range has the records of all
 /// claims whose subject lies in it, acts on them included. Assertions without a body (redacted) have no subject any more: they are the set <see cref="Bodiless"/>, which all
@@ -22,7 +22,13 @@ public sealed class RangeTrees
     private Dictionary<ulong, RangeTree> _trees = []; // by id of the range; looked up, and walked only to count
     private MetaRange _map = MetaRange.None;
 
-    internal RangeTrees(IOrderedStore store) => _store = store;
+    internal RangeTrees(IOrderedStore store, long leastSavedRecords)
+    {
+        _store = store;
+        Saved = new SavedTrees(store, leastSavedRecords);
+    }
+
+    internal SavedTrees Saved { get; }
 
     /// <summary>The set that every node keeps: assertions without a body, and learned models.</summary>
     public static SetName Bodiless { get; } = new(0, 0);
@@ -74,6 +80,11 @@ public sealed class RangeTrees
                 trees.Add(range.Id, Present(range, map.ShardCount) ?? new RangeTree());
             }
 
+            if (trees.Count != _trees.Count || trees.Except(_trees).Any())
+            {
+                Saved.Void();
+            }
+
             (_trees, _map) = (trees, map);
         }
     }
@@ -105,6 +116,23 @@ public sealed class RangeTrees
         }
     }
 
+    /// <summary>Takes the saved trees, if they are of the store as it is. Call it before anything else.</summary>
+    internal void Load() => (_map, _trees) = Saved.Load() ?? (_map, _trees);
+
+    /// <summary>Saves trees that were built since the last commit.</summary>
+    internal void Save()
+    {
+        lock (_gate)
+        {
+            var batch = new OrderedBatch();
+            Saved.Save(batch, _store.AppliedLsn, _map, _trees);
+            if (batch.Count > 0)
+            {
+                _store.Write(batch);
+            }
+        }
+    }
+
     /// <summary>Writes a batch and counts what it changes, as one step for whoever takes a snapshot to build from.</summary>
     internal void Write(OrderedBatch batch, RecordChanges changes)
     {
@@ -116,9 +144,16 @@ public sealed class RangeTrees
                 return;
             }
 
-            Count(changes.Moved, present: false);
-            _store.Write(batch);
-            Count(changes.Moved, present: true);
+            var lsn = batch.AppliedLsn;
+            if (changes.Moved.Count > 0)
+            {
+                // These are read from the store, so the trees are saved in a batch of their own.
+                Count(changes.Moved, present: false);
+                _store.Write(batch);
+                Count(changes.Moved, present: true);
+                batch = new OrderedBatch();
+            }
+
             for (var i = 0; i < changes.Count; i++)
             {
                 var (before, after) = (changes.Before(i), changes.After(i));
@@ -133,6 +168,12 @@ public sealed class RangeTrees
                         tree.Change(after.Id, _digests.Of(before), _digests.Of(after));
                     }
                 }
+            }
+
+            Saved.Save(batch, lsn, _map, _trees);
+            if (batch.Count > 0)
+            {
+                _store.Write(batch);
             }
         }
     }

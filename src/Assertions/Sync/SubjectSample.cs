@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Assertions.Sync;
 
 /// <summary>Where the bytes of a range are: the subject at every n-th byte that came, n doubling when there are too many.</summary>
@@ -36,6 +38,23 @@ internal sealed class SubjectSample
         for (var i = 0; i < other._subjects.Count; i++)
         {
             Add(other._subjects[i], other._step);
+        }
+    }
+
+    public void Write(ByteWriter writer)
+    {
+        writer.Varint((ulong)_step);
+        writer.Varint((ulong)_subjects.Count);
+        _subjects.ForEach(subject => writer.Bytes(subject));
+    }
+
+    /// <summary>Fills an empty sample with what <see cref="Write"/> wrote.</summary>
+    public void Read(ref ByteReader reader)
+    {
+        _step = Math.Max(_step, (long)reader.Varint());
+        for (var count = reader.Count(Most); count > 0; count--)
+        {
+            _subjects.Add(reader.Bytes(int.MaxValue).ToArray());
         }
     }
 

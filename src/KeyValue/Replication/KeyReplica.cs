@@ -197,6 +197,7 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
     /// <inheritdoc/>
     public void Commit() => Guarded(() =>
     {
+        _incoming.Discard(); // Records have taken the place of a snapshot that was broken off.
         _log.CommitAll();
         return true;
     });

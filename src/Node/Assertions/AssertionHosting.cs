@@ -102,6 +102,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             // The nodes of a static cluster share no assertions.
             Level = () => FeatureLevel.Of(source.Topology, source is StaticClusterSource),
         };
+        recovered.Ranges.Saved.IsAllowed = () => FeatureLevel.Of(source.Topology) >= FeatureLevel.RangeCopies;
         _clock = clock;
         _calls = PeerCalls.NewClient(node);
         _records = new SyncClient(_calls);

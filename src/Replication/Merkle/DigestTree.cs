@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Replication.Merkle;
 
 /// <summary>A set as a tree over the first 16 bits of its items' positions: equal roots, equal sets; else the way down leads to what differs.</summary>
@@ -75,6 +77,39 @@ public sealed class DigestTree
         }
 
         return sums;
+    }
+
+    /// <summary>Appends the leaves that are not empty, as <see cref="WriteChange"/> does.</summary>
+    internal void WriteLeaves(ByteWriter writer)
+    {
+        foreach (var (at, page) in (_pages ?? []).Index())
+        {
+            for (var i = 0; i < page?.Length; i++)
+            {
+                WriteChange(writer, (ushort)((at * PageSize) + i), page[i]);
+            }
+        }
+    }
+
+    /// <summary>Appends what is added to a leaf, unless that is nothing.</summary>
+    internal static void WriteChange(ByteWriter writer, ushort leaf, ulong added)
+    {
+        if (added != 0)
+        {
+            writer.UInt16(leaf);
+            writer.UInt64(added);
+        }
+    }
+
+    /// <summary>Adds written changes to the leaves, and takes the root and the count that they lead to.</summary>
+    internal void Restore(ReadOnlySpan<byte> changes, SetDigest root, long count)
+    {
+        for (var reader = new ByteReader(changes); reader is { Remaining: > 0, Failed: false };)
+        {
+            Leaf(reader.UInt16()) += reader.UInt64();
+        }
+
+        (Root, Count) = (root, count);
     }
 
     /// <summary>Of leaves that are whole pages, or lie within one.</summary>

@@ -69,7 +69,14 @@ internal sealed class SimulatedClaims
     /// <exception cref="OracleViolation">A record that was acknowledged as durable is missing.</exception>
     public void Start()
     {
-        var options = new AssertionStoreOptions { SegmentBytes = 4000, TrimBytes = 2000, MaxUnflushedBytes = 12_000, Salt = (uint)_random.Next() };
+        var options = new AssertionStoreOptions
+        {
+            SegmentBytes = 4000,
+            TrimBytes = 2000,
+            MaxUnflushedBytes = 12_000,
+            LeastSavedRecords = 8,
+            Salt = (uint)_random.Next(),
+        };
         var opened = AssertionStore.Open(_world.Sabotage.ClaimDisk(_node, _node.Space.Limit(Disk)), Directory, _ordered, options);
         if (opened is not StoreOpenResult.Opened { Store: var store })
         {
@@ -77,6 +84,7 @@ internal sealed class SimulatedClaims
         }
 
         _store = store;
+        store.Ranges.Saved.IsAllowed = static () => true;
         using (var reader = store.Read())
         {
             if (_held.Find(record => !Has(reader, record)) is { } lost)

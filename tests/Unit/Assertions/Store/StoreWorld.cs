@@ -13,7 +13,7 @@ internal sealed class StoreWorld : IDisposable
     public const string LogDirectory = "wal/assertions";
 
     /// <summary>Small, so that tests meet every boundary.</summary>
-    public static readonly AssertionStoreOptions Small = new() { SegmentBytes = 2000, TrimBytes = 500, MaxUnflushedBytes = 6000, ReplayBatchBytes = 700 };
+    public static readonly AssertionStoreOptions Small = new() { SegmentBytes = 2000, TrimBytes = 500, MaxUnflushedBytes = 6000, ReplayBatchBytes = 700, LeastSavedRecords = 6 };
 
     public MemoryDisk Disk { get; } = new();
 

@@ -5,6 +5,7 @@ using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Storage;
+using Trefoil.Storage.Ordered;
 using Trefoil.Unit.Assertions.Store;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -29,6 +30,7 @@ public class RangeTreeTests
         world.Store.Follow(map);
         for (var i = 0; i < 40; i++)
         {
+            world.Store.Ranges.Saved.IsAllowed = () => seed % 4 > 0;
             var record = history.Next();
             model.Add(record);
             world.Store.Stage(record);
@@ -54,6 +56,70 @@ public class RangeTreeTests
         Assert.Equal(SyncWorld.Expected(model, map), SyncWorld.Actual(world.Store, map));
         return true;
     }).Check(Seeded.Config.WithMaxTest(Soak.Times(100, 10_000)));
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    public void A_start_needs_no_walk_once_the_feature_level_allows_saved_trees(bool isAllowed, bool crashes)
+    {
+        using var world = StoreWorld.Open();
+        var (random, model, map) = (new Prng(1), new RecordModel(), Maps[2]);
+        var history = new RecordHistory(random);
+        world.Store.Follow(map);
+        for (var round = 0; round < 20; round++)
+        {
+            world.Store.Ranges.Saved.IsAllowed = () => isAllowed;
+            foreach (var i in Enumerable.Range(0, 7))
+            {
+                Record[] records = [history.Next(), Claim($"a/{round}/{i}", "p", "v", i)];
+                Array.ForEach(records, record => model.Add(record));
+                world.Post(records);
+                if (i == 4)
+                {
+                    world.Store.Flush();
+                }
+            }
+
+            if (!crashes)
+            {
+                world.Store.Close();
+            }
+
+            world.Crash(random, CrashMode.LoseAll);
+            world.Start();
+            world.Store.Ranges.Follow(map);
+            Assert.Equal(!isAllowed, world.Store.Ranges.IsWaiting);
+            world.Store.Ranges.Build();
+            Assert.Equal(SyncWorld.Expected(model, map), SyncWorld.Actual(world.Store, map));
+        }
+
+        Assert.Contains(map.Ranges, range => world.Store.Ranges.SizeOf(range.Id)!.Middle is not null);
+        Assert.Equal(isAllowed, world.Ordered.Contains([StoreKeys.Trees, 0, 0, 0, 0, 0]));
+    }
+
+    [Fact]
+    public void Saved_trees_that_are_damaged_are_built_again()
+    {
+        using var world = StoreWorld.Open();
+        var model = new RecordModel();
+        world.Store.Follow(Maps[1]);
+        world.Store.Ranges.Saved.IsAllowed = () => true;
+        Record[] claims = [.. Enumerable.Range(0, 20).Select(i => Claim($"a/{i}", "p", "v", i))];
+        Array.ForEach(claims, claim => model.Add(claim));
+        world.Post(claims);
+        var batch = new OrderedBatch();
+        batch.Put([StoreKeys.Trees, 1, 0, 0, 0, 1], [1, 2, 3]);
+        world.Ordered.Write(batch);
+        world.Store.Flush();
+        world.Crash(new Prng(1), CrashMode.LoseAll);
+        world.Start();
+
+        world.Store.Ranges.Follow(Maps[1]);
+        Assert.True(world.Store.Ranges.IsWaiting);
+        world.Store.Ranges.Build();
+        Assert.Equal(SyncWorld.Expected(model, Maps[1]), SyncWorld.Actual(world.Store, Maps[1]));
+    }
 
     [Fact]
     public void What_is_committed_while_a_tree_is_built_is_counted_once()

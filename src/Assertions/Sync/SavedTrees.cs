@@ -1,0 +1,159 @@
+using System.Buffers.Binary;
+using Trefoil.Assertions.Store;
+using Trefoil.Primitives;
+using Trefoil.Sharding.Ranges;
+using Trefoil.Storage.Ordered;
+
+namespace Trefoil.Assertions.Sync;
+
+/// <summary>Keeps the trees in the ordered store, so that a start need not walk over all claims. One owner.</summary>
+/// <remarks>
+/// A checkpoint has all trees at one LSN, and each later batch adds a journal entry with its changes. They count only if
+/// the entries lead from the checkpoint to the store's LSN, so a batch without one voids them. Keys are t, a byte, and
+/// a number as u32. Each checkpoint numbers from 0 again and overwrites older keys.
+/// <code>
+/// t 0 0   → LSN, the map of ranges
+/// t 1 n   → the n-th tree: that of the bodiless records, then those of the map's ranges
+/// t 2 n   → the LSN before, the LSN after, and for each tree that changed its number and its changes
+/// </code>
+/// </remarks>
+/// <param name="store">Where they are kept.</param>
+/// <param name="leastRecords">A store with fewer records is walked instead.</param>
+internal sealed class SavedTrees(IOrderedStore store, long leastRecords)
+{
+    private const byte Head = 0, Tree = 1, Entry = 2;
+    private const int MostEntries = 1 << 16;
+
+    private readonly ByteWriter _value = new();
+    private RangeTree[] _trees = []; // of the checkpoint; none if there is none to continue
+    private ulong _checkpointLsn;
+    private ulong _lsn;
+    private uint _entries;
+
+    /// <summary>The feature level allows a checkpoint.</summary>
+    public Func<bool> IsAllowed { get; set; } = static () => false;
+
+    /// <summary>The saved map and its trees by range; null if they are not of the store as it is.</summary>
+    public (MetaRange Map, Dictionary<ulong, RangeTree> Trees)? Load()
+    {
+        var head = Get(Head, 0);
+        _lsn = _checkpointLsn = head.UInt64();
+        var map = RangeCodec.ReadMap(ref head);
+        var trees = new List<RangeTree>();
+        var isWhole = head.Ended && map.ShardCount > 0;
+        while (isWhole && trees.Count <= map.Count)
+        {
+            var reader = Get(Tree, (uint)trees.Count);
+            trees.Add(RangeTree.Read(ref reader));
+            isWhole = reader.Ended;
+        }
+
+        while (isWhole && _lsn < store.AppliedLsn)
+        {
+            isWhole = TryApplyNextEntry(trees);
+        }
+
+        _trees = isWhole && _lsn == store.AppliedLsn ? [.. trees] : [];
+        return _trees.Length == 0 ? null : (map, IdsOf(map).Zip(_trees).ToDictionary());
+    }
+
+    /// <summary>The trees have changed other than by a batch. The next <see cref="Save"/> makes a checkpoint.</summary>
+    public void Void()
+    {
+        Array.ForEach(_trees, tree => tree.Unsaved = null);
+        _trees = [];
+    }
+
+    /// <summary>Adds the trees, as of the LSN that a batch brings the store to, to that batch.</summary>
+    public void Save(OrderedBatch batch, ulong lsn, MetaRange map, Dictionary<ulong, RangeTree> trees)
+    {
+        // Each record takes an LSN. So the journal has at most a quarter of the changes that the store has seen.
+        var isJournalFull = _entries >= MostEntries || lsn - _checkpointLsn > Math.Max((ulong)leastRecords, lsn / 4);
+        if (_trees.Length > 0 && !isJournalFull)
+        {
+            AddEntry(batch, lsn);
+            return;
+        }
+
+        Void();
+        var isWorthIt = lsn >= (ulong)leastRecords && trees.Count > 0 && IsAllowed();
+        if (isWorthIt && trees.Values.All(tree => tree.State == TreeState.Complete))
+        {
+            _trees = [.. IdsOf(map).Select(id => trees[id])];
+            AddCheckpoint(batch, lsn, map);
+        }
+    }
+
+    private static IEnumerable<ulong> IdsOf(MetaRange map) =>
+        map.Ranges.Select(range => range.Id).Prepend(RangeTrees.Bodiless.Id);
+
+    private static byte[] KeyOf(byte part, uint number)
+    {
+        byte[] key = [StoreKeys.Trees, part, 0, 0, 0, 0];
+        BinaryPrimitives.WriteUInt32BigEndian(key.AsSpan(2), number);
+        return key;
+    }
+
+    /// <summary>A missing value is empty, which fails the first read.</summary>
+    private ByteReader Get(byte part, uint number)
+    {
+        _value.Clear();
+        store.TryGet(KeyOf(part, number), _value);
+        return new ByteReader(_value.Written);
+    }
+
+    private bool TryApplyNextEntry(List<RangeTree> trees)
+    {
+        var reader = Get(Entry, _entries++);
+        var (before, after) = (reader.UInt64(), reader.UInt64());
+        if (before != _lsn || after <= before)
+        {
+            return false;
+        }
+
+        _lsn = after;
+        while (reader is { Remaining: > 0, Failed: false })
+        {
+            trees[reader.Count(trees.Count - 1)].ReadChanges(ref reader);
+        }
+
+        return reader.Ended;
+    }
+
+    private void AddCheckpoint(OrderedBatch batch, ulong lsn, MetaRange map)
+    {
+        (_checkpointLsn, _lsn, _entries) = (lsn, lsn, 0);
+        _value.Clear();
+        _value.UInt64(lsn);
+        RangeCodec.Write(_value, map);
+        batch.Put(KeyOf(Head, 0), _value.Written);
+        foreach (var (number, tree) in _trees.Index())
+        {
+            _value.Clear();
+            tree.Write(_value);
+            batch.Put(KeyOf(Tree, (uint)number), _value.Written);
+        }
+    }
+
+    private void AddEntry(OrderedBatch batch, ulong lsn)
+    {
+        if (lsn == _lsn)
+        {
+            return;
+        }
+
+        _value.Clear();
+        _value.UInt64(_lsn);
+        _value.UInt64(_lsn = lsn);
+        for (var number = 0; number < _trees.Length; number++)
+        {
+            if (_trees[number].Unsaved is { Length: > 0 })
+            {
+                _value.Varint((ulong)number);
+                _trees[number].WriteChanges(_value);
+            }
+        }
+
+        batch.Put(KeyOf(Entry, _entries++), _value.Written);
+    }
+}
