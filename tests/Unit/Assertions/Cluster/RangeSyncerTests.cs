@@ -49,9 +49,9 @@ public sealed class RangeSyncerTests
         full.Ranges.Build();
         var sides =
             new SyncSides(new SyncTurns(Member(1), clock), wiped.AnswerAsync, (_, request, _) => AskAsync(request))
-        {
-            CopiesInBulk = () => true,
-        };
+            {
+                CopiesInBulk = () => true,
+            };
         await using var syncer = new RangeSyncer(
             cluster.View, wiped.Ranges, sides, new Prng(1), clock, (_, _, _) => { }, fault => throw fault);
         Assert.NotNull(syncer.Progress);

@@ -26,12 +26,17 @@ public class SyncMessageTests
         new PingResponse { NodeId = Short, AssertionCount = 300, ClockMs = 1_700_000_000_000, AcceptedThroughMs = 1_700_000_000_001 },
         new GetLeavesRequest { MaxLeaves = 300, RangeId = 7, Cursor = Short },
         new GetLeavesResponse { Leaves = { Short, Other }, Truncated = true },
-        new SubtreeRequest { RangeId = 7, Generation = 300, Level = 4, Nodes = { 1, 65_535 }, Beginner = Short },
+        new SubtreeRequest
+        {
+            RangeId = 7, Generation = 300, Level = 4, Nodes = { 1, 65_535 }, Beginner = Short, BeginnerRecords = 300,
+        },
         new SubtreeResponse { Root = Short, RecordCount = 300, Nodes = { new SubtreeNode { Sums = { 1, ulong.MaxValue } }, new SubtreeNode() } },
         new FetchRecordsRequest { RangeId = 7, Generation = 300, Leaves = { 1, 65_535 }, Digests = { 2, 3 }, MaxPages = 1 },
         new FetchRecordsResponse { Looked = 300, Records = { Short, Other } },
         new StoreRecordsRequest { Records = { Short, Other }, HintFor = Short },
         new StoreRecordsResponse { Accepted = 300, Errors = { new RecordError { Index = 2, Code = "c", Reason = "r" } }, Changed = 299 },
+        new ScanRecordsRequest { RangeId = 7, Generation = 300, From = Short },
+        new ScanRecordsResponse { Records = { Short, Other }, Next = Short },
     ];
 
     [Fact]
