@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Replication;
 internal sealed class IncomingSnapshot(IDisk disk, Action<string, Action> run) : IDisposable
 {
     /// <summary>The file is synced in the background after so many bytes, so that little is left to sync at the end.</summary>
-    private const int SyncEveryBytes = 16 << 20;
+    private const int SyncEveryBytes = 4 << 20;
 
     private IDiskFile? _file;
     private ulong _transfer;

@@ -32,12 +32,15 @@ public sealed class RefillTests
         await wiped.LogsAsync("records came");
         source.Dispose();
         wiped.Dispose();
-        await StartAsync(wiped);
+
+        // The new node may not be a voter yet, and then Raft has no majority without the source.
+        await StartAsync(source, wiped);
 
         await Eventually.See("the copy", "it serves all ranges", nodes[1].TopologyAsync, topology =>
             topology.Machines.Count == 3
             && topology.Ranges.Ranges.Concat(topology.TimeSeries.Ranges).All(range => range.Serving == 3), Deadline);
         await wiped.StopAsync();
+        source.Dispose();
         nodes[1].Dispose();
         await StartAsync(wiped);
         Assert.Contains($" {Claims} claims and", wiped.Log, StringComparison.Ordinal);

@@ -113,7 +113,8 @@ public sealed class ClusterCommandTests
     /// <summary>redis-cli and trefoil both find nothing wrong but that there are no replicas.</summary>
     private static async Task ChecksOutAsync(LocalCluster cluster)
     {
-        using var json = JsonDocument.Parse((await ClusterCommandAsync(cluster, "check", "-o", "json")).Ok().Output);
+        var check = await ClusterCommandAsync(cluster, "check", "--wait", "-o", "json");
+        using var json = JsonDocument.Parse(check.Ok().Output);
         Assert.Equal(["no-replica"], json.RootElement.GetProperty("findings").EnumerateArray()
             .Where(finding => finding.GetProperty("severity").GetString() != "note").Select(finding => finding.GetProperty("code").GetString()));
         Assert.Contains("[OK] All 16384 slots covered.", (await ClusterAsync("check", At(cluster, 1))).Ok().Output, StringComparison.Ordinal);
