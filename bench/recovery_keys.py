@@ -58,7 +58,8 @@ def info(host: Host, section: str = "replication") -> dict[str, str]:
     """The node's own, not that of the primary to which it would relay."""
     with suppress(OSError), Client(host, 2) as client:
         client.call("TREFOIL.LOCAL")
-        return {name: value for name, _, value in (line.partition(":") for line in client.call("INFO", section).split())}
+        lines = client.call("INFO", section).split()
+        return {name: value for name, _, value in (line.partition(":") for line in lines)}
     return {}
 
 
@@ -220,7 +221,8 @@ def valkey_sync(valkey: str, keys: int) -> float:
             began = time.monotonic()
             client.call("REPLICAOF", primary.address, str(RESP_PORT))
             wait("Valkey's sync", lambda: info(replica).get("master_link_status") == "up", LIMIT)
-            return time.monotonic() - began
+            seconds = time.monotonic() - began
+    return seconds
 
 
 def report(found: Row) -> str:
@@ -232,7 +234,8 @@ def report(found: Row) -> str:
 
 
 def run(program: str, valkey: str, scale: float, out: TextIO) -> list[Row]:
-    keys, rows = int(KEYS * scale), []
+    keys = int(KEYS * scale)
+    rows: list[Row] = []
 
     def show(*found: Row) -> None:
         rows.extend(found)

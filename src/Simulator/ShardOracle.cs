@@ -46,7 +46,7 @@ internal sealed class ShardOracle(Simulation world)
     {
         if (node.Replica.Shard is { Mode: not ReplicationMode.Asynchronous } shard && lsn != ulong.MaxValue && shard.Epoch == epoch)
         {
-            // // An epoch may first acknowledge records of an earlier one, so use the epoch that wrote the record.
+            // An epoch may first acknowledge records of an earlier one, so use the epoch that wrote the record.
             epoch = EpochAt(node.Keys.Replica.History, lsn);
             var key = (node.Replica.Cluster, shard.Id);
             var isOldNews = !node.Replica.Core.Status().Serving

@@ -10,9 +10,19 @@ public static class PlantedBugs
         new("rename-without-directory-fsync", "a file is renamed and its directory not synced", "disk of the control plane", "`Oracles`: a member knows that it is one", 10, 2) { Plant = _ => new DiskBugs.NoDirectorySync() },
         new("ballot-not-saved", "a vote leaves before it is on the disk", "disk of Raft", "`SimulatedNode`: a start refuses a log that is ahead of its ballot", 10, 1) { Plant = _ => new ConsensusBugs.BallotNotSaved() },
         new("vote-twice", "a vote is forgotten by a restart, and can be given twice in a term", "start of a process", "`ClusterHistory`: votes outlive a process", 10, 2) { Plant = _ => new ConsensusBugs.VotesAgain() },
-        new("refused-votes-count", "an election is won by refusals: a quorum less than a majority", "messages of Raft", "`ClusterHistory`: one vote per term, leader completeness", 30, 27) { Plant = _ => new ConsensusBugs.RefusedVotesCount() },
+        new("refused-votes-count", "an election is won by refusals: a quorum less than a majority",
+            "messages of Raft, in scenario `disks`", "`ClusterHistory`: one vote per term, leader completeness", 60, 2)
+        {
+            Plant = _ => new ConsensusBugs.RefusedVotesCount(),
+            Scenario = "disks",
+        },
         new("entries-not-saved", "entries are acknowledged and never written", "disk of Raft", "`ClusterHistory`: leader completeness", 10, 2) { Plant = _ => new ConsensusBugs.EntriesNotSaved() },
-        new("answer-before-write", "messages leave before what they acknowledge is written", "control driver", "`ClusterHistory`, `Oracles`: absorption", 10, 3) { Plant = _ => new ConsensusBugs.AnswersBeforeWriting() },
+        new("answer-before-write", "messages leave before what they acknowledge is written",
+            "control driver, in scenario `founding`", "`ClusterHistory`, `Oracles`: absorption", 80, 20)
+        {
+            Plant = _ => new ConsensusBugs.AnswersBeforeWriting(),
+            Scenario = "founding",
+        },
         new("old-term-by-counting", "a leader commits an entry of an earlier term because a majority holds it", "messages of Raft", "`ClusterHistory`: the commit index rises to an entry of the leader's term", 40, 11) { Plant = world => new ConsensusBugs.EarlierTermsByCounting(world) },
         new("offer-not-saved", "a node offers itself to a cluster and does not write it down", "disk of the control plane", "`Oracles`: absorption", 10, 1) { Plant = _ => new ControlBugs.OfferNotSaved() },
         new("member-id-again", "a join is given a Raft member id that was used before", "answer to a join", "`Oracles`: a member id is taken up once", 10, 1) { Plant = _ => new ControlBugs.MemberIdAgain() },
@@ -76,7 +86,7 @@ public static class PlantedBugs
         },
         new("hint-before-sync", "a member says that it keeps a write for another one, and its disk can still lose it",
             "disk of the hints, in scenario `ranges`",
-            "`SimulatedNode`: a start refuses the disk, or `SimulatedHints`", 40, 3)
+            "`SimulatedNode`: a start refuses the disk, or `SimulatedHints`", 40, 14)
         {
             Plant = _ => new RangeBugs.HintsNotSynced(),
             Scenario = "ranges",
@@ -143,26 +153,27 @@ public static class PlantedBugs
             Scenario = "partitions",
         },
         new("resend-unknown", "a relay resends input whose outcome is unknown", "relay, in scenario `relay`",
-            "`RegisterHistory`, `Collection`", 60, 2)
+            "`RegisterHistory`, `Collection`", 60, 1)
         {
             Plant = _ => new RelayBugs.ResendsUnknown(),
             Scenario = "relay",
         },
         new("rewind-too-far", "a diverged replica also drops a record that it shares with its primary",
-            "messages of replication, in scenario `partitions`", "`ShardOracle`: no acknowledged record is rewound", 30, 1)
+            "messages of replication, in scenario `partitions`",
+            "`ShardOracle`: no acknowledged record is rewound", 40, 10)
         {
             Plant = _ => new RecoveryBugs.RewindsTooFar(),
             Scenario = "partitions",
         },
         new("rewind-only-log", "a rewind cuts the log and leaves the keys as they are",
-            "log of a copy, in scenario `partitions`", "`CopyOracle`: copies at one record are equal", 30, 1)
+            "log of a copy, in scenario `partitions`", "`CopyOracle`: copies at one record are equal", 40, 10)
         {
             Plant = _ => new RecoveryBugs.RewindsOnlyTheLog(),
             Scenario = "partitions",
         },
         new("reads-unacknowledged", "a primary without a second copy serves records that were never acknowledged",
             "messages of replication, in scenario `standalone`",
-            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 30, 1)
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 43)
         {
             Plant = _ => new RecoveryBugs.AllIsAcknowledged(),
             Scenario = "standalone",
