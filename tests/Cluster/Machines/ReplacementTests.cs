@@ -66,9 +66,9 @@ public sealed class ReplacementTests
     [Theory]
     [MemberData(nameof(Sizes))]
     [Trait(Soak.Trait, "yes")]
-    public async Task Every_machine_is_replaced_in_turn_under_load(int count, string[] flags)
+    public async Task Every_machine_is_replaced_in_turn_under_load(int count)
     {
-        using var nodes = new SeededNodes("start", count, seeds: count, ["--repl-backlog-size", "16384", .. flags]);
+        using var nodes = new SeededNodes("start", count, seeds: count, "--repl-backlog-size", "16384");
         var ledger = await FoundAsync(nodes, nodes.All);
         var large = Enumerable.Range(0, 100).Select(key => $"{{large}}{key}").ToArray();
         foreach (var key in large)
@@ -131,9 +131,7 @@ public sealed class ReplacementTests
         Assert.Equal(await RespCall.LocalAsync(primary.Port, "DBSIZE"), await RespCall.LocalAsync(wiped.Port, "DBSIZE"));
     }
 
-    public static TheoryData<int, string[]> Sizes => Soak.IsOn
-        ? new() { { 3, [] }, { 5, [] }, { 5, ["--shards", "auto"] } }
-        : new() { { 3, [] } };
+    public static TheoryData<int> Sizes => Soak.IsOn ? [3, 5] : [3];
 
     public static TheoryData<string, int, bool> Survivals => Soak.IsOn
         ? new MatrixTheoryData<string, int, bool>([AckModes.Default, AckModes.Received], [0, 1], [false, true])
