@@ -11,6 +11,7 @@ public sealed partial class DirectoryLock : IDisposable
     private const string FileName = "LOCK";
     private const int Exclusive = 2;
     private const int NonBlocking = 4;
+    private const int Unlock = 8;
     private readonly SafeFileHandle _handle;
 
     private DirectoryLock(SafeFileHandle handle) => _handle = handle;
@@ -37,7 +38,16 @@ public sealed partial class DirectoryLock : IDisposable
     }
 
     /// <summary>Releases the lock.</summary>
-    public void Dispose() => _handle.Dispose();
+    public void Dispose()
+    {
+        // Closing is not enough: a child process shares the lock from its fork until its exec.
+        if (!OperatingSystem.IsWindows() && !_handle.IsClosed)
+        {
+            _ = Flock(_handle, Unlock);
+        }
+
+        _handle.Dispose();
+    }
 
     /// <summary>Opens by the system call: the runtime takes a flock of its own, with any FileShare, on what it opens to write.</summary>
     private static SafeFileHandle OpenUnlocked(string path)

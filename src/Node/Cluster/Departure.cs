@@ -28,9 +28,24 @@ internal sealed class Departure(ConsensusClusterSource source, ControlDriver con
         }
     }
 
+    /// <summary>A primary that was promoted a moment ago refuses a hand-over until it serves.</summary>
     private async Task HandOverAsync(IShardRole member)
     {
-        var (began, topology) = (time.GetTimestamp(), source.Topology);
+        var began = time.GetTimestamp();
+        await AskReplicasAsync(member, began);
+        while (CanHandOver(member.Id) && time.GetElapsedTime(began) < SuccessorPatience)
+        {
+            await Task.Delay(Poll, time);
+            await AskReplicasAsync(member, began);
+        }
+    }
+
+    private bool CanHandOver(NodeId member) =>
+        IsPrimary(member) && source.Topology.ShardOf(member)?.ReplicaSet.Any(IsOtherAndUp) == true;
+
+    private async Task AskReplicasAsync(IShardRole member, long began)
+    {
+        var topology = source.Topology;
         var replicas = topology.ShardOf(member.Id)?.ReplicaSet ?? [];
         foreach (var replica in replicas.OrderBy(node => PrimaryPreference.RankOf(topology, node)))
         {
