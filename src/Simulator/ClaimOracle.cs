@@ -32,6 +32,22 @@ internal sealed class ClaimOracle(Simulation world)
 
     public void Acknowledged(Record record, byte[] subject, IReadOnlyList<SimulatedNode> holders) => _acknowledged.Add((record, subject, holders));
 
+    /// <summary>Returns a check that a new owner has the acknowledged records that its source has now, and still then.</summary>
+    public Action BeginCopy(SimulatedNode source, SimulatedNode receiver, RangeDescriptor range, MetaRange map)
+    {
+        var life = source.Life;
+        var owed = _acknowledged.FindAll(each => source.Up && map.Find(each.Subject) == range && Has(source, each.Record));
+        return () =>
+        {
+            var lacking = owed.Select(each => each.Record).FirstOrDefault(record => !Has(receiver, record));
+            if (lacking is not null && source.Life == life)
+            {
+                throw new OracleViolation(
+                    $"n{receiver.Index} asks to serve {range} without {lacking.Key.Kind} of {lacking.Id}");
+            }
+        };
+    }
+
     /// <summary>Runs anti-entropy repair in a healed cluster until all owners agree.</summary>
     /// <exception cref="OracleViolation">They do not converge in time.</exception>
     public void AwaitAgreement(Func<IReadOnlyList<SimulatedNode>> members)

@@ -28,6 +28,9 @@ internal class Sabotage
 
     public virtual IDisk ClaimDisk(SimulatedNode node, IDisk disk) => disk;
 
+    /// <summary>Whether a node concludes that a repair has left it with all the claims of its peer.</summary>
+    public virtual bool HasClaims(SimulatedNode node, bool hasAll) => hasAll;
+
     public virtual IDisk PointDisk(SimulatedNode node, IDisk disk) => disk;
 
     /// <summary>If true, a point hint counts as the unreachable owner's copy at every consistency level.</summary>

@@ -29,6 +29,7 @@ public sealed class RangeSyncer : IAsyncDisposable
     private readonly RangeSizing _sizing;
     private readonly StrayRecords _strays;
     private readonly ClaimRefill _refill = new();
+    private readonly Dictionary<SetName, Task> _promotions = []; // under the gate
     private volatile CopyProgress? _progress;
     private ClusterMap? _planned; // the map that the plan was last updated from
     private bool _isRaised; // a watermark, since the last update
@@ -74,7 +75,7 @@ public sealed class RangeSyncer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _driver.DisposeAsync();
-        await Task.WhenAll(_counting, _resizing);
+        await Task.WhenAll([_counting, _resizing, .. _promotions.Values]);
     }
 
     private void Update(TimeSpan now, bool wasAbsent)
@@ -198,7 +199,7 @@ public sealed class RangeSyncer : IAsyncDisposable
 
         if (ClaimRefill.HasAll(report) && range?.IsServedBy(map.Self) == false && range.IsServedBy(peer.Id))
         {
-            await PromoteAsync(map.Self, range);
+            Promote(map.Self, new SetName(range.Id, range.Generation));
         }
 
         if (report.Failure is not null || report.RecordsReceived + report.RecordsSent > 0)
@@ -239,8 +240,26 @@ public sealed class RangeSyncer : IAsyncDisposable
     }
 
     /// <summary>New writes come here since it is an owner, older ones have just come: it has everything.</summary>
-    private Task<CommandResult?> PromoteAsync(NodeId self, RangeDescriptor range) => _cluster.ProposeAsync(
-        request => new TopologyCommand.RangeCaughtUp(request, range.Id, range.Generation, self), ProposalTimeout, CancellationToken.None);
+    /// <remarks>The proposal waits for a Raft leader, and the next range's copy does not wait for it.</remarks>
+    private void Promote(NodeId self, SetName range)
+    {
+        lock (_driver.Gate)
+        {
+            foreach (var ended in _promotions.Where(each => each.Value.IsCompleted).ToList())
+            {
+                _promotions.Remove(ended.Key);
+            }
+
+            if (!_promotions.ContainsKey(range))
+            {
+                _promotions[range] = Task.Run(() => _driver.GuardAsync(ProposeAsync));
+            }
+        }
+
+        Task ProposeAsync() => _cluster.ProposeAsync(
+            request => new TopologyCommand.RangeCaughtUp(request, range.Id, range.Generation, self),
+            Timeout.InfiniteTimeSpan, _driver.Stopping);
+    }
 
     private void Hurry(NodeId node)
     {

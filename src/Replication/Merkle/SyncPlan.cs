@@ -125,6 +125,15 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
         entry.IsWanted = false;
     }
 
+    /// <summary>The next comparison of a pair comes no sooner, if it is a routine one.</summary>
+    internal void Postpone(SyncPair pair, TimeSpan until)
+    {
+        if (_entries.TryGetValue(pair, out var entry) && entry.IsRoutine && entry.Due < until)
+        {
+            entry.Due = until;
+        }
+    }
+
     /// <summary>A node missed something, or all are to be compared now (<see cref="NodeId.None"/>).</summary>
     public void Hurry(NodeId node, TimeSpan now)
     {

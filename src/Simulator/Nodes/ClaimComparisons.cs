@@ -59,13 +59,19 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
             _underWay++;
             var range = map.Ranges.Find(pair.Set);
             var set = range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation);
+            var isCatchingUp = range?.IsServedBy(map.Self) == false && range.IsServedBy(pair.Node);
+            var source = isCatchingUp && map.Find(pair.Node) is { } peer ? world.NodeAt(peer.Rpc.Host) : null;
+            var check = source is null ? null : world.Claims.Oracle.BeginCopy(source, node, range!, map.Ranges);
             Compare(new SyncSession(set) { CopiesInBulk = CopiesInBulk }, map.Find(pair.Node), report =>
             {
                 _underWay--;
                 world.Note("claim", node.Index, -1, pair.Set, $"compared range {pair.Set}: {report}");
-                if (ClaimRefill.HasAll(report) && range?.IsServedBy(map.Self) == false && range.IsServedBy(pair.Node))
+                if (isCatchingUp && world.Sabotage.HasClaims(node, ClaimRefill.HasAll(report)))
                 {
-                    world.Workload.Propose(node, "RangeCaughtUp", id => new TopologyCommand.RangeCaughtUp(id, range.Id, range.Generation, map.Self));
+                    check?.Invoke();
+                    world.Workload.Propose(
+                        node, "RangeCaughtUp",
+                        id => new TopologyCommand.RangeCaughtUp(id, set.Id, set.Generation, map.Self));
                 }
 
                 _plan.End(pair, report.IsComplete, node.Clock.Now);

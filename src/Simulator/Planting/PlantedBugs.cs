@@ -178,6 +178,19 @@ public static class PlantedBugs
             Plant = _ => new RecoveryBugs.AllIsAcknowledged(),
             Scenario = "standalone",
         },
+        new("claim-copy-broken-off", "a new owner asks to serve a range although its copy broke off",
+            "driver of comparisons, in scenario `ranges`", "`ClaimOracle`: a new owner has what its source had", 20, 3)
+        {
+            Plant = _ => new RecoveryBugs.BrokenCopyCounts(),
+            Scenario = "ranges",
+        },
+        new("point-page-cut", "a page of a bulk copy lacks its last batch",
+            "answers to comparisons, in scenario `operations`",
+            "`PointOracle`: a shard is dropped once its owners have it", 10, 1)
+        {
+            Plant = _ => new RecoveryBugs.PageCutShort(),
+            Scenario = "operations",
+        },
         new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 14) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 

@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Effects;
 using Trefoil.Replication;
 using Trefoil.Simulator.Nodes;
+using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Simulator.Planting;
 
@@ -42,6 +43,19 @@ internal static class RecoveryBugs
 
             return input;
         }
+    }
+
+    /// <summary>A new owner asks to serve a range of claims although its copy broke off.</summary>
+    internal sealed class BrokenCopyCounts : Sabotage
+    {
+        public override bool HasClaims(SimulatedNode node, bool hasAll) => true;
+    }
+
+    /// <summary>A page of compressed points lacks its last batch, and counts as whole.</summary>
+    internal sealed class PageCutShort : Sabotage
+    {
+        public override ShardAnswer Compares(ShardRequest request, ShardAnswer answer) =>
+            answer is ShardAnswer.Groups groups ? groups with { Batches = [.. groups.Batches.SkipLast(1)] } : answer;
     }
 
     /// <summary>A replica takes all that its primary has written for acknowledged.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Trefoil.Primitives;
 
 namespace Trefoil.TimeSeries.Store;
@@ -21,24 +22,17 @@ public sealed class ShardReader : IDisposable
 {
     private readonly StoreReader _reader;
     private readonly SeriesRows _rows;
-    private readonly List<(long Key, Series Series)> _series = []; // in the order of their places
+    private List<(long Key, Series Series)>? _byPlace;
     private List<(long Key, Series Series)>? _byKey;
 
     /// <param name="reader">Of this shard only; disposed with this.</param>
-    internal ShardReader(StoreReader reader)
-    {
-        (_reader, _rows) = (reader, reader.Rows());
-        foreach (var policy in reader.Databases.SelectMany(database => database.Policies))
-        {
-            var hash = PointHash.OfPolicy(policy.Database.Name, policy.Settings.Name);
-            _series.AddRange(reader.Series(policy).Select(series => (PointHash.OfSeries(hash, series.Id), series)));
-        }
-
-        _series.Sort((left, right) => PlaceOf(left.Series).CompareTo(PlaceOf(right.Series)));
-    }
+    internal ShardReader(StoreReader reader) => (_reader, _rows) = (reader, reader.Rows());
 
     /// <summary>The record of the log up to which it is.</summary>
     internal ulong Lsn => _reader.Lsn;
+
+    /// <summary>Listed on first use: that visits every series, which a question about known sums does not need.</summary>
+    private List<(long Key, Series Series)> ByPlace => _byPlace ??= ListSeries();
 
     /// <summary>What points come to by time: parts of 2^<paramref name="bits"/> ns, each under its first nanosecond. Those without points are left out.</summary>
     /// <param name="bits">0..62.</param>
@@ -64,7 +58,7 @@ public sealed class ShardReader : IDisposable
     public SortedDictionary<long, ulong> DigestSeries(long fromNs, long toNs, ulong through)
     {
         var sums = new SortedDictionary<long, ulong>();
-        foreach (var (key, series) in _series)
+        foreach (var (key, series) in ByPlace)
         {
             var sum = new DigestSum();
             foreach (var slice in _rows.Read(series, fromNs, toNs))
@@ -128,7 +122,7 @@ public sealed class ShardReader : IDisposable
     internal GroupCursor? ReadGroups(
         IReadOnlySet<long>? wanted, long fromNs, long toNs, GroupCursor from, GroupPage page)
     {
-        foreach (var (key, series) in _series)
+        foreach (var (key, series) in ByPlace)
         {
             var place = PlaceOf(series);
             if (place < from.Series || wanted?.Contains(key) == false)
@@ -156,7 +150,7 @@ public sealed class ShardReader : IDisposable
     internal Dictionary<long, DigestSum> Sum(int bits, long fromNs, long toNs, ulong through, CancellationToken cancel)
     {
         var sums = new Dictionary<long, DigestSum>();
-        foreach (var (key, series) in _series)
+        foreach (var (key, series) in ByPlace)
         {
             cancel.ThrowIfCancellationRequested();
             foreach (var (rows, start, end) in _rows.Read(series, fromNs, toNs))
@@ -181,9 +175,23 @@ public sealed class ShardReader : IDisposable
     /// <summary>Orders series by policy, and within one as the ordered store does.</summary>
     private static long PlaceOf(Series series) => ((long)series.Measurement.Policy.Number << 32) | (uint)series.Number;
 
+    private List<(long Key, Series Series)> ListSeries()
+    {
+        var found = new List<(long Key, Series Series)>();
+        foreach (var policy in _reader.Databases.SelectMany(database => database.Policies))
+        {
+            var hash = PointHash.OfPolicy(policy.Database.Name, policy.Settings.Name);
+            found.AddRange(_reader.Series(policy).Select(series => (PointHash.OfSeries(hash, series.Id), series)));
+        }
+
+        long[] places = [.. found.Select(each => PlaceOf(each.Series))];
+        places.AsSpan().Sort(CollectionsMarshal.AsSpan(found));
+        return found;
+    }
+
     private List<Series> Find(long key)
     {
-        _byKey ??= [.. _series.OrderBy(each => each.Key)];
+        _byKey ??= [.. ByPlace.OrderBy(each => each.Key)];
         var found = new List<Series>();
         var (low, high) = (0, _byKey.Count);
         while (low < high)

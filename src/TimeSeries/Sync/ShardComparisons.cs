@@ -43,6 +43,10 @@ public sealed class ShardComparisons(Prng random)
     /// <summary>While this node lacks a copy, a peer that has not answered yet is waited for no longer.</summary>
     private static readonly TimeSpan FirstAnswer = TimeSpan.FromSeconds(1);
 
+    /// <summary>Comparing reads every series that was written to. With very many, routine ones are spaced out.</summary>
+    private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(10);
+
+    private const int RestPerWork = 20;
     private const ulong Taking = 0; // sets of the plan: each covers all shards that it is about
     private const ulong Giving = 1;
 
@@ -164,6 +168,12 @@ public sealed class ShardComparisons(Prng random)
         _plan.End(pair, isComplete, now);
         _running.RemoveAll(running => running.Session == comparison.Session);
         Assess();
+        if (pair.Set == Taking && !_refill.IsLacking && report.Batches == 0)
+        {
+            var rest = RestPerWork * (now - comparison.Began);
+            _plan.Postpone(pair, now + (rest < LongestRest ? rest : LongestRest));
+        }
+
         return !_shared.TryGetValue(pair.Node, out var shared) ? []
             : pair.Set == Taking ? [.. Taken(shared, pair.Node, report, isComplete, comparison.Began)]
             : [.. Gave(shared, pair.Node, report)];

@@ -40,7 +40,7 @@ internal sealed partial class LoopDisk : IAsyncDisposable
                 image.SetLength(Bytes);
             }
 
-            (await Tool.RunAsync("/usr/sbin/mkfs.ext4", "-q", "-E", "lazy_journal_init,nodiscard", disk._image)).Ok();
+            (await Tool.RunAsync("/usr/sbin/mkfs.ext4", "-qm0", "-E", "lazy_journal_init,nodiscard", disk._image)).Ok();
             var mount = await disk.MountAsync();
             Assert.SkipWhen(
                 Regex.IsMatch(mount.Error, "not permitted|permission denied", RegexOptions.IgnoreCase),
@@ -68,6 +68,16 @@ internal sealed partial class LoopDisk : IAsyncDisposable
                 File.Delete(image);
             }
         }
+    }
+
+    /// <summary>Takes all other space with a file that is never written, in place of that of an earlier call.</summary>
+    public void LeaveFree(long bytes)
+    {
+        Assert.True(IsMounted, $"{_path} is not this disk");
+        var ballast = Path.Combine(_path, "ballast");
+        File.Delete(ballast);
+        var size = Math.Max(0, new DriveInfo(_path).AvailableFreeSpace - bytes);
+        File.OpenHandle(ballast, FileMode.CreateNew, FileAccess.Write, preallocationSize: size).Dispose();
     }
 
     /// <summary>Every write blocks until <see cref="Thaw"/>, and its process cannot be killed meanwhile.</summary>

@@ -1,7 +1,9 @@
+using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
+using Trefoil.Cluster.Shards;
 using Xunit;
 using static Trefoil.Cluster.Machines.Health;
 using static Trefoil.Cluster.Managed.SeededNodes;
@@ -93,6 +95,65 @@ public sealed class ReplacementTests
 
         await AwaitWellAsync(nodes, ledger);
         Assert.Equal($"{large.Length}", await nodes[0].CallAsync(["EXISTS", .. large]));
+    }
+
+    [Theory]
+    [MemberData(nameof(Sizes))]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task Every_machine_of_a_sharded_cluster_is_replaced_in_turn_under_load(int count)
+    {
+        using var nodes =
+            new SeededNodes("start", count, seeds: count, "--shards", "auto", "--repl-backlog-size", "16384");
+        var ledger = await FoundAsync(nodes, nodes.All);
+        await nodes.AwaitEvenAsync();
+        await using var keys = new SpreadKeys(nodes.All);
+
+        await ledger.WriteDuringAsync(ReplaceAllAsync(), nodes.All);
+
+        await AwaitWellAsync(nodes, ledger);
+        await keys.VerifyAsync();
+
+        async Task ReplaceAllAsync()
+        {
+            foreach (var (index, machine) in nodes.All.Index())
+            {
+                await keys.AwaitWritesAsync();
+                machine.Destroy();
+                await StartAsync(machine);
+                (await nodes[(index + 1) % count].ClusterAsync("check", "--wait")).Ok();
+            }
+        }
+    }
+
+    [Fact]
+    [Interop]
+    public async Task A_sender_needs_no_room_on_its_disk_for_a_copy()
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3);
+        await using var first = await LoopDisk.CreateAsync(nodes[0].Data);
+        await using var second = await LoopDisk.CreateAsync(nodes[1].Data);
+        using var stoppedFirst = nodes[0];
+        using var stoppedSecond = nodes[1];
+        await FoundAsync(nodes, nodes.All);
+        await using var writer = await nodes[0].ConnectAsync();
+        foreach (var key in Enumerable.Range(0, 120))
+        {
+            var value = Convert.ToBase64String(RandomNumberGenerator.GetBytes(750_000));
+            Assert.Equal("OK", (await writer.SendAsync("SET", $"large{key}", value)).Text);
+        }
+
+        foreach (var (node, disk) in new[] { (nodes[0], first), (nodes[1], second) })
+        {
+            await Eventually.Equals("SAVE", "OK", () => RespCall.LocalAsync(node.Port, "SAVE"), Deadline);
+            disk.LeaveFree(90 << 20);
+        }
+
+        nodes[2].Destroy();
+        await StartAsync(nodes[2]);
+
+        (await nodes[0].ClusterAsync("check", "--wait")).Ok();
+        Assert.DoesNotContain(nodes.All, node => node.HasExited);
+        Assert.Equal(await nodes[0].CallAsync("DBSIZE"), await RespCall.LocalAsync(nodes[2].Port, "DBSIZE"));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Sharding;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Assertions.Store;
 using Trefoil.Unit.Sharding.Ranges;
@@ -75,5 +76,36 @@ public sealed class RangeSyncerTests
             clock.Advance(TimeSpan.FromMilliseconds(100));
             return isSo();
         }, TimeSpan.FromSeconds(60));
+    }
+
+    [Fact]
+    public async Task Ranges_are_copied_while_their_promotions_wait_for_a_raft_leader()
+    {
+        var (ranges, proposed) = (new RangeCluster(2, [2], [2], [2], [2], [2], [2]), 0);
+        foreach (var range in ranges.Map.Ranges.ToList())
+        {
+            ranges.Move(range.Id, 1, 2);
+        }
+
+        using var joining = LoneService.Open(TimeProvider.System, self: Member(1));
+        using var full = LoneService.Open(TimeProvider.System, self: Member(2));
+        using var cluster = new SilentCluster(joining, () => MapOf(ranges, 1), new FakeClock(), async (_, ended) =>
+        {
+            Interlocked.Increment(ref proposed);
+            await Task.Delay(Timeout.Infinite, ended);
+            return CommandResult.Ok;
+        });
+        await full.Pump.PostAsync([.. Enumerable.Range(0, 200).Select(i => StoreWorld.Claim($"s/{i}", "p", "v", 1))]);
+        full.Ranges.Follow(cluster.View.Map.Ranges);
+        full.Ranges.Build();
+        var sides = new SyncSides(
+            new SyncTurns(Member(1), TimeProvider.System), joining.AnswerAsync,
+            (_, request, _) => full.AnswerAsync(request));
+
+        await using var syncer = new RangeSyncer(
+            cluster.View, joining.Ranges, sides, new Prng(1), TimeProvider.System, (_, _, _) => { }, _ => { });
+
+        await Eventually.True("every range is proposed", () => Volatile.Read(ref proposed) == 6, TimeSpan.FromSeconds(60));
+        Assert.Equal(200, joining.Counts.Claims);
     }
 }

@@ -1,7 +1,9 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Sharding;
 
 namespace Trefoil.Unit.Assertions.Cluster;
 
@@ -13,10 +15,14 @@ internal sealed class SilentCluster : IDisposable
     /// <param name="service">What is stored on the node.</param>
     /// <param name="look">What it sees; asked again after <see cref="AssertionCluster.Changed"/>.</param>
     /// <param name="time">Null: the system's.</param>
-    public SilentCluster(AssertionService service, Func<ClusterMap> look, TimeProvider? time = null)
+    /// <param name="propose">Null: a proposal throws.</param>
+    public SilentCluster(
+        AssertionService service, Func<ClusterMap> look, TimeProvider? time = null,
+        Func<Func<RequestId, TopologyCommand>, CancellationToken, ValueTask<CommandResult>>? propose = null)
     {
         _calls = new RpcClient(new CallProof(""), time ?? TimeProvider.System);
-        var access = new ClusterAccess(_ => look(), (_, _) => throw new InvalidOperationException("nothing is agreed on here"), new SyncClient(_calls));
+        propose ??= (_, _) => throw new InvalidOperationException("nothing is agreed on here");
+        var access = new ClusterAccess(_ => look(), propose, new SyncClient(_calls));
         View = new AssertionCluster(service, access, time ?? TimeProvider.System);
     }
 

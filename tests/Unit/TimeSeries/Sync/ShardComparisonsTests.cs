@@ -33,6 +33,26 @@ public sealed class ShardComparisonsTests
     }
 
     [Fact]
+    public void A_routine_comparison_that_took_long_is_repeated_later_unless_it_is_asked_for()
+    {
+        Write(1, 3);
+        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 3]));
+        node.Follow(map, _now);
+        var slow = node.Begin(_now, Clock)!;
+        while (slow.Session.Next() is { } step)
+        {
+            slow.Session.Handle(_nodes[step.Side == SyncSide.Local ? 3 : 1].Answer(step.Request));
+        }
+
+        _now += TimeSpan.FromSeconds(10);
+        node.End(slow, _now);
+
+        Assert.Null(node.Begin(_now + TimeSpan.FromSeconds(199), Clock));
+        node.CompareAll(_now);
+        Assert.NotNull(node.Begin(_now, Clock));
+    }
+
+    [Fact]
     public void An_owner_that_others_do_not_answer_has_caught_up_with_what_there_is()
     {
         _dead.UnionWith([1, 2]);
