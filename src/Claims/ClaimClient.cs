@@ -12,11 +12,13 @@ public sealed class ClaimClient : IDisposable
     private const int BatchChars = 1 << 20;
     private const int SigningAttempts = 4;
 
+    private const int DefaultPort = 18180;
+
     private readonly HttpClient _http;
     private readonly ClaimClientOptions _options;
 
     /// <summary>Connects when it is first used.</summary>
-    /// <param name="addresses">URLs of nodes or gateways, such as <c>http://localhost:18180</c>.</param>
+    /// <param name="addresses">Nodes or gateways, such as <c>localhost:18180</c> or <c>https://a:18180</c>.</param>
     /// <param name="options">Null for the defaults.</param>
     public ClaimClient(IEnumerable<string> addresses, ClaimClientOptions? options = null)
     {
@@ -156,10 +158,18 @@ public sealed class ClaimClient : IDisposable
     internal Task<JsonElement> CallAsync(string target, string? body, CancellationToken cancellation) =>
         Link.SendAsync(target, body is null ? null : new(Encoding.UTF8.GetBytes(body)), Parse, cancellation);
 
-    private static Uri UrlOf(string address) =>
-        Uri.TryCreate(address, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" }
-            ? url
-            : throw new ArgumentException("an address must be a URL without a login, such as http://localhost:18180");
+    private static Uri UrlOf(string address)
+    {
+        var hasScheme = address.Contains("://", StringComparison.Ordinal);
+        var isUrl = Uri.TryCreate(hasScheme ? address : $"http://{address}", UriKind.Absolute, out var url);
+        if (!isUrl || url is not { Scheme: "http" or "https", UserInfo: "" })
+        {
+            throw new ArgumentException("an address must be a host or a URL without a login, such as localhost:18180");
+        }
+
+        var hasPort = address.LastIndexOf(':') > address.LastIndexOf(']');
+        return hasScheme || hasPort ? url : new UriBuilder(url) { Port = DefaultPort }.Uri;
+    }
 
     private static JsonElement Parse(byte[] json)
     {

@@ -39,12 +39,21 @@ def parse_token(token: str | None) -> tuple[int, int, str]:
     return (int(parts[0]), int(parts[1]), parts[2]) if len(parts) == 3 else (0, 0, "")
 
 
+def url_of(address: str) -> str:
+    """A host without a scheme speaks HTTP, on the default port if it names none."""
+    if "://" in address:
+        return address
+    has_port = address.rfind(":") > address.rfind("]")
+    return f"http://{address}" if has_port else f"http://{address}:18180"
+
+
 class NodeLink:
     def __init__(self, addresses: Sequence[str], headers: dict[str, str], timeout: float,
                  context: ssl.SSLContext | None) -> None:
-        self.urls = [urlsplit(address.rstrip("/")) for address in addresses]
-        if not self.urls or any(url.scheme not in ("http", "https") or url.username is not None for url in self.urls):
-            raise ValueError("addresses must be a list of URLs without a login, such as ['http://localhost:18180']")
+        self.urls = [urlsplit(url_of(address.rstrip("/"))) for address in addresses]
+        are_valid = all(url.scheme in ("http", "https") and url.hostname and url.username is None for url in self.urls)
+        if not self.urls or isinstance(addresses, str) or not are_valid:
+            raise ValueError("addresses must be a list of hosts or URLs without a login, such as ['localhost:18180']")
         if not timeout > 0:
             raise ValueError(f"timeout must be a positive number of seconds, not {timeout}")
         self.headers, self.timeout, self.context = headers, timeout, context

@@ -34,6 +34,14 @@ export interface Call<T> {
   read: (response: Response, abort: () => void) => Promise<T> | T;
 }
 
+/** A host without a scheme speaks HTTP, on the default port if it names none. */
+function urlOf(typed: string): string {
+  const address = typed.replace(/\/+$/, "");
+  if (address.includes("://")) return address;
+  const hasPort = address.lastIndexOf(":") > address.lastIndexOf("]");
+  return hasPort ? `http://${address}` : `http://${address}:18180`;
+}
+
 /** Sends a request to the address that answered last, and after a failure to the next. */
 export class NodeLink {
   session?: string;
@@ -46,8 +54,8 @@ export class NodeLink {
     private readonly send: typeof fetch,
   ) {
     if (!Array.isArray(addresses) || addresses.length === 0
-      || !addresses.every((each) => /^https?:\/\/[^@]+$/.test(each))) {
-      throw new RangeError("addresses must be an array of URLs without a login, such as ['http://localhost:18180']");
+      || !addresses.every((each) => typeof each === "string" && /^https?:\/\/[^@:][^@]*$/.test(urlOf(each)))) {
+      throw new RangeError("addresses must be an array of hosts or URLs without a login, such as ['localhost:18180']");
     }
     if (!(timeout > 0)) throw new RangeError(`timeout must be a positive number of milliseconds, not ${timeout}`);
   }
@@ -58,7 +66,7 @@ export class NodeLink {
     for (let count = 1; ; count++) {
       const index = (first + count - 1) % length;
       try {
-        const result = await this.#attempt(this.addresses[index]!.replace(/\/+$/, ""), call);
+        const result = await this.#attempt(urlOf(this.addresses[index]!), call);
         this.#current = index;
         return result;
       } catch (error) {

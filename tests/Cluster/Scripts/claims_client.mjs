@@ -44,7 +44,7 @@ for (const { kind, id, value, state, signedAt, signature } of vectors.acts) {
 }
 
 assert.throws(() => new ClaimClient(urls, { user: "ann" }), /needs a password/);
-const anonymous = new ClaimClient(urls, { timeout: 90_000 });
+const anonymous = new ClaimClient(urls.map((url) => url.replace("http://", "")), { timeout: 90_000 });
 const claims =
   Array.from({ length: 1100 }, (_, at) => ({ subject: `js/${at >> 1}`, predicate: "is", value: at, confidence: 1 }));
 assert.deepEqual((await anonymous.putAll(claims)).map((receipt) => receipt.id), claims.map(computeId));

@@ -33,7 +33,7 @@ for act in vectors["acts"]:
 
 with raises(ValueError, "needs a password"):
     ClaimClient(urls, user="ann")
-with ClaimClient(urls, timeout=90) as anonymous:
+with ClaimClient([url.removeprefix("http://") for url in urls], timeout=90) as anonymous:
     claims = [Claim(f"py/{at // 2}", "is", float(at), 1) for at in range(1100)]
     receipts = anonymous.put_all(claims)
     assert (len(receipts), receipts[-1].id) == (1100, claims[-1].compute_id())

@@ -82,6 +82,21 @@ public sealed class RetryTests
         Assert.Equal((0, "unreachable"), (error.Status, error.Code));
     }
 
+    [Theory]
+    [InlineData("a", "http://a:18180/")]
+    [InlineData("a:80", "http://a/")]
+    [InlineData("[::1]", "http://[::1]:18180/")]
+    [InlineData("https://a", "https://a/")]
+    public async Task An_address_needs_neither_scheme_nor_port(string typed, string root)
+    {
+        using var nodes = new Script("400 {}");
+        using var client = new ClaimClient([typed], new() { Handler = nodes });
+
+        await Assert.ThrowsAsync<ClaimException>(() => client.PutAsync(Sky, Token));
+
+        Assert.Equal(root, new Uri(nodes.Last!, "/").ToString());
+    }
+
     [Fact]
     public void A_user_without_a_password_is_refused() => Assert.Contains(
         "needs a Password",
@@ -105,6 +120,8 @@ public sealed class RetryTests
     {
         public List<string> Hosts { get; } = [];
 
+        public Uri? Last { get; private set; }
+
         public List<string> Bodies { get; } = [];
 
         public ClaimClient Client(TimeSpan? timeout = null) => new(
@@ -116,6 +133,7 @@ public sealed class RetryTests
         {
             var answer = answers[Math.Min(Hosts.Count, answers.Length - 1)];
             Hosts.Add(request.RequestUri!.Host);
+            Last = request.RequestUri;
             Bodies.Add(request.Content is { } content ? await content.ReadAsStringAsync(ended) : "");
             await (answer == "hang" ? new TaskCompletionSource().Task.WaitAsync(ended) : Task.CompletedTask);
             return answer == "refuse" ? throw new HttpRequestException("refused")
