@@ -31,7 +31,10 @@ internal static unsafe partial class Descriptors
     public static bool Admits(nint descriptor) => descriptor < Limit - Reserve;
 
     /// <summary>Whether a connection may be opened on a client's behalf. Those get a quarter of the reserve.</summary>
-    public static bool MayConnect() => LowestFree() < Limit - (Reserve / 4 * 3);
+    public static bool MayConnect() => AdmitsSpare(LowestFree());
+
+    /// <summary>Whether a connection beyond the limit of clients, or on a client's behalf, may keep this one.</summary>
+    public static bool AdmitsSpare(nint descriptor) => descriptor < Limit - (Reserve / 4 * 3);
 
     /// <summary>The warning for a client limit that does not fit.</summary>
     public static string Lowered(string setting, long asked, long allowed) =>

@@ -43,6 +43,9 @@ internal class ConnectionRoute
     /// <summary>The client expects a standalone Redis server, so it must never be redirected.</summary>
     public bool IsAtPrimary => _state is RouteState.Direct or RouteState.Incoming;
 
+    /// <summary>Refuses the connection unless it soon opens as peers and <c>trefoil cluster</c> do.</summary>
+    public virtual void ReserveForOperators(Action refused) { }
+
     public virtual void Sent(int bytes) { }
 
     public virtual void Close() { }

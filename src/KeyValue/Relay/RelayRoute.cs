@@ -14,6 +14,7 @@ internal sealed class RelayRoute(
     /// <summary>How long a preamble waits on a node that may be about to learn that it is the primary.</summary>
     private static readonly TimeSpan PreambleWait = TimeSpan.FromSeconds(1);
 
+    private SpareSeat? _spare; // until the first command shows who has connected
     private CancellationTokenSource? _closed;
     private PrimarySearch? _search;
     private volatile RelayLink? _link;
@@ -26,7 +27,7 @@ internal sealed class RelayRoute(
     private int _term;
 
     /// <summary>Whether the route must run when woken, even without new input.</summary>
-    public bool WantsTurn => _link?.Ended.IsCompleted ?? (!_isReleased && IsMisplaced);
+    public bool WantsTurn => _spare?.IsLate ?? _link?.Ended.IsCompleted ?? (!_isReleased && IsMisplaced);
 
     /// <summary>Input from before the last move; null once it is used up.</summary>
     public Backlog? Backlog { get; set; }
@@ -70,7 +71,13 @@ internal sealed class RelayRoute(
 
     public override void Sent(int bytes) => _link?.Sent(bytes);
 
-    public override void Close() => _closed?.Cancel();
+    public override void ReserveForOperators(Action refused) => _spare = new(time, () => client.Wake(), refused);
+
+    public override void Close()
+    {
+        _spare?.Dispose();
+        _closed?.Cancel();
+    }
 
     public override void Sweep(bool isOverdue)
     {
@@ -117,6 +124,22 @@ internal sealed class RelayRoute(
 
     private LoopState? Open(byte[] buffer, ref int start, int end)
     {
+        var opening = FirstCommand.Read(buffer.AsSpan(start, end - start));
+        if (_spare is { } spare)
+        {
+            if (opening == Opening.Unknown && !spare.IsLate)
+            {
+                return LoopState.Hungry;
+            }
+
+            _spare = null;
+            if (!spare.Decide(opening))
+            {
+                start = end;
+                return Refuse("ERR max number of clients reached");
+            }
+        }
+
         if (watch.DataPort != 0 && client.LocalPort == watch.DataPort
             && watch.View is { IsStandalone: true, IsReplica: true })
         {
@@ -124,7 +147,7 @@ internal sealed class RelayRoute(
             return null;
         }
 
-        switch (FirstCommand.Read(buffer.AsSpan(start, end - start)))
+        switch (opening)
         {
             case Opening.Unknown:
                 return LoopState.Hungry;

@@ -33,7 +33,8 @@ internal sealed unsafe class EpollAcceptor(KeyValueServer server, int[] listenin
 
     private void Welcome(int descriptor, string address)
     {
-        if (server.Clients.Count >= server.Settings.MaxClients || !Descriptors.Admits(descriptor))
+        var seat = ClientDoor.SeatAt(server);
+        if (seat == Seat.None || !Descriptors.AdmitsSpare(descriptor))
         {
             server.Statistics.RejectedConnections++;
             fixed (byte* text = ClientListener.RespRefusal)
@@ -48,6 +49,11 @@ internal sealed unsafe class EpollAcceptor(KeyValueServer server, int[] listenin
         SetOptions(descriptor);
         var loop = loops[server.Threads.Assign()];
         var connection = new EpollConnection(descriptor, address, SocketAddresses.Local(descriptor), server, loop);
+        if (seat == Seat.Spare || !Descriptors.Admits(descriptor))
+        {
+            connection.Client.Route.ReserveForOperators(() => server.Statistics.RejectedConnections++);
+        }
+
         server.Statistics.Connections++;
         server.Clients.Add(connection.Client);
         loop.Post(connection, Posted.Accepted);

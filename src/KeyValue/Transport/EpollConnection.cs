@@ -189,7 +189,7 @@ internal sealed unsafe class EpollConnection : IDisposable
             case Posted.Handshake when !IsClosed:
                 Admit(_admission!.OnStepped());
                 break;
-            case Posted.Mail when !IsClosed && _state == LoopState.Hungry && _commands.Route.WantsTurn:
+            case Posted.Mail when !IsClosed && _admission is null && _state == LoopState.Hungry && _commands.Route.WantsTurn:
                 Continue(RunQuery());
                 break;
             case Posted.Mail when !IsClosed && Client.TakeMail():

@@ -20,11 +20,17 @@ internal sealed class RespConnectionHandler(KeyValueServer server) : ConnectionH
         var client = commands.Client;
         var bell = new MailBell(connection.Transport.Input);
         client.Wake = bell.Ring;
-        if (server.Clients.Count >= server.Settings.MaxClients)
+        var seat = ClientDoor.SeatAt(server);
+        if (seat == Seat.None)
         {
             server.Statistics.RejectedConnections++;
             await connection.Transport.Output.WriteAsync(ClientListener.RespRefusal);
             return;
+        }
+
+        if (seat == Seat.Spare)
+        {
+            client.Route.ReserveForOperators(() => server.Statistics.RejectedConnections++);
         }
 
         server.Statistics.Connections++;

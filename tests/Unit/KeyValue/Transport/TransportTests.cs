@@ -63,6 +63,27 @@ public sealed class TransportTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
+    public async Task Operators_and_peers_get_in_beyond_the_limit_of_clients(RespTransport transport)
+    {
+        await using var service = await LoopbackServer.StartAsync(transport);
+        using var first = await service.ConnectAsync();
+        await first.SendAsync("CONFIG SET maxclients 1\r\n");
+        Assert.Equal("+OK\r\n", await first.ReadAsync(5));
+        using var client = await service.ConnectAsync();
+        using var tool = await service.ConnectAsync();
+
+        await tool.SendAsync("TREFOIL.LOCAL\r\nPING\r\n");
+        await client.SendAsync("SET a 1\r\n");
+
+        Assert.Equal("+OK\r\n+PONG\r\n", await tool.ReadAsync(12));
+        Assert.Equal("-ERR max number of clients reached\r\n", await client.ReadToEndAsync());
+        await first.SendAsync("EXISTS a\r\n");
+        Assert.Equal(":0\r\n", await first.ReadAsync(4));
+    }
+
+    [Theory]
+    [InlineData(RespTransport.Epoll)]
+    [InlineData(RespTransport.Kestrel)]
     public async Task A_killed_client_is_closed_and_the_killer_answered(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
