@@ -6,11 +6,11 @@ using Trefoil.Cli.Bench;
 using Trefoil.Cli.Cert;
 using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Completion;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Demo;
 using Trefoil.Cli.Gateway;
 using Trefoil.Cli.Help;
 using Trefoil.Cli.Keys;
-using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Local;
 using Trefoil.Cli.Mcp;
 using Trefoil.Cli.Output;
@@ -58,6 +58,12 @@ internal static class CommandLine
     public static async Task<int> RunUntilAsync(
         IReadOnlyList<string> arguments, TextWriter output, TextWriter error, CancellationToken stop)
     {
+        arguments = arguments switch
+        {
+            ["help", ..] => [.. arguments.Skip(1), "--help"],
+            ["version"] => ["--version"],
+            _ => arguments,
+        };
         var root = RootFor(arguments is [var first, ..] ? first : null);
         if (arguments is [Suggestions.Verb, ..])
         {
@@ -77,7 +83,7 @@ internal static class CommandLine
         var parsed = root.Parse(arguments, parser);
         if (parsed.Errors.Count > 0 && parsed.Action is not HelpPage)
         {
-            await error.WriteLineAsync("trefoil: " + SourceAddress.Redact(Complaint.About(parsed)));
+            await error.WriteLineAsync("trefoil: " + RedisUrl.Redact(Complaint.About(parsed)));
             return ExitCodes.Usage;
         }
 
@@ -102,6 +108,7 @@ internal static class CommandLine
             root.Add(verb.Build());
         }
 
+        PathSymbols.Attach(root);
         root.Options.OfType<VersionOption>().Single().Action = new PrintVersion();
         root.Options.OfType<HelpOption>().Single().Action = new HelpPage(Verbs, showsAll: false);
         root.Options.Add(new Option<bool>("--help-all")

@@ -20,7 +20,10 @@ internal static class Complaint
             ? command.Options.Where(o => !o.Hidden).Select(o => o.Name)
             : command.Subcommands.Select(c => c.Name);
         var what = unknown.StartsWith('-') ? "option" : command.Subcommands.Count > 0 ? "command" : "argument";
-        var meant = NearestKey.Of(unknown, known) is { } nearest ? $" Did you mean '{nearest}'?" : "";
+        var below = command.Subcommands.Where(verb => verb.Subcommands.Any(inner => inner.Name == unknown))
+            .Select(verb => $"{verb.Name} {unknown}").Order(StringComparer.Ordinal).ToList();
+        var nearest = below.Count > 0 ? string.Join("' or '", below) : NearestKey.Of(unknown, known);
+        var meant = nearest is null ? "" : $" Did you mean '{nearest}'?";
         return $"unknown {what} '{unknown}'.{meant} {help}";
     }
 }

@@ -33,9 +33,12 @@ internal sealed class ClusterLifecycle(
             new TopologyCommand.SetSetting(default, KeyMembers.ShardsKey, config.Shards),
             new TopologyCommand.SetSetting(default, RangeSettings.ShardsKey(RangeKind.TimeSeries), PointShards),
         ];
+        TopologyCommand[] zones =
+            local.Zone.Length == 0 ? [] : [new TopologyCommand.SetSetting(default, KeyMembers.ZoneSurvivalKey, "yes")];
         TopologyCommand[] first = !config.IsManaged ? [] :
         [
             .. shards,
+            .. zones,
             .. config.Settings.Select(setting => new TopologyCommand.SetSetting(default, setting.Key, setting.Value)),
             new TopologyCommand.SetSetting(default, mode, "true"),
             new TopologyCommand.SetSetting(default, PlacementSettings.Key, state),

@@ -66,7 +66,7 @@ internal sealed class ConfigAnnouncer(
         }
 
         var members = topology.MembersOn(local.Id).ToList();
-        var wanted = topology.IsDraining(local.Id) ? 1 : topology.MembersPerMachine();
+        var wanted = topology.IsDraining(local.Id) ? 1 : topology.MembersNeeded()(local.Id);
         _hosting = topology;
         foreach (var (ordinal, port) in MemberPorts.Select((port, index) => (index + 1, port)))
         {

@@ -13,6 +13,8 @@ internal sealed class LocalMember(
 
     public ControlConfig Config => config;
 
+    public string Zone => zone;
+
     public Prng Random => random;
 
     public TimeSpan Now { get; private set; } = now;
@@ -78,7 +80,7 @@ internal sealed class LocalMember(
 
     /// <summary>This node's record with the configured addresses, in a shard of its own.</summary>
     public NodeRecord NewRecord(ulong memberId) =>
-        new() { Id = Id, MemberId = memberId, Endpoints = endpoints, Zone = zone, ShardId = Id };
+        new() { Id = Id, MemberId = memberId, Endpoints = endpoints, Zone = Zone, ShardId = Id };
 
     public bool IsMember(NodeId node, ClusterId cluster) => cluster == Cluster && Topology.Find(node) is not null;
 

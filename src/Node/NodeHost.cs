@@ -243,6 +243,7 @@ public sealed class NodeHost : IAsyncDisposable
         node.Status.Disk.Changed += _ => node.Status.FollowDisk();
         node.Status.Disk.Start((FileDisk)node.Disk, node.Config.DataDir, Timing.DiskStall(node.Config), node.Log);
         node.Stops.Push(Shutdown.Step(node.Status.Disk.Dispose));
+        node.Stops.Push(Shutdown.Step(node.Status.Room.Start(node.Log)));
         var (api, failure) = await ApiPort.ListenAsync(node, cancellation);
         if ((failure ??= await StartCoreAsync(node, cancellation)) is not null)
         {

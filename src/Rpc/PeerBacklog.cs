@@ -7,7 +7,7 @@ internal sealed class PeerBacklog(TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly long _began = time.GetTimestamp();
-    private readonly LinkedList<(NodeId Peer, TimeSpan Sent)> _inFlight = []; // oldest first
+    private readonly LinkedList<Write> _inFlight = []; // oldest first
     private readonly Dictionary<NodeId, (TimeSpan First, TimeSpan Last)> _missed = [];
 
     /// <summary>The peers that missed writes which are not repaired yet.</summary>
@@ -27,10 +27,10 @@ internal sealed class PeerBacklog(TimeProvider time)
     /// <summary>Counts a write as unacknowledged while it is sent, and afterwards if the peer missed it.</summary>
     public async Task<T> TrackAsync<T>(NodeId peer, Task<T> sending, Func<T, bool> isMissed)
     {
-        LinkedListNode<(NodeId Peer, TimeSpan Sent)> entry;
+        LinkedListNode<Write> entry;
         lock (_gate)
         {
-            entry = _inFlight.AddLast((peer, Now));
+            entry = _inFlight.AddLast(new Write(peer, Now));
         }
 
         var wasMissed = true;
@@ -49,8 +49,27 @@ internal sealed class PeerBacklog(TimeProvider time)
                 {
                     Miss(peer, entry.Value.Sent);
                 }
+
+                entry.Value.Ended?.SetResult();
             }
         }
+    }
+
+    /// <summary>Waits for the writes that are on their way to a peer now. True if it has missed none.</summary>
+    public async Task<bool> DeliverAsync(NodeId peer)
+    {
+        List<Task> ends = [];
+        lock (_gate)
+        {
+            foreach (var write in _inFlight.Where(write => write.Peer == peer))
+            {
+                write.Ended ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+                ends.Add(write.Ended.Task);
+            }
+        }
+
+        await Task.WhenAll(ends);
+        return !Behind.Contains(peer);
     }
 
     /// <summary>A write was not sent to a peer that should have it.</summary>
@@ -81,11 +100,17 @@ internal sealed class PeerBacklog(TimeProvider time)
         lock (_gate)
         {
             var now = Now;
-            var sent = _inFlight.FirstOrDefault(write => write.Peer == peer, (Peer: peer, Sent: now)).Sent;
+            var sent = _inFlight.FirstOrDefault(write => write.Peer == peer)?.Sent ?? now;
             return now - (_missed.TryGetValue(peer, out var missed) && missed.First < sent ? missed.First : sent);
         }
     }
 
     private void Miss(NodeId peer, TimeSpan sent) =>
         _missed[peer] = (_missed.TryGetValue(peer, out var missed) && missed.First < sent ? missed.First : sent, Now);
+
+    private sealed record Write(NodeId Peer, TimeSpan Sent)
+    {
+        /// <summary>Null unless somebody waits for it.</summary>
+        public TaskCompletionSource? Ended { get; set; }
+    }
 }

@@ -91,7 +91,7 @@ internal static class TextFile
 
     private static string Read(string path, bool isStrict)
     {
-        using var file = File.OpenRead(path);
+        using var file = Directory.Exists(path) ? throw new IOException("It is a directory.") : File.OpenRead(path);
         var (text, all, buffer) = (Decode(file), new MemoryStream(), new byte[16 << 10]);
         for (int read; (read = text.Read(buffer)) > 0;)
         {

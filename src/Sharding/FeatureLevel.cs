@@ -85,6 +85,15 @@ internal static class FeatureLevel
     /// and the saved trees of claims.</summary>
     public const int RangeCopies = 4;
 
+    /// <summary>Pages of feeds and parts of traces between nodes, and the ping that waits for writes in flight.</summary>
+    public const int WholeAnswers = 4;
+
+    /// <summary>The marks of nodes whose disks are full.</summary>
+    public const int DiskMarks = 4;
+
+    /// <summary>Further key members on the machines of small zones.</summary>
+    public const int ZoneSurvival = 4;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 4;
 

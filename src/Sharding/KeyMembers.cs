@@ -28,6 +28,9 @@ internal static class KeyMembers
     /// <summary>The setting that asks a primary to hand over: the successor's id, then the primary's epoch.</summary>
     public const string SuccessorKey = "next_primary";
 
+    /// <summary>The cluster setting that puts each copy of a shard into another zone, even if machines then hold unequally many.</summary>
+    public const string ZoneSurvivalKey = "zone_survival";
+
     public static bool HasHostedMembers(this Topology topology) => topology.Machines.Count < topology.Nodes.Count;
 
     /// <summary>Whether shards are placed per machine, and not per three nodes.</summary>
@@ -62,11 +65,37 @@ internal static class KeyMembers
     public static int MostShards(this Topology topology) =>
         Math.Max(PlacementSettings.Copies, topology.StayingMachines()) * MaxPerMachine / PlacementSettings.Copies;
 
-    /// <summary>How many key members each machine needs, its own included.</summary>
+    /// <summary>How many key members each machine needs at least, its own included.</summary>
     public static int MembersPerMachine(this Topology topology) =>
         topology.PlacesByMachine() ? MembersFor(topology.SettingOf(ShardsKey)!, topology.StayingMachines()) : 1;
 
-    /// <summary>The same for a value of <see cref="ShardsKey"/> and a number of machines.</summary>
+    /// <summary>How many a machine needs. One in a small zone needs more, if the cluster is to survive any zone's loss.</summary>
+    public static Func<NodeId, int> MembersNeeded(this Topology topology)
+    {
+        const int copies = PlacementSettings.Copies;
+        var usual = topology.MembersPerMachine();
+        var staying = topology.PlacesByMachine() && topology.SettingOf(ZoneSurvivalKey) == "yes"
+            ? topology.Machines.Where(machine => !topology.IsDraining(machine.Id)).ToList()
+            : [];
+        var named = staying.Select(machine => machine.Zone).Where(zone => zone.Length > 0).Distinct().Count();
+        if (named < copies || FeatureLevel.Of(topology) < FeatureLevel.ZoneSurvival)
+        {
+            return _ => usual;
+        }
+
+        // A zone holds each shard once at most. The load is the least with which all zones hold all copies.
+        var zones = staying.ToLookup(ZoneOf);
+        var shards = Math.Min(topology.FixedShards() ?? staying.Count, topology.MostShards());
+        var load = Enumerable.Range(1, MaxPerMachine).FirstOrDefault(
+            each => zones.Sum(zone => Math.Min(shards, zone.Count() * each)) >= copies * shards, MaxPerMachine);
+        return id => topology.Find(id) is { } machine && zones[ZoneOf(machine)].Count() is > 0 and var beside
+            ? Math.Max(usual, Math.Min(load, ((shards - 1) / beside) + 1))
+            : usual;
+
+        static string ZoneOf(NodeRecord machine) => machine.Zone.Length > 0 ? machine.Zone : machine.Endpoints.Host;
+    }
+
+    /// <summary>What each machine needs for a value of <see cref="ShardsKey"/> and a number of machines.</summary>
     /// <remarks>Members are never removed, so fewer than three machines get at most what three would need.</remarks>
     public static int MembersFor(string shards, int machines)
     {
@@ -79,8 +108,9 @@ internal static class KeyMembers
     /// <summary>The machines that stay, and host fewer members than they should.</summary>
     public static IEnumerable<NodeRecord> LackingMembers(this Topology topology)
     {
-        var (wanted, members) = (topology.MembersPerMachine(), topology.Nodes.ToLookup(node => node.MachineId));
-        return topology.Machines.Where(node => members[node.Id].Count() < wanted && !topology.IsDraining(node.Id));
+        var (wanted, members) = (topology.MembersNeeded(), topology.Nodes.ToLookup(node => node.MachineId));
+        return topology.Machines.Where(
+            node => members[node.Id].Count() < wanted(node.Id) && !topology.IsDraining(node.Id));
     }
 
     /// <summary>The default port of a hosted member. It stays below Linux's ephemeral ports for port 6379.</summary>

@@ -21,9 +21,13 @@ internal static class NodeSettings
     public const string SentinelPort = "sentinel-port";
     public const string DataPort = "sentinel-data-port";
 
+    /// <summary>Set by a node whose disk is full; see <see cref="FullDisks"/>.</summary>
+    public const string DiskFull = "disk-full";
+
     public static IReadOnlyList<string> Names { get; } =
     [
         Ip, Port, Hostname, NodeTimeout, MigrationBarrier, AllowsMigration, ReplicaPriority, SentinelPort, DataPort,
+        DiskFull,
     ];
 
     public static string KeyOf(string name, NodeId node) => $"{name}.{node}";

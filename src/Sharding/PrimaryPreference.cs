@@ -13,13 +13,15 @@ internal static class PrimaryPreference
     public static int PriorityOf(Topology topology, NodeId node) =>
         NodeSettings.NumberOf(topology, NodeSettings.ReplicaPriority, node) ?? DefaultPriority;
 
-    /// <summary>Lower is preferred: by zone, then by priority. Priority 0 and draining nodes come last.</summary>
+    /// <summary>Lower is preferred: by room on the disk, zone and priority. Priority 0 and draining nodes come last.</summary>
     public static long RankOf(Topology topology, NodeId node)
     {
         var priority = PriorityOf(topology, node);
         var isElsewhere = topology.SettingOf(ZoneKey) is { Length: > 0 } zone
             && topology.Find(node)?.Zone != NameRules.FittedZone(zone);
-        return priority == 0 || topology.IsDraining(node) ? long.MaxValue : (isElsewhere ? 1L << 32 : 0) + priority;
+        return priority == 0 || topology.IsDraining(node)
+            ? long.MaxValue
+            : ((long)topology.FullnessOf(node) << 33) + (isElsewhere ? 1L << 32 : 0) + priority;
     }
 
     /// <summary>The members that are preferred to this one, best first. Placement decides for a draining one.</summary>

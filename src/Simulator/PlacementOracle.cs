@@ -28,9 +28,14 @@ internal static class PlacementOracle
             return uneven;
         }
 
+        if (MustSurviveZones(topology) && owners.Exists(shard => ZonesOf(topology, shard) < copies))
+        {
+            return "a zone has two copies of a shard";
+        }
+
         // A zone can give each shard one member; no layout does better than that.
         var possible = topology.Nodes.GroupBy(Zone).Sum(zone => Math.Min(zone.Count(), shards));
-        var spread = owners.Sum(shard => shard.ReplicaSet.Select(id => Zone(topology.Find(id)!)).Distinct().Count());
+        var spread = owners.Sum(shard => ZonesOf(topology, shard));
         return spread < Math.Min(possible, copies * shards) ? "copies could be spread over more zones" : null;
     }
 
@@ -41,15 +46,25 @@ internal static class PlacementOracle
         var copies = topology.Machines
             .Select(node => owners.Sum(shard => shard.ReplicaSet.Count(member => IsOn(member, node)))).ToList();
         var mustBeEven = topology.FixedShards() is null || topology.Machines.All(node => node.Zone.Length == 0);
+        var areCopiesEven = copies.Max() - copies.Min() <= 1 || MustSurviveZones(topology);
         return owners.Exists(shard => shard.ReplicaSet.DistinctBy(topology.MachineOf).Count() < shard.ReplicaSet.Count)
                 ? "a shard has two copies in one process"
             : topology.Nodes.Count(node => !node.IsPrimary) > copies.Sum() - owners.Count ? "a spare still replicates"
-            : mustBeEven && (copies.Max() - copies.Min() > 1 || primaries.Max() - primaries.Min() > 1)
+            : mustBeEven && (!areCopiesEven || primaries.Max() - primaries.Min() > 1)
                 ? $"the machines have [{string.Join(", ", primaries)}] primaries, [{string.Join(", ", copies)}] copies"
             : null;
 
         bool IsOn(NodeId member, NodeRecord node) => topology.MachineOf(member) == node.Id;
     }
+
+    /// <summary>This outranks equal numbers of copies.</summary>
+    private static bool MustSurviveZones(Topology topology) =>
+        topology.PlacesByMachine() && topology.SettingOf(KeyMembers.ZoneSurvivalKey) == "yes"
+        && FeatureLevel.Of(topology) >= FeatureLevel.ZoneSurvival
+        && topology.Machines.Select(node => node.Zone).Where(zone => zone.Length > 0).Distinct().Count() >= 3;
+
+    private static int ZonesOf(Topology topology, ShardRecord shard) =>
+        shard.ReplicaSet.Select(id => Zone(topology.Find(id)!)).Distinct().Count();
 
     private static string Zone(NodeRecord node) => node.Zone.Length > 0 ? node.Zone : node.Endpoints.Host;
 }

@@ -6,11 +6,13 @@ namespace Trefoil.Storage;
 public sealed class FileDisk : IDisk
 {
     private readonly string _root;
+    private readonly string _below; // how the paths in it begin
 
     /// <summary>Creates the root directory if it is missing.</summary>
     public FileDisk(string root)
     {
-        _root = Path.GetFullPath(root);
+        _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
+        _below = Path.EndsInDirectorySeparator(_root) ? _root : _root + Path.DirectorySeparatorChar;
         Directory.CreateDirectory(_root);
     }
 
@@ -102,7 +104,7 @@ public sealed class FileDisk : IDisk
     private string Full(string path)
     {
         var full = Path.GetFullPath(Path.Combine(_root, path));
-        return full == _root || full.StartsWith(_root + Path.DirectorySeparatorChar, StringComparison.Ordinal)
+        return full == _root || full.StartsWith(_below, StringComparison.Ordinal)
             ? full
             : throw new ArgumentException($"The path '{path}' leads out of the disk's root.", nameof(path));
     }

@@ -2,7 +2,7 @@ using Trefoil.Admin.Snapshots;
 
 namespace Trefoil.Admin.Checks;
 
-/// <summary>Faults of nodes that are running: hung disks and broken links. Pure.</summary>
+/// <summary>Faults of nodes that are running: hung or full disks, and broken links. Pure.</summary>
 internal static class FaultChecks
 {
     public const string LinkDown = "link-down";
@@ -14,6 +14,13 @@ internal static class FaultChecks
             yield return new Finding(
                 Severity.Error, "disk-stalled", $"{member.Address}: {member.Stall}.",
                 "Check that machine's disk and its kernel log. The node rejoins by itself when the disk answers.");
+        }
+
+        foreach (var member in view.Machines.Where(member => member.DiskFull is not null))
+        {
+            yield return new Finding(
+                Severity.Error, "disk-full", $"{member.Address}: {member.DiskFull}.",
+                "Delete data or enlarge the disk. The node takes writes again by itself.");
         }
 
         // A machine that is switched off is unreachable too, but gets a separate finding.

@@ -1,6 +1,7 @@
 using Trefoil.Admin.Snapshots;
 using Trefoil.ControlPlane;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Planning;
 
 namespace Trefoil.Admin.Checks;
 
@@ -85,10 +86,19 @@ internal static class RedundancyChecks
             {
                 yield return new Finding(
                     Severity.Warning, "same-zone", $"{string.Join(" and ", zone.Select(member => member.Address))} share a shard and are in the same zone, {zone.Key}.",
-                    "Losing that zone would lose several copies: "
-                    + (view.IsManaged ? "add a node in another zone." : "let one of them replicate another primary (CLUSTER REPLICATE)."));
+                    $"Losing that zone would lose several copies{OfSlots(primary)}: {Remedy()}");
             }
         }
+
+        static string OfSlots(MemberView primary) =>
+            primary.SlotCount > 0 ? $" of slots {SlotRanges.Show(primary.Ranges)}" : "";
+
+        string Remedy() =>
+            !view.IsManaged ? "let one of them replicate another primary (CLUSTER REPLICATE)."
+            : view.Topology is { } topology && topology.PlacesByMachine()
+                && topology.SettingOf(KeyMembers.ZoneSurvivalKey) != "yes"
+                ? "add a node in another zone, or with three zones run `CONFIG SET zone-survival yes`."
+            : "add a node in another zone.";
     }
 
     private static IEnumerable<Finding> Voters(ClusterView view)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Trefoil.Client;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -17,8 +18,23 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     /// <summary>The fields of TREFOIL.PEER for <see cref="Stall"/> and <see cref="CutOffFrom"/>.</summary>
     public const string StallField = "disk-stall", CutOffField = "cut-off-from";
 
+    /// <summary>Those for <see cref="DiskSpare"/>, <see cref="RangeBytes"/> and <see cref="MemberPorts"/>.</summary>
+    public const string SpareField = "disk-spare", RangeBytesField = "range-bytes", PortsField = "member-ports";
+
+    /// <summary>The bytes that its disk takes before it refuses writes; null if it does not say.</summary>
+    public long? DiskSpare { get; init; }
+
+    /// <summary>The bytes that its claims and points take on the disk.</summary>
+    public long RangeBytes { get; init; }
+
+    /// <summary>The announced ports of its further key members; empty if it has the default ones.</summary>
+    public IReadOnlyList<int> MemberPorts { get; init; } = [];
+
     /// <summary>The member's report of a hung disk; null if the disk responds or it was not queried.</summary>
     public string? Stall { get; init; }
+
+    /// <summary>The member's report of a full disk; null if it has room or was not queried.</summary>
+    public string? DiskFull { get; init; }
 
     /// <summary>The ids of the members to which it cannot connect.</summary>
     public IReadOnlyList<string> CutOffFrom { get; init; } = [];
@@ -70,9 +86,16 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
         Unsent = PeerField(peer, Departures.UnsentField),
         Copies = CopyField.Read(PeerField(peer, CopyField.Name)),
         Stall = PeerField(peer, StallField),
+        DiskFull = PeerField(peer, FullDisks.Field),
+        DiskSpare = NumberIn(PeerField(peer, SpareField)),
+        RangeBytes = NumberIn(PeerField(peer, RangeBytesField)) ?? 0,
+        MemberPorts = [.. (PeerField(peer, PortsField)?.Split(',') ?? []).Select(port => (int)(NumberIn(port) ?? 0))],
         CutOffFrom = PeerField(peer, CutOffField)?.Split(',') ?? [],
     };
 
     public static string? PeerField(RespReply? reply, string name) =>
         reply?.Items?.Chunk(2).FirstOrDefault(pair => pair[0].Text == name)?[^1].Text;
+
+    private static long? NumberIn(string? text) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

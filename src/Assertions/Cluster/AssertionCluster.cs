@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
+using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -75,6 +77,21 @@ public sealed class AssertionCluster : IDisposable
     internal Func<string?> NotJoined { get; init; } = static () => null;
 
     internal DiskGate Disk { get; init; } = new();
+
+    /// <summary>Whether a node's disk is too full for new claims.</summary>
+    internal Func<NodeId, bool> LacksRoom { get; init; } = static _ => false;
+
+    /// <inheritdoc cref="Storage.CopyGate.TakeLack"/>
+    internal bool TakeLack() => _service.Pump.Room.TakeLack();
+
+    /// <summary>The refusal of a write whose range has too few owners with room for its copies; null if it has enough.</summary>
+    internal Invalid? RoomProblem(ClusterMap map, AckLevel level, RangeDescriptor? range)
+    {
+        var count = CopyCount.For(map, level, range);
+        var full = count.Serving.Count(LacksRoom);
+        return full == 0 || count.Serving.Count - full >= Math.Max(count.Needed, map.MinCopies) ? null : new(
+            ProblemCodes.DiskFull, "", "the disk is full: nothing was stored. Delete data or free disk space, then retry");
+    }
 
     /// <summary>The time (Unix ms) through which this node has everything that other owners accepted.</summary>
     public long OthersThroughMs { set => _service.OthersThroughMs = value; }

@@ -36,6 +36,9 @@ public sealed class ClusterMap
         MinCopies = topology.MinCopies(RangeKind.Assertions);
         AnswersAlone = answersAlone || IsAlone;
         ServesAll = Ranges.Ranges.All(Answers);
+        var owned = Ranges.Ranges.Where(range => range.Owners.Count > 0).ToList();
+        OwnsAll = owned.TrueForAll(range => range.IsOwnedBy(self));
+        IsSpread = !OwnsAll || peers.Any(peer => peer.KeepsAssertions && owned.Exists(range => !range.IsOwnedBy(peer.Id)));
         foreach (var range in Ranges.Ranges)
         {
             RangesVersion = Math.Max(RangesVersion, range.Generation);
@@ -65,6 +68,12 @@ public sealed class ClusterMap
 
     /// <summary>This node answers for every subject there is.</summary>
     public bool ServesAll { get; }
+
+    /// <summary>Every write comes to this node, although it may still be catching up.</summary>
+    internal bool OwnsAll { get; }
+
+    /// <summary>Some node that keeps assertions does not own all ranges.</summary>
+    internal bool IsSpread { get; }
 
     /// <summary>The fewest copies on which a write is acknowledged, whatever level it asks for.</summary>
     internal int MinCopies { get; }

@@ -29,6 +29,8 @@ public sealed class CopyCount(AckLevel level, IReadOnlyList<NodeId> serving)
     /// <summary>How many more are needed.</summary>
     public int Missing => _count.Missing;
 
+    internal IReadOnlyList<NodeId> Serving => serving;
+
     /// <summary>The cluster's minimum of copies, which holds at every level.</summary>
     internal int MinCopies { get => _count.MinCopies; init => _count.MinCopies = value; }
 

@@ -33,6 +33,7 @@ public sealed class RangeSyncer : IAsyncDisposable
     private volatile CopyProgress? _progress;
     private ClusterMap? _planned; // the map that the plan was last updated from
     private bool _isRaised; // a watermark, since the last update
+    private bool _lacksRoom;
     private TimeSpan _behindSince;
     private TimeSpan _sized;
     private Task _counting = Task.CompletedTask;
@@ -80,7 +81,10 @@ public sealed class RangeSyncer : IAsyncDisposable
 
     private void Update(TimeSpan now, bool wasAbsent)
     {
-        if (wasAbsent)
+        // A node that refuses records misses them as an absent one does.
+        var lackedRoom = _lacksRoom;
+        _lacksRoom = _cluster.TakeLack();
+        if (wasAbsent || _lacksRoom != lackedRoom)
         {
             _behindSince = now;
             _cluster.AnswersAlone = false;
@@ -118,7 +122,7 @@ public sealed class RangeSyncer : IAsyncDisposable
             SettleBacklog(map);
             _refill.Ranges.Tick(now);
             Assess();
-            if (_cluster.AnswersAlone || _refill.Ranges.IsBehind || !_plan.IsCaughtUp(_behindSince))
+            if (_cluster.AnswersAlone || _lacksRoom || _refill.Ranges.IsBehind || !_plan.IsCaughtUp(_behindSince))
             {
                 return;
             }
@@ -165,7 +169,7 @@ public sealed class RangeSyncer : IAsyncDisposable
 
     /// <summary>Reads the clock anew, so that a write missed earlier in this round counts as covered.</summary>
     private Func<Task>? Next() =>
-        _planned is { } map && _plan.Begin(Now) is { } pair ? () => CompareAsync(map, pair) : null;
+        !_lacksRoom && _planned is { } map && _plan.Begin(Now) is { } pair ? () => CompareAsync(map, pair) : null;
 
     /// <summary>Compares, and has it done again later whatever became of it.</summary>
     private async Task CompareAsync(ClusterMap map, SyncPair pair)

@@ -15,6 +15,9 @@ public sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>, 
     /// <summary>It goes to every member, not to owners alone: others may still have what it is about from the time when they were owners.</summary>
     public bool IsForAll { get; init; }
 
+    /// <summary>It retracts or redacts, which a full disk does not refuse.</summary>
+    internal bool IsRemoval { get; init; }
+
     /// <summary>The place of its first record among those of the request.</summary>
     public int First { get; private set; }
 

@@ -31,6 +31,7 @@ public sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnswer
             while (!ended.IsCancellationRequested && session.Next() is { } step)
             {
                 session.Handle(step.Side == SyncSide.Local ? await here(step.Request) : await AskAsync(turn, peer, step.Request, ended));
+                turn?.TakesAll = session.TakesAll;
                 advanced(session.Report);
             }
         }

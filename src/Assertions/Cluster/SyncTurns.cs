@@ -16,7 +16,7 @@ public sealed class SyncTurns(NodeId self, TimeProvider time)
     public static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<SyncPair, Turn> _turns = []; // looked up, never walked
+    private readonly Dictionary<SyncPair, Turn> _turns = []; // in no order
 
     /// <summary>This node.</summary>
     public NodeId Self => self;
@@ -54,6 +54,15 @@ public sealed class SyncTurns(NodeId self, TimeProvider time)
         }
     }
 
+    /// <summary>Whether this node is copying a whole set from one of its owners.</summary>
+    internal bool TakesAllOf(ulong set)
+    {
+        lock (_gate)
+        {
+            return _turns.Values.Any(turn => turn.Pair.Set == set && turn.TakesAll);
+        }
+    }
+
     private void End(Turn turn)
     {
         lock (_gate)
@@ -71,6 +80,7 @@ public sealed class SyncTurns(NodeId self, TimeProvider time)
         private readonly SyncTurns _turns;
         private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private volatile bool _isAnswered;
+        private volatile bool _takesAll;
 
         internal Turn(SyncTurns turns, SyncPair pair) => (_turns, Pair) = (turns, pair);
 
@@ -79,6 +89,13 @@ public sealed class SyncTurns(NodeId self, TimeProvider time)
         {
             get => _isAnswered;
             set => _isAnswered = value;
+        }
+
+        /// <inheritdoc cref="SyncSession.TakesAll"/>
+        internal bool TakesAll
+        {
+            get => _takesAll;
+            set => _takesAll = value;
         }
 
         internal SyncPair Pair { get; }

@@ -1,4 +1,5 @@
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 
 namespace Trefoil.Assertions.Engine;
@@ -55,9 +56,23 @@ public static partial class AssertionEngine
             return invalid;
         }
 
+        var (claims, isCut) = Ancestors(id, state!, depth, limits, parent => IsShown(parent) ? reader.State(parent) : null);
+        var children = reader.Children(id, null, limits.Children + 1);
+        trace = new Trace(
+            claims, [.. children.Take(limits.Children).Where(child => IsShown(child.Id))],
+            isCut || children.Count > limits.Children);
+        return null;
+
+        bool IsShown(AssertionId other) => shown is null || (reader.Claim(other) is { } claim && shown(claim.Subject.Span));
+    }
+
+    /// <summary>A claim and its ancestors by distance, as far as the limits allow.</summary>
+    internal static (List<TracedClaim> Claims, bool IsCut) Ancestors(
+        AssertionId id, ClaimState state, int depth, EngineLimits limits, Func<AssertionId, ClaimState?> find)
+    {
         var found = new List<TracedClaim> { new(id, 0, state) };
         var seen = new HashSet<AssertionId> { id }; // asked, never walked
-        var (isCut, bytes) = (false, (long)PageLimits.SizeOf(state!));
+        var (isCut, bytes) = (false, (long)PageLimits.SizeOf(state));
         for (var i = 0; i < found.Count; i++)
         {
             foreach (var parent in found[i].State?.Assertion.Parents ?? [])
@@ -74,16 +89,12 @@ public static partial class AssertionEngine
                 }
 
                 seen.Add(parent.Id);
-                var traced = IsShown(parent) ? reader.State(parent.Id) : null;
+                var traced = find(parent.Id);
                 bytes += traced is null ? 0 : PageLimits.SizeOf(traced);
                 found.Add(new TracedClaim(parent.Id, found[i].Depth + 1, traced));
             }
         }
 
-        var children = reader.Children(id, null, limits.Children + 1);
-        trace = new Trace(found, [.. children.Take(limits.Children).Where(IsShown)], isCut || children.Count > limits.Children);
-        return null;
-
-        bool IsShown(ParentLink link) => shown is null || (reader.Claim(link.Id) is { } claim && shown(claim.Subject.Span));
+        return (found, isCut);
     }
 }

@@ -50,6 +50,13 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             }
         }
 
+        var ranges = lines.Where(line => line.IsForHere).Select(line => exchange.Map.RangeOf(line.Posted!.Assertion.Subject.Span));
+        if (_content.RoomProblem(exchange, level, ranges) is { } full)
+        {
+            await exchange.RefuseAsync(full);
+            return;
+        }
+
         if (!exchange.Map.IsAlone && !await _parts.PassOnAsync(exchange, lines))
         {
             await exchange.RefuseStaleAsync();

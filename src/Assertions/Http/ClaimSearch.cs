@@ -38,6 +38,7 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         var request = new PeerRequest("GET", "/v1/assertions/" + id,
         [
             new(Passage.Header, new Passage(exchange.Map.RangesVersion, []).ToString()), OwnerCalls.Forwarding(exchange),
+            .. OwnerCalls.Barrier(exchange),
             .. SearchCredentials(exchange).Select(value => KeyValuePair.Create("Authorization", value!)),
         ]);
         var (answer, problem) = default((PeerAnswer?, Invalid?));

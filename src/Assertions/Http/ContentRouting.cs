@@ -2,6 +2,7 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Store;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Http;
 
@@ -59,6 +60,11 @@ internal sealed class ContentRouting(AssertionCluster cluster)
             return (new Invalid(ProblemCodes.ClockOff, "", problem), null);
         }
 
+        if (RoomProblem(exchange, level, writes.Where(write => !write.IsRemoval).Select(write => write.Range)) is { } full)
+        {
+            return (full, null);
+        }
+
         if (!writes.All(write => ReplicatedWriter.CanReach(exchange.Map, level, write)))
         {
             return (new Invalid(ProblemCodes.TooFewCopies, "?ack", $"ack={AckLevels.NameOf(level)} needs more nodes than are reachable: nothing was stored"), null);
@@ -67,6 +73,12 @@ internal sealed class ContentRouting(AssertionCluster cluster)
         var outcome = await cluster.Writer.WriteAsync(exchange.Map, level, writes, exchange.TimeLeft, exchange.Aborted);
         return outcome.Result is PostResult.Stored ? (null, outcome) : (NotTaken(outcome.Result), null);
     }
+
+    /// <summary>Null if enough owners of each range have room on their disks.</summary>
+    public Invalid? RoomProblem(Exchange exchange, AckLevel level, IEnumerable<RangeDescriptor?> ranges) =>
+        cluster.LacksRoom(exchange.Map.Self) || exchange.Map.Peers.Any(peer => cluster.LacksRoom(peer.Id))
+            ? ranges.Distinct().Select(range => cluster.RoomProblem(exchange.Map, level, range)).OfType<Invalid>().FirstOrDefault()
+            : null;
 
     /// <summary>The problem of a write that is stored, and not as often as was asked for.</summary>
     public static Invalid Missing(AckLevel level, RangeWrite write) => new(

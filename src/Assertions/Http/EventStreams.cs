@@ -6,6 +6,8 @@ namespace Trefoil.Assertions.Http;
 /// <summary>Common handling of server-sent event routes: <c>max_feeds</c>, headers and termination.</summary>
 internal sealed class EventStreams(ApiMetrics metrics, CancellationToken stopping)
 {
+    public CancellationToken Stopping => stopping;
+
     /// <summary>Runs <paramref name="pump"/> until the client leaves or loses its right, or the port closes.</summary>
     public async Task ServeAsync(Exchange exchange, Func<CancellationToken, Task> pump)
     {

@@ -14,6 +14,8 @@ namespace Trefoil.Assertions.Http;
 /// <summary>One HTTP request and its response.</summary>
 internal sealed class Exchange(HttpContext context, RequestTarget target)
 {
+    public const string SessionHeader = "X-Trefoil-Min-Hlc";
+
     private long _began = TimeProvider.System.GetTimestamp();
     private RequestBody? _body;
 
@@ -52,11 +54,14 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>The live peer with this session's earlier writes, preferred for this write too; null if none.</summary>
     public ClusterPeer? Home { get; set; }
 
+    /// <summary>The client's token, if whoever answers must first have all writes that were acknowledged.</summary>
+    public string? BarrierToken { get; set; }
+
     /// <summary>A session token to return when this node's would not cover what the client has seen, or null.</summary>
     public string? KeptToken { get; set; }
 
     /// <summary>Returns the client's own token. Its node is unreachable, so the next read repairs first.</summary>
-    public void KeepToken() => KeptToken = context.Request.Headers["X-Trefoil-Min-Hlc"];
+    public void KeepToken() => KeptToken = context.Request.Headers[SessionHeader];
 
     /// <summary>The client's timeout, measured from the request's arrival.</summary>
     public TimeSpan Within { get; init; } = RequestDeadline.ForReads;
@@ -227,7 +232,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
             Within = TimeLeft,
             Map = Map,
             Only = only,
-            Variable = Variable,
+            Variable = instead is not null && route.Matches(instead.Path, out var variable) ? variable : Variable,
         });
         await inner.Response.BodyWriter.FlushAsync(Aborted);
         return new PeerAnswer(inner.Response.StatusCode, [.. inner.Response.Headers.Select(header => KeyValuePair.Create(header.Key, header.Value.ToString()))], body.ToArray());

@@ -6,35 +6,67 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>A place in the feed from which any node can go on, repeating events but missing none.</summary>
+/// <summary>A place in one node's part of the feed, from which any node can go on, repeating events but missing none.</summary>
 /// <param name="Node">Whose arrivals are counted.</param>
 /// <param name="After">The last arrival that was looked at.</param>
-/// <param name="SentThroughMs">Every record that was accepted up to this time has been sent.</param>
+/// <param name="SentThroughMs">Every record of the part that was accepted up to this time has been sent.</param>
 /// <param name="ReplayEnd">Up to this arrival the node replays its history, and leaves those records out.</param>
-internal readonly record struct FeedPosition(NodeId Node, ulong After, long SentThroughMs, ulong ReplayEnd)
+/// <param name="Share">The <see cref="FeedShare.Fingerprint"/> of the part.</param>
+internal readonly record struct FeedPosition(
+    NodeId Node, ulong After, long SentThroughMs, ulong ReplayEnd, ulong Share = FeedShare.Everything)
 {
     /// <summary>More than the clocks of two nodes that take writes can differ.</summary>
     private const long SkewMs = 1000;
 
-    /// <summary>Reads a client's position as one of this node; null if it is malformed.</summary>
-    public static FeedPosition? Resume(string text, AssertionService service)
+    /// <summary>An arrival that only the node itself can tell.</summary>
+    private const ulong Unknown = ulong.MaxValue;
+
+    private const char PartSeparator = '_';
+
+    /// <summary>It is behind whatever its node has when it is first asked.</summary>
+    public bool IsNow => After == Unknown && ReplayEnd == Unknown;
+
+    public static FeedPosition Now(long nowMs) => new(NodeId.None, Unknown, nowMs - SkewMs, Unknown);
+
+    /// <summary>The position of a node that has sent nothing itself yet.</summary>
+    public static FeedPosition Replaying(long sentThroughMs) => new(NodeId.None, Unknown, sentThroughMs, 0);
+
+    /// <summary>Reads a client's position, which has a part for each node that it follows; null if it is malformed.</summary>
+    public static List<FeedPosition>? ReadAll(string text, long nowMs)
     {
-        var (self, last) = (service.Self, service.LastArrival);
         if (text is "start" or "now")
         {
-            return text == "start" ? new(self, 0, 0, 0) : new(self, last, service.NowMs - SkewMs, 0);
+            return [text == "start" ? Replaying(0) : Now(nowMs)];
         }
 
-        if (text.Split('-') is not [var name, var arrival, var time, var end] || !NodeId.TryParse(name, out var node)
-            || !ulong.TryParse(arrival, NumberStyles.None, CultureInfo.InvariantCulture, out var after)
-            || !long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out var sent)
-            || !ulong.TryParse(end, NumberStyles.None, CultureInfo.InvariantCulture, out var replayEnd))
-        {
-            return null;
-        }
-
-        return node == self && after <= last ? new(self, after, sent, replayEnd) : new(self, 0, sent, last);
+        var parts = Array.ConvertAll(text.Split(PartSeparator), Read);
+        return parts.Contains(null) ? null : [.. parts.Select(part => part!.Value)];
     }
+
+    public static string WriteAll(IEnumerable<FeedPosition> parts) => string.Join(PartSeparator, parts);
+
+    /// <summary>Reads one part; null if it is malformed.</summary>
+    public static FeedPosition? Read(string text)
+    {
+        var fields = text.Split('-');
+        return fields is [var name, var arrival, var time, var end, .. { Length: <= 1 } rest]
+            && NodeId.TryParse(name, out var node)
+            && Number(arrival) is { } after
+            && Number(time) is { } sent and <= long.MaxValue
+            && Number(end) is { } replayEnd
+            && (rest is [var fingerprint] ? Number(fingerprint) : FeedShare.Everything) is { } share
+                ? new(node, after, (long)sent, replayEnd, share)
+                : null;
+
+        static ulong? Number(string digits) =>
+            ulong.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+    }
+
+    /// <summary>This position on its own node, whose newest arrival is <paramref name="last"/>.</summary>
+    public FeedPosition Resolved(ulong last) =>
+        IsNow ? this with { After = last, ReplayEnd = 0 }
+        : After <= last ? this
+        : this with { After = 0, ReplayEnd = SentThroughMs > 0 ? last : 0 };
 
     /// <summary>The position of a feed that has sent all that was stored when this time was stable.</summary>
     public FeedPosition Drained(long stableThroughMs) =>
@@ -46,5 +78,6 @@ internal readonly record struct FeedPosition(NodeId Node, ulong After, long Sent
         && TimeRules.TimeOf(timed)?.PhysicalMs <= SentThroughMs;
 
     public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture, $"{Node}-{After}-{SentThroughMs}-{ReplayEnd}");
+        string.Create(CultureInfo.InvariantCulture, $"{Node}-{After}-{SentThroughMs}-{ReplayEnd}")
+        + (Share == FeedShare.Everything ? "" : string.Create(CultureInfo.InvariantCulture, $"-{Share}"));
 }

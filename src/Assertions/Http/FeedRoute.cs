@@ -1,186 +1,149 @@
 using System.Buffers;
-using System.Globalization;
 using System.Text;
+using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
-using Trefoil.Assertions.Records;
-using Trefoil.Assertions.Store;
 
 namespace Trefoil.Assertions.Http;
 
-/// <summary>What arrives, as it arrives: server-sent events, numbered by this node's arrivals.</summary>
-/// <remarks>
-/// Each client has a place in the store and no queue: what it has not taken stays in the store, one page of events is in memory, and one that
-/// takes nothing is closed by Kestrel's least rate. What changed again is told again, with its newest state.
-/// </remarks>
-internal sealed class FeedRoute(AssertionService service, EventStreams streams)
+/// <summary>What arrives, as it arrives: server-sent events for clients, and pages of them for other nodes.</summary>
+/// <remarks>A client that takes nothing is closed by Kestrel's least rate.</remarks>
+internal sealed class FeedRoute(AssertionService service, AssertionCluster cluster, EventStreams streams)
 {
-    private const int PageArrivals = 256;
-    private const int PageBytes = 256 << 10;
-
-    /// <summary>A comment this often: proxies close what is silent, and a client that is gone is noticed.</summary>
+    /// <summary>Something is sent this often: proxies close what is silent, and a client that is gone is noticed.</summary>
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(15);
 
     public async Task FollowAsync(Exchange exchange)
     {
-        var (since, limit) = (0L, 0L);
-        FeedPosition? position = null;
-        var prefix = exchange.Parameter("prefix") ?? default;
-        var invalid = Parameters.Number(exchange, "since", 0, long.MaxValue, (long)service.LastArrival, out since)
-            ?? Parameters.Number(exchange, "limit", 1, long.MaxValue, long.MaxValue, out limit)
-            ?? QueryRoutes.Under(prefix, default, out _)
-            ?? (exchange.Parameter("position") is null
-                ? LastEvent(exchange, ref since)
-                : Resume(exchange, out position));
-        if (invalid is not null)
+        if (FeedRequest.TryRead(exchange, service, out var request) is { } invalid)
         {
             await exchange.RefuseAsync(invalid);
+        }
+        else if (exchange.Context.Request.Headers[Passage.Header] is [{ } passed])
+        {
+            await AnswerPeerAsync(exchange, request, Passage.TryRead(passed));
+        }
+        else
+        {
+            await streams.ServeAsync(exchange, ended => ServeAsync(exchange, request, ended));
+        }
+    }
+
+    private static void Write(ArrayBufferWriter<byte> events, MergedFeed feed, string kind, ReadOnlySpan<byte> data)
+    {
+        Encoding.ASCII.GetBytes($"id: {feed.Id}\nevent: {kind}\ndata: ", events);
+        events.Write(data);
+        events.Write("\n\n"u8);
+    }
+
+    private static void WriteIdle(ArrayBufferWriter<byte> events, MergedFeed feed)
+    {
+        if (feed.CountsArrivals)
+        {
+            events.Write(":\n\n"u8);
+        }
+        else
+        {
+            Write(events, feed, "idle", "{}"u8);
+        }
+    }
+
+    /// <summary>Writes the events of a page, as far as the limit allows. Returns what is left of it.</summary>
+    private static long WritePage(ArrayBufferWriter<byte> events, MergedFeed feed, FeedPage page, long left)
+    {
+        foreach (var entry in page.Entries)
+        {
+            feed.Advance(entry.At);
+            Write(events, feed, entry.Kind, entry.Data.Span);
+            if (--left == 0)
+            {
+                return 0;
+            }
+        }
+
+        feed.Advance(page.End, page.IsDrained);
+        if (feed.IsAtEnd)
+        {
+            Write(events, feed, "end", "{}"u8);
+        }
+
+        return left;
+    }
+
+    private async Task ServeAsync(Exchange exchange, FeedRequest request, CancellationToken ended)
+    {
+        await using var feed = new MergedFeed(service, cluster, exchange, request, ended);
+        if (await feed.OpenAsync() is { } problem)
+        {
+            await exchange.RefuseAsync(problem);
             return;
         }
 
-        await streams.ServeAsync(exchange, async ended =>
+        var (body, events) = (exchange.Context.Response.BodyWriter, new ArrayBufferWriter<byte>(4096));
+        events.Write(request.IsOwn && exchange.Map is { OwnsAll: false } ? ": only the ranges of this node\n"u8 : []);
+        events.Write(": a feed of arrivals\nretry: 2000\n\n"u8);
+        if (!feed.CountsArrivals)
         {
-            var place = new Place
-            {
-                At = position ?? new() { After = (ulong)since },
-                IsPortable = position is not null,
-                Left = limit,
-                Prefix = prefix,
-            };
-            byte[] greeting = [.. ": a feed of arrivals\nretry: 2000\n\n"u8, .. place.IsPortable ? place.Idle : []];
-            await exchange.Context.Response.BodyWriter.WriteAsync(greeting, ended);
-            await PumpAsync(exchange, place, ended);
-        });
-    }
+            WriteIdle(events, feed);
+        }
 
-    private async Task PumpAsync(Exchange exchange, Place place, CancellationToken ended)
-    {
-        var page = new ArrayBufferWriter<byte>(4096);
+        await body.WriteAsync(events.WrittenMemory, ended);
         var said = service.Time.GetTimestamp();
-        while (place.Left > 0)
+        for (var left = request.Limit; left > 0 && !feed.IsAtEnd;)
         {
-            ended.ThrowIfCancellationRequested();
-
-            // Before looking: what comes in between completes it.
-            var arrived = service.Arrived;
-            page.ResetWrittenCount();
-            var looked = Read(exchange, place, page);
-            if (page.WrittenCount == 0)
+            // A feed that cannot go on ends. Its client reconnects, and then learns the reason.
+            if (await feed.NextAsync(Heartbeat - service.Time.GetElapsedTime(said)) is not { } page)
             {
-                var left = Heartbeat - service.Time.GetElapsedTime(said);
-                if (left > TimeSpan.Zero && looked)
-                {
-                    // A prefix that matches little is looked for through the whole store: others have their turn in between.
-                    await Task.Yield();
-                    continue;
-                }
-
-                if (left > TimeSpan.Zero && await ArrivedAsync(arrived, left, ended))
-                {
-                    continue;
-                }
-
-                page.Write(place.Idle);
+                return;
             }
 
-            await exchange.Context.Response.BodyWriter.WriteAsync(page.WrittenMemory, ended);
-            said = service.Time.GetTimestamp();
+            events.ResetWrittenCount();
+            left = WritePage(events, feed, page, left);
+
+            // Another node's next page may take that much longer.
+            if (events.WrittenCount == 0 && service.Time.GetElapsedTime(said) >= Heartbeat - MergedFeed.PeerWait)
+            {
+                WriteIdle(events, feed);
+            }
+
+            if (events.WrittenCount > 0)
+            {
+                await body.WriteAsync(events.WrittenMemory, ended);
+                said = service.Time.GetTimestamp();
+            }
         }
     }
 
-    /// <summary>True if something arrived before the next heartbeat.</summary>
-    private async Task<bool> ArrivedAsync(Task arrived, TimeSpan left, CancellationToken ended)
+    private async Task AnswerPeerAsync(Exchange exchange, FeedRequest request, Passage? passage)
     {
+        if (passage is not { Among.Count: > 0 } || request.From is not [var from] || from.Node != service.Self)
+        {
+            await exchange.RefuseAsync(
+                new Invalid(RefusalCodes.BadParameter, Passage.Header, "the position is not one of this node"));
+            return;
+        }
+
+        exchange.Passage = passage;
+        exchange.Map = await cluster.MapSinceAsync(passage.RangesVersion, exchange.Aborted);
+        if (!exchange.Map.AnswersAlone || cluster.NotJoined() is not null)
+        {
+            await exchange.RefuseAsync(ProblemCodes.NotCaughtUp, "this node is catching up");
+            return;
+        }
+
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, streams.Stopping);
         try
         {
-            await arrived.WaitAsync(left, service.Time, ended);
-            return true;
+            var page = await new LocalFeed(service, cluster, exchange, request.Prefix)
+                .ReadAsync(from, passage.Among, request.IsFinite ? TimeSpan.Zero : MergedFeed.PeerWait, ended.Token);
+            exchange.Map = cluster.Map;
+            await (page is null
+                ? exchange.RefuseStaleAsync()
+                : exchange.AnswerAsync(200, "application/octet-stream", page.Encode()));
         }
-        catch (TimeoutException)
+        catch (OperationCanceledException) when (streams.Stopping.IsCancellationRequested)
         {
-            return false;
+            await exchange.RefuseAsync(ProblemCodes.Stopping, "the server is shutting down");
         }
-    }
-
-    /// <summary>Writes the next events, and moves the place behind them; false if there was nothing to look at.</summary>
-    private bool Read(Exchange exchange, Place place, ArrayBufferWriter<byte> page)
-    {
-        var stable = place.IsPortable ? service.StableThroughMs : 0;
-        using var reader = service.Read();
-        var arrivals = reader.ArrivedAfter(place.At.After, PageArrivals);
-        foreach (var arrival in arrivals)
-        {
-            if (place.Left == 0 || page.WrittenCount >= PageBytes)
-            {
-                return true;
-            }
-
-            place.At = place.At with { After = arrival.Number };
-            if (reader.Find(arrival.Key) is { } record && !place.At.WasSent(record, reader)
-                && IsWanted(exchange, reader, record, place.Prefix))
-            {
-                page.Write(Encoding.ASCII.GetBytes($"id: {place.Id}\nevent: {RecordJson.NameOf(record)}\ndata: "));
-                using (var json = Exchange.Json(page))
-                {
-                    json.WriteStartObject();
-                    json.WriteNumber("arrival", arrival.Number);
-                    RecordJson.WriteMembers(json, record, reader);
-                    json.WriteEndObject();
-                }
-
-                page.Write("\n\n"u8);
-                place.Left--;
-            }
-        }
-
-        place.At = arrivals.Count < PageArrivals ? place.At.Drained(stable) : place.At;
-        return arrivals.Count > 0;
-    }
-
-    /// <summary>A record whose claim is absent has no subject, so only a user who may read everything sees it.</summary>
-    private static bool IsWanted(Exchange exchange, AssertionReader reader, Record record, Utf8Text prefix) =>
-        (prefix.IsEmpty && ClaimRights.May(exchange, []))
-        || ((record is Record.Learned model ? model.Prefix : reader.Claim(record.Id)?.Subject.Text) is { } path
-            ? ConceptPath.IsUnder(path.Span, prefix.Span) && ClaimRights.May(exchange, path.Span)
-            : ClaimRights.May(exchange, []));
-
-    /// <summary>A browser that reconnects says where it was.</summary>
-    private static Invalid? LastEvent(Exchange exchange, ref long since)
-    {
-        if (exchange.Context.Request.Headers["Last-Event-ID"] is not [{ } text])
-        {
-            return null;
-        }
-
-        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out since)
-            ? null
-            : new Invalid(RefusalCodes.BadParameter, "Last-Event-ID", $"must be a feed position, not '{text}'");
-    }
-
-    private Invalid? Resume(Exchange exchange, out FeedPosition? position)
-    {
-        var text = exchange.Context.Request.Headers["Last-Event-ID"] is [{ } last]
-            ? last
-            : $"{exchange.Parameter("position")}";
-        position = FeedPosition.Resume(text, service);
-        return exchange.Parameter("since") is not null
-            ? new(RefusalCodes.BadParameter, "?position", "pass either position or since, not both")
-            : position is null ? Parameters.Bad("position", "start, now or the id of an event", text) : null;
-    }
-
-    private sealed class Place
-    {
-        public FeedPosition At { get; set; }
-
-        /// <summary>Whether event ids are positions for any node, and not arrivals of this one.</summary>
-        public bool IsPortable { get; init; }
-
-        public string Id => IsPortable ? At.ToString() : At.After.ToString(CultureInfo.InvariantCulture);
-
-        public byte[] Idle => Encoding.ASCII.GetBytes(IsPortable ? $"id: {Id}\nevent: idle\ndata: {{}}\n\n" : ":\n\n");
-
-        public long Left { get; set; }
-
-        public Utf8Text Prefix { get; init; }
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Assertions.Cluster;
@@ -24,45 +25,58 @@ internal sealed class MergedReads(AssertionCluster cluster)
     /// <summary>Answers a route whose answer is a page of subjects and predicates.</summary>
     public async Task AnswerAsync(Exchange exchange, Route route, Utf8Text prefix)
     {
+        if (await GatherAsync(exchange, route, prefix, exchange.Target) is { } answers)
+        {
+            await (answers is [var only] ? exchange.PassOnAsync(only) : WriteAsync(exchange, answers));
+        }
+    }
+
+    /// <summary>The answers of nodes that cover the prefix together; null if the client has got a refusal.</summary>
+    public async Task<IReadOnlyList<PeerAnswer>?> GatherAsync(
+        Exchange exchange, Route route, Utf8Text prefix, RequestTarget target)
+    {
         var (map, failed) = (exchange.Map, new List<NodeId>());
+        PeerAnswer? behind = null;
         for (var turn = 0; turn < MaxTurns && Speakers.Choose(map, prefix.Span, failed) is { } speakers; turn++)
         {
             var passage = new Passage(map.RangesVersion, speakers);
             var others = speakers.Where(node => node != map.Self).ToList();
-            if (others.Count == 0)
-            {
-                await route.Handle(exchange);
-                return;
-            }
 
             // Run locally first: a query that is invalid here is invalid on every node.
-            var here = await exchange.AnswerHereAsync(route, RuleOf(map, passage));
+            var here = await exchange.AnswerHereAsync(route, RuleOf(map, passage), target);
             if (here.Status != StatusCodes.Status200OK)
             {
                 await exchange.PassOnAsync(here);
-                return;
+                return null;
             }
 
-            var request = OwnerCalls.RequestOf(exchange, passage);
+            var request = OwnerCalls.RequestOf(exchange, passage, target: target.Raw);
             var answers = await Task.WhenAll(others.Select(node => cluster.Http.AskAsync(map.Find(node)!.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted)));
             if (answers.All(answer => answer is { Status: StatusCodes.Status200OK }))
             {
-                await WriteAsync(exchange, [here, .. answers!]);
-                return;
+                return [here, .. answers!];
             }
 
             if (answers.FirstOrDefault(answer => answer is { Status: >= 400 and < 500, IsStaleRoute: false }) is { } refusal)
             {
                 await exchange.PassOnAsync(refusal);
-                return;
+                return null;
             }
 
+            behind ??= answers.FirstOrDefault(IsBehind);
             failed.AddRange(others.Where((_, i) => answers[i] is null or { Status: >= 500 }));
             map = answers.Any(answer => answer is { IsStaleRoute: true }) ? await cluster.MapAfterAsync(map, answers, exchange.Aborted) : map;
         }
 
-        await exchange.RefuseAsync(OwnerCalls.Unreachable("an owner of some of the ranges"));
+        // Clients wait longer for an owner that is catching up than for one that is gone.
+        await (behind is not null
+            ? exchange.PassOnAsync(behind)
+            : exchange.RefuseAsync(OwnerCalls.Unreachable("an owner of some of the ranges")));
+        return null;
     }
+
+    private static bool IsBehind(PeerAnswer? answer) => answer is { Status: StatusCodes.Status503ServiceUnavailable }
+        && answer.Body.Span.IndexOf(Encoding.ASCII.GetBytes($"\"{ProblemCodes.NotCaughtUp}\"")) >= 0;
 
     private static Task WriteAsync(Exchange exchange, IReadOnlyList<PeerAnswer> answers)
     {

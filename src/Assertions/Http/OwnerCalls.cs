@@ -51,7 +51,7 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
     public static PeerRequest RequestOf(Exchange exchange, Passage? passage, ReadOnlyMemory<byte> body = default, string? target = null)
     {
         var request = exchange.Context.Request;
-        List<KeyValuePair<string, string>> headers = [Forwarding(exchange)];
+        List<KeyValuePair<string, string>> headers = [Forwarding(exchange), .. Barrier(exchange)];
         foreach (var name in Passed)
         {
             if (request.Headers[name] is [{ } value])
@@ -73,6 +73,10 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
         RequestIdentity.ForwardedHeader,
         exchange.Identity.Forwarding(
             isCounted: true, vouches: FeatureLevel.Of(exchange.Map.Topology) >= FeatureLevel.Vouchers));
+
+    /// <summary>The header that makes another node pass its <see cref="ReadBarrier"/>, if the request needs that.</summary>
+    public static KeyValuePair<string, string>[] Barrier(Exchange exchange) =>
+        exchange.BarrierToken is { } token ? [new(Exchange.SessionHeader, token)] : [];
 
     /// <summary>The timeout for one of several attempts.</summary>
     public static TimeSpan TurnOf(Exchange exchange)

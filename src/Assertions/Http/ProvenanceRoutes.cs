@@ -42,10 +42,18 @@ internal sealed class ProvenanceRoutes(AssertionService service)
         });
     }
 
+    public static Invalid? DepthOf(Exchange exchange, out long depth) =>
+        Parameters.Number(exchange, "depth", 0, MaxDepth, DefaultDepth, out depth);
+
     public Task TraceAsync(Exchange exchange)
     {
+        if (exchange.Only is not null)
+        {
+            return TracePart.AnswerAsync(exchange, service);
+        }
+
         Trace? trace = null;
-        var invalid = Parameters.Number(exchange, "depth", 0, MaxDepth, DefaultDepth, out var depth) ?? exchange.Id(out var id);
+        var invalid = DepthOf(exchange, out var depth) ?? exchange.Id(out var id);
         if (invalid is null && AssertionId.TryParse(exchange.Variable.AsSpan(), out id))
         {
             using var reader = service.Read();
@@ -54,11 +62,16 @@ internal sealed class ProvenanceRoutes(AssertionService service)
                 ?? AssertionEngine.Trace(reader, id, (int)depth, shown, out trace, exchange.Limits.Reads);
         }
 
+        return invalid is not null ? exchange.RefuseAsync(invalid) : WriteAsync(exchange, trace!);
+    }
+
+    public static Task WriteAsync(Exchange exchange, Trace trace)
+    {
         exchange.Context.Response.Headers.CacheControl = "no-cache";
-        return invalid is not null ? exchange.RefuseAsync(invalid) : exchange.AnswerAsync(200, json =>
+        return exchange.AnswerAsync(200, json =>
         {
             json.WriteStartArray("claims");
-            foreach (var claim in trace!.Claims)
+            foreach (var claim in trace.Claims)
             {
                 json.WriteStartObject();
                 json.WriteString("id", claim.Id.ToString());

@@ -12,6 +12,8 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
     private readonly MergedReads _merged = new(cluster);
     private readonly MergedConcepts _concepts = new(cluster);
     private readonly ClaimSearch _search = new(cluster, service);
+    private readonly MergedTrace _trace = new(cluster, service);
+    private readonly ReadBarrier _barrier = new(cluster);
 
     public AssertionCluster Cluster => cluster;
 
@@ -38,6 +40,10 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         {
             await exchange.RefuseAsync(refusal);
         }
+        else if (await _barrier.PassAsync(exchange, route) is { } behind)
+        {
+            await exchange.RefuseAsync(behind);
+        }
         else if (elsewhere is not null)
         {
             await WhereWrittenAsync(exchange, route, elsewhere);
@@ -52,6 +58,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
     {
         About.Subjects => SubjectsAsync(exchange, route),
         About.Concepts => _concepts.AnswerAsync(exchange, route),
+        About.Claim when route.Pattern == MergedTrace.Pattern && exchange.Map.IsSpread => _trace.AnswerAsync(exchange, route),
         About.Claim => _search.AnswerAsync(exchange, route),
         _ => route.Handle(exchange), // What is written says in its body what it is about.
     };
@@ -104,21 +111,29 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
             return;
         }
 
-        await route.Handle(exchange);
+        exchange.BarrierToken = exchange.Context.Request.Headers[Exchange.SessionHeader];
+        await (await _barrier.PassAsync(exchange, route) is { } behind ? exchange.RefuseAsync(behind) : route.Handle(exchange));
     }
 
     /// <summary>Read-your-writes: the session token names a record by its acceptance time and node.</summary>
     private Invalid? Session(Exchange exchange, Route route, out ClusterPeer? elsewhere)
     {
         elsewhere = null;
-        if (exchange.Context.Request.Headers["X-Trefoil-Min-Hlc"] is not [{ } token])
+        if (exchange.Context.Request.Headers[Exchange.SessionHeader] is not [{ } token])
         {
             return null;
         }
 
         if (!SessionToken.TryRead(token, out var min))
         {
-            return new Invalid(ProblemCodes.BadSessionToken, "X-Trefoil-Min-Hlc", "use the X-Trefoil-Hlc of an earlier response: milliseconds-counter-node");
+            return new Invalid(ProblemCodes.BadSessionToken, Exchange.SessionHeader, "use the X-Trefoil-Hlc of an earlier response: milliseconds-counter-node");
+        }
+
+        // The token names one node, which holds only some of the session's writes.
+        exchange.BarrierToken = exchange.Map.IsSpread && service.GatherProblem is null ? token : null;
+        if (exchange.BarrierToken is not null && route.Method == "GET")
+        {
+            return null;
         }
 
         // What this node acknowledged is visible here.
@@ -154,7 +169,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
     /// <summary>Reads through the node that accepted the write or, if it is unreachable, here after repair.</summary>
     private async Task WhereWrittenAsync(Exchange exchange, Route route, ClusterPeer writer)
     {
-        SessionToken.TryRead(exchange.Context.Request.Headers["X-Trefoil-Min-Hlc"].ToString(), out var min);
+        SessionToken.TryRead(exchange.Context.Request.Headers[Exchange.SessionHeader].ToString(), out var min);
         // Sent without a forwarding context, so that the node routes it onward if it is not an owner.
         var answer = writer.IsAlive
             ? await cluster.Http.AskAsync(writer.Api, OwnerCalls.RequestOf(exchange, passage: null), OwnerCalls.TurnOf(exchange), exchange.Aborted)
@@ -174,5 +189,5 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
     }
 
     private Invalid NotCaughtUp(HybridTime min) => new(
-        ProblemCodes.NotCaughtUp, "X-Trefoil-Min-Hlc", $"this node ({service.Self}) does not have the record accepted at {SessionToken.Write(min)}");
+        ProblemCodes.NotCaughtUp, Exchange.SessionHeader, $"this node ({service.Self}) does not have the record accepted at {SessionToken.Write(min)}");
 }

@@ -38,6 +38,9 @@ internal sealed record Route(
     /// <summary>True without recovery: what tells how the server is.</summary>
     public bool IsAlwaysOpen { get; init; }
 
+    /// <summary>A write that does not depend on what is stored.</summary>
+    public bool IsBlind { get; init; }
+
     /// <inheritdoc cref="RouteRule.IsBulk"/>
     public bool IsBulk { get; init; }
 

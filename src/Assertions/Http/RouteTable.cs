@@ -10,6 +10,7 @@ internal static class RouteTable
     public static IReadOnlyList<Route> Of(AssertionApi? api, AssertionService? service, AssertionCluster? cluster, ApiMetrics metrics, CancellationToken stopping)
     {
         var write = new WriteRoutes(service!, cluster!);
+        var batch = new BatchRoute(service!, cluster!);
         var read = new ReadRoutes(service!);
         var provenance = new ProvenanceRoutes(service!);
         var clusters = new ClusterRoutes(api!, service!, cluster!);
@@ -17,11 +18,12 @@ internal static class RouteTable
         var contested = new ContestedRoute(service!);
         var operation = new OperationRoutes(api!);
         var models = new ModelRoutes(service!, cluster!, stopping);
+        var feed = new FeedRoute(service!, cluster!, new(metrics, stopping));
         return
         [
-            new("POST", "/v1/assertions", Need.WriteClaims, About.Content, write.PostAsync, "ack"),
-            new("POST", "/v1/assert", Need.WriteClaims, About.Content, write.PostAsync, "ack"),
-            new("POST", "/v1/assertions:batch", Need.WriteClaims, About.Content, new BatchRoute(service!, cluster!).PostAsync, "ack"),
+            new("POST", "/v1/assertions", Need.WriteClaims, About.Content, write.PostAsync, "ack") { IsBlind = true },
+            new("POST", "/v1/assert", Need.WriteClaims, About.Content, write.PostAsync, "ack") { IsBlind = true },
+            new("POST", "/v1/assertions:batch", Need.WriteClaims, About.Content, batch.PostAsync, "ack") { IsBlind = true },
             new("GET", "/v1/assertions/{id}", Need.ReadClaims, About.Claim, read.GetAsync, "state"),
             new("GET", "/v1/query", Need.ReadClaims, About.Subjects, query.QueryAsync, QueryRoutes.Every),
             new("GET", "/v1/skeptic", Need.ReadClaims, About.Subjects, query.SkepticAsync, QueryRoutes.WithoutLens),
@@ -30,9 +32,9 @@ internal static class RouteTable
             new("GET", "/v1/assertions/{id}/proof", Need.ReadClaims, About.Claim, provenance.ProveAsync),
             new("GET", "/v1/concepts", Need.ReadClaims, About.Concepts, new ConceptRoutes(service!).BrowseAsync, "limit", "cursor"),
             new("GET", "/v1/concepts/{path}", Need.ReadClaims, About.Concepts, new ConceptRoutes(service!).BrowseAsync, "limit", "cursor"),
-            new("GET", "/v1/trace/{id}", Need.ReadClaims, About.Claim, provenance.TraceAsync, "depth"),
+            new("GET", MergedTrace.Pattern, Need.ReadClaims, About.Claim, provenance.TraceAsync, "depth"),
             new("GET", "/v1/diff", Need.ReadClaims, About.Subjects, new DiffRoute(service!).CompareAsync, DiffRoute.Known),
-            new("GET", "/v1/feed", Need.ReadClaims, About.Node, new FeedRoute(service!, new(metrics, stopping)).FollowAsync, "since", "position", "prefix", "limit"),
+            new("GET", "/v1/feed", Need.ReadClaims, About.Node, feed.FollowAsync, FeedRequest.Known),
             new("POST", "/v1/votes", Need.WriteClaims, About.Content, write.VoteAsync),
             new("POST", "/v1/retractions", Need.WriteClaims, About.Content, write.RetractAsync),
             new("POST", "/v1/lifecycle", Need.ReviewClaims, About.Content, write.StepAsync),

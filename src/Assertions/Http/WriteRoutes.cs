@@ -121,7 +121,11 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
 
         var range = subject is { } about ? exchange.Map.RangeOf(about.Span) : null;
         Record Make(HybridTime at) => repeated ?? SignaturePolicy.NotBefore(recordOf(posted!, at), signedAtMs);
-        var write = new RangeWrite(range, (clock, records) => records.Add(Make(clock()))) { IsForAll = isForAll };
+        var write = new RangeWrite(range, (clock, records) => records.Add(Make(clock())))
+        {
+            IsForAll = isForAll,
+            IsRemoval = recordOf(posted!, default) is Record.Retraction or Record.Redaction,
+        };
         if (await StoreAsync(exchange, AckLevel.Quorum, write) is not { } outcome)
         {
             return;

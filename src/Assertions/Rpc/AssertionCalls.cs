@@ -58,6 +58,11 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             return Refused(new Invalid(ProblemCodes.ClockOff, "", problem));
         }
 
+        if (cluster?.RoomProblem(map!, AckLevel.Quorum, range) is { } full)
+        {
+            return new GrpcStatus(GrpcCode.ResourceExhausted, full.Reason);
+        }
+
         observe(at);
         void Make(Func<HybridTime> clock, List<Record> records) => records.Add(new Record.Claim(id, clock(), body));
         var outcome = map is null
@@ -134,14 +139,20 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
         return Task.FromResult<RpcAnswer<FetchResponse>>(answer);
     }
 
-    public Task<RpcAnswer<PingResponse>> PingAsync(PingRequest request, CancellationToken ended) => Task.FromResult<RpcAnswer<PingResponse>>(
-        new PingResponse
+    public async Task<RpcAnswer<PingResponse>> PingAsync(PingRequest request, CancellationToken ended)
+    {
+        // What a node had not delivered before a restart is known only once it has caught up.
+        var canTell = request.AwaitsWrites && request.NodeId.Length == NodeId.Size && cluster is { AnswersAlone: true };
+        var hasDelivered = canTell && await cluster!.Backlog.DeliverAsync(NodeId.Read(request.NodeId.Span));
+        return new PingResponse
         {
             NodeId = SyncMessages.Write(service.Self),
             AssertionCount = (ulong)service.Counts.Claims,
             ClockMs = (ulong)service.WallClock.GetUtcNow().ToUnixTimeMilliseconds(),
             AcceptedThroughMs = (ulong)service.AcceptedThroughMs,
-        });
+            HasDelivered = hasDelivered,
+        };
+    }
 
     public Task<RpcAnswer<GetLeavesResponse>> GetLeavesAsync(GetLeavesRequest request, CancellationToken ended)
     {

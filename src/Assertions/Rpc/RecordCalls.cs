@@ -71,15 +71,19 @@ internal sealed class RecordCalls(
             return new GrpcStatus(GrpcCode.InvalidArgument, $"level is at most {DigestTree.Levels}, a node at most {ushort.MaxValue}");
         }
 
+        var isCopying = false;
         if (turns is not null && !question.Beginner.IsNone)
         {
             var pair = new SyncPair(request.RangeId, question.Beginner);
             await turns.AwaitAsync(pair, ended);
             turns.Offered?.Invoke(pair, question.BeginnerRecords);
+            isCopying = turns.TakesAllOf(pair.Set);
         }
 
         return service.Answers.Answer(question) switch
         {
+            // A half-finished copy counts as none, so that no other owner lists the rest and sends it too.
+            SyncAnswer.Subtree answer when isCopying => SyncMessages.Write(answer with { Count = 0 }),
             SyncAnswer.Subtree answer => SyncMessages.Write(answer),
             var refused => Refused(refused, request.RangeId),
         };
@@ -127,7 +131,7 @@ internal sealed class RecordCalls(
 
     /// <summary>The error for a call of which nothing was stored.</summary>
     internal static GrpcStatus NotTaken(PostResult result) => result is PostResult.Full
-        ? new GrpcStatus(GrpcCode.ResourceExhausted, "the write queue is full: nothing was stored, retry in a second")
+        ? new GrpcStatus(GrpcCode.ResourceExhausted, "the write queue or the disk is full: nothing was stored, retry in a second")
         : new GrpcStatus(GrpcCode.Unavailable, "the server is shutting down: nothing was stored");
 
     private GrpcStatus Refused(SyncAnswer answer, ulong range) => AssertionCalls.Find(range, service, out _)

@@ -96,6 +96,14 @@ public sealed class SyncClient(RpcClient calls)
         return answer.IsOk ? (long)answer.Message.AcceptedThroughMs : 0;
     }
 
+    /// <summary>True once this node has all writes for it that a peer has acknowledged so far.</summary>
+    internal async Task<bool> AwaitWritesAsync(HostPort peer, NodeId self, TimeSpan within, CancellationToken cancellation)
+    {
+        var request = new PingRequest { NodeId = SyncMessages.Write(self), AwaitsWrites = true };
+        var answer = await calls.CallAsync(peer, SyncMethods.Ping, request, within, cancellation);
+        return answer.IsOk && answer.Message.HasDelivered;
+    }
+
     /// <summary>As many records as one message takes. All are written into one array, since most posts are many small ones.</summary>
     private static StoreRecordsRequest Take(IReadOnlyList<Record> records, ref int next)
     {

@@ -62,6 +62,12 @@ public sealed class AssertionService : IDisposable
         ProblemCodes.FeatureLevel, "",
         $"listing contested subjects needs feature level {FeatureLevel.ContestedIndex}: run 'trefoil cluster upgrade'");
 
+    /// <summary>Why a feed or trace cannot be gathered from several nodes; null if it can.</summary>
+    internal Invalid? GatherProblem => Level() >= FeatureLevel.WholeAnswers ? null : new(
+        ProblemCodes.FeatureLevel, "",
+        $"this node holds only some ranges, and asking the others needs feature level {FeatureLevel.WholeAnswers}: "
+        + "run 'trefoil cluster upgrade'");
+
     /// <summary>The models in effect. One that this node brought into a lower-level cluster is ignored.</summary>
     internal ModelCatalog Models => _store.Models is { All.Count: > 0 } models && ModelProblem is null
         ? models
@@ -177,7 +183,7 @@ public sealed class AssertionService : IDisposable
         var received = ReceivedRecords.Read(store.Records, CheckLevel);
         return received.Records.Count == 0 ? received.Answer([])
             : await _pump.PostAsync(received.Records) is PostResult.Stored stored ? received.Answer(stored.Outcomes)
-            : new SyncAnswer.Refused("This node's write queue is full, or it is stopping.");
+            : new SyncAnswer.Refused("This node's write queue or disk is full, or it is stopping.");
     }
 
     /// <summary>Keeps the index of contested subjects current. It must have ended before the disposal.</summary>

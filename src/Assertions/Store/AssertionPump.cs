@@ -61,6 +61,12 @@ public sealed class AssertionPump : IDisposable
     /// <summary>Told, on the pump's thread, after each commit that changed something: the newest arrival. Set it before the first post.</summary>
     public Action<ulong>? Committed { get; set; }
 
+    /// <summary>Refuses all but retractions and redactions while the disk is full. Set it before the first post.</summary>
+    internal CopyGate Room { get; set; } = new(new DiskRoom());
+
+    /// <summary>Told, on the pump's thread, after each commit that redacted something.</summary>
+    internal Action? Redacted { get; set; }
+
     /// <summary>Records that wait now.</summary>
     public int WaitingRecords => (int)_writer.Queued.Records;
 
@@ -86,7 +92,8 @@ public sealed class AssertionPump : IDisposable
             };
         }
 
-        return _writer.PostAsync(new Post(records, bytes), Full, Closed);
+        var fits = records.All(record => record is Record.Retraction or Record.Redaction) || Room.TryCopy();
+        return fits ? _writer.PostAsync(new Post(records, bytes), Full, Closed) : Task.FromResult(Full);
     }
 
     /// <summary>Takes no more posts, commits those that wait, ends the thread.</summary>
@@ -95,15 +102,22 @@ public sealed class AssertionPump : IDisposable
     private void Commit(List<Post> group)
     {
         _arrivalBefore = _store.LastArrival;
+        var hasRedacted = false;
         foreach (var post in group)
         {
             for (var i = 0; i < post.Records.Count; i++)
             {
                 post.Outcomes[i] = _store.Stage(post.Records[i]);
+                hasRedacted |= post.Records[i] is Record.Redaction && post.Outcomes[i] != RecordOutcome.Unchanged;
             }
         }
 
         _store.Commit();
+        if (hasRedacted)
+        {
+            Redacted?.Invoke();
+        }
+
         var last = _store.LastArrival;
         foreach (var post in group)
         {

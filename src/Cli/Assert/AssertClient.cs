@@ -84,28 +84,20 @@ internal sealed class AssertClient : IDisposable
         }
     }
 
-    /// <summary>Opens the feed of arrivals after <paramref name="since"/>; the caller disposes the response.
+    /// <summary>Opens the feed; the caller disposes the response.
     /// <c>MayPass</c> marks a transient failure: the node is unreachable or at capacity.</summary>
-    public async Task<(HttpResponseMessage? Feed, CliFailure? Failure, bool MayPass)> OpenFeedAsync(ulong since, string? prefix, CancellationToken cancellation)
+    public async Task<(HttpResponseMessage? Feed, CliFailure? Failure, bool MayPass)> OpenFeedAsync(
+        (string Name, string? Value)[] parameters, CancellationToken cancellation)
     {
         try
         {
-            var target = "/v1/feed" + Query([("since", $"{since}"), ("prefix", prefix)]);
-            return (await _link.OpenAsync(target, cancellation), null, false);
+            return (await _link.OpenAsync("/v1/feed" + Query(parameters), cancellation), null, false);
         }
         catch (ClaimException error)
         {
             var failure = FailureOf(error);
             return (null, failure, error.Status == 503 || failure.ExitCode == ExitCodes.Unreachable);
         }
-    }
-
-    public async Task<(ulong Arrival, CliFailure? Failure)> LastArrivalAsync(CancellationToken cancellation)
-    {
-        var (answer, failure) = await AskAsync("/v1/cluster/status", null, cancellation);
-        return failure is not null ? (0, failure)
-            : ulong.TryParse(answer.Member("assertions").Said("lastArrival"), out var arrival) ? (arrival, null)
-            : (0, Strange("a status without lastArrival"));
     }
 
     /// <summary>The failure for a response that no Trefoil node would send.</summary>

@@ -183,7 +183,7 @@ internal static class AssertCommand
     {
         var prefix = new Option<string?>("--prefix") { Description = "Only subjects under this path, such as drug.", HelpName = "PATH" };
         var retracted = new Option<bool>("--retracted") { Description = "Include retracted claims. Importing them elsewhere makes them active again." };
-        return Make(time, "export", "Export a node's claims, one JSON object per line, with their signatures. Votes and reviews are not exported.", [prefix, retracted], (parsed, client, cancellation) =>
+        return Make(time, "export", "Export all claims, one JSON object per line, with their signatures. Votes and reviews are not exported.", [prefix, retracted], (parsed, client, cancellation) =>
             FeedVerbs.ExportAsync(
                 client, parsed.GetValue(prefix), parsed.GetValue(retracted), parsed.WantsTable(),
                 parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
@@ -192,7 +192,7 @@ internal static class AssertCommand
     private static Command Watch(TimeProvider time)
     {
         var prefix = new Option<string?>("--prefix") { Description = "Only subjects under this path, such as drug.", HelpName = "PATH" };
-        var since = new Option<ulong?>("--since") { Description = "Start after this feed position (0 = the beginning). Default: now.", HelpName = "ARRIVAL" };
+        var since = new Option<ulong?>("--since") { Description = "0 starts at the beginning. Another number follows only this node's ranges, after that arrival. Default: now.", HelpName = "ARRIVAL" };
         var limit = new Option<long>("--limit") { Description = "Exit after N events. Default: unlimited.", HelpName = "N" };
         AtLeastOne(limit);
         var json = Json("Print each event as JSON.");

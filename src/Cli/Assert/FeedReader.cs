@@ -6,11 +6,20 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>One event of a feed. <paramref name="Arrival"/> is its number on the node, or 0 for an idle heartbeat.
+/// <summary>One event of a feed. <paramref name="Arrival"/> is its number on its node, or 0 if it is no record.
 /// <paramref name="Kind"/> is claim, vote, retraction and so on, and <paramref name="Data"/> is the record.</summary>
 internal sealed record FeedEvent(ulong Arrival, string Kind, JsonElement Data)
 {
-    public static readonly FeedEvent Idle = new(0, "", default);
+    /// <summary>The kind of the event that ends a finite feed.</summary>
+    public const string End = "end";
+
+    public static readonly FeedEvent Idle = new(0, "idle", default);
+
+    /// <summary>The feed is that of one node, which lacks some ranges.</summary>
+    public static readonly FeedEvent Partial = new(0, "partial", default);
+
+    /// <summary>Where to go on after it; null if it does not say.</summary>
+    public string? Position { get; init; }
 }
 
 /// <summary>Reads server-sent events as nodes write them: an id, an event and one line of data each.</summary>
@@ -27,6 +36,9 @@ internal static class FeedReader
                 case [":"]:
                     yield return FeedEvent.Idle;
                     break;
+                case ["", "only the ranges of this node"]:
+                    yield return FeedEvent.Partial;
+                    break;
                 case ["id", var value]:
                     id = value;
                     break;
@@ -36,12 +48,17 @@ internal static class FeedReader
                 case ["data", var value]:
                     data = value;
                     break;
-                case [""] when ulong.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var arrival) && data.Length > 0:
+                case [""] when id.Length > 0 && data.Length > 0:
                     // A truncated event has no empty line after it, and is read again after reconnecting.
-                    yield return new FeedEvent(arrival, kind, Members.Parse(Encoding.UTF8.GetBytes(data)));
+                    var record = Members.Parse(Encoding.UTF8.GetBytes(data));
+                    var arrival = Number(record.Said("arrival")) ?? Number(id) ?? 0;
+                    yield return new FeedEvent(arrival, kind, record) { Position = id };
                     (id, kind, data) = ("", "", "");
                     break;
             }
         }
     }
+
+    private static ulong? Number(string text) =>
+        ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

@@ -6,28 +6,25 @@ namespace Trefoil.Cli.Assert;
 /// <summary>The export and watch verbs, which print past and new arrivals.</summary>
 internal static class FeedVerbs
 {
+    private const string PartialNotice = "This node holds only some ranges, and --since counts its own arrivals. "
+        + "To follow the whole cluster, leave --since out or make it 0.";
+
     /// <summary>The delay between attempts to reopen the feed.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
     /// <summary>A node sends something every 15 seconds, so a longer silence means that it is gone.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(45);
 
-    /// <summary>Prints all of the node's claims as submitted, in arrival order, in a format import reads.</summary>
+    /// <summary>Prints all claims as submitted, in each node's order of arrival, in a format import reads.</summary>
     public static async Task<CliFailure?> ExportAsync(
         AssertClient client, string? prefix, bool withRetracted, bool asTable, TextWriter output, TextWriter error,
         CancellationToken cancellation)
     {
-        var (last, failure) = await client.LastArrivalAsync(cancellation);
-        if (failure is not null)
-        {
-            return failure;
-        }
-
         // Claims precede the acts on them, so the feed is read twice instead of being held in memory. Acts do not name
         // their subject, so those that are not exported can be counted only if there is no prefix.
         var (retracted, others, claims, left) = (new HashSet<string>(StringComparer.Ordinal), 0L, 0L, 0L);
         var rows = new List<string[]>();
-        failure = await UpToAsync(client, prefix, last, record =>
+        var failure = await ReadAllAsync(client, prefix, record =>
         {
             others += record.Kind is "claim" or "signature" or "retraction" or "model" ? 0 : 1;
             if (record.Kind == "retraction")
@@ -37,7 +34,7 @@ internal static class FeedVerbs
 
             return Task.CompletedTask;
         }, cancellation);
-        failure ??= await UpToAsync(client, prefix, last, record =>
+        failure ??= await ReadAllAsync(client, prefix, record =>
         {
             if (record.Kind != "claim" || record.Data.Member("assertion") is not { ValueKind: JsonValueKind.Object } made)
             {
@@ -75,23 +72,35 @@ internal static class FeedVerbs
     public static async Task<CliFailure?> WatchAsync(
         AssertClient client, string? prefix, ulong? since, long limit, bool json, TextWriter output, TextWriter error, CancellationToken cancellation)
     {
-        var (after, failure) = since is { } given ? (given, null) : await client.LastArrivalAsync(cancellation);
-        var (wasOpen, isSaid) = (false, false);
+        // Only one node can go on after an arrival.
+        var (parameter, position) = since > 0 ? ("since", $"{since}") : ("position", since is null ? "now" : "start");
+        var (wasOpen, isSaid, failure) = (false, false, default(CliFailure));
         while (failure is null && limit > 0)
         {
-            var end = await FollowAsync(client, prefix, after, async record =>
+            var end = await FollowAsync(client, [(parameter, position), ("prefix", prefix)], async record =>
             {
-                after = record.Arrival;
+                position = record.Position ?? position;
+                if (record == FeedEvent.Partial && !wasOpen)
+                {
+                    await error.WriteLineAsync(PartialNotice);
+                }
+
+                if (record.Arrival == 0)
+                {
+                    return true;
+                }
+
                 await output.WriteLineAsync(json ? record.Data.GetRawText() : Line(record));
                 await output.FlushAsync(cancellation);
                 return --limit > 0;
-            }, () => true, cancellation);
+            }, cancellation);
             (wasOpen, isSaid) = (wasOpen || end.WasOpen, isSaid && !end.WasOpen);
             failure = end.Failure;
 
             // Retry only if the feed was open before. Otherwise the node is the wrong one or down, which is an error.
             if (failure is not null && end.MayPass && wasOpen)
             {
+                var after = Screen.Safe(position.Split('-') is [_, var arrival, _, _] ? arrival : position);
                 await (isSaid ? Task.CompletedTask : error.WriteLineAsync($"{failure.Message} Reconnecting from position {after} every {Pause.TotalSeconds:0} s."));
                 (failure, isSaid) = (null, true);
                 await Task.Delay(Pause, client.Time, cancellation);
@@ -115,44 +124,35 @@ internal static class FeedVerbs
         return Screen.Safe($"{record.Arrival,8}  {record.Kind,-10}  {data.Said("id")}  {what}").TrimEnd();
     }
 
-    private static async Task<CliFailure?> UpToAsync(AssertClient client, string? prefix, ulong last, Func<FeedEvent, Task> take, CancellationToken cancellation)
+    /// <summary>Reads all records that are stored. It fails unless the node says that there are no more.</summary>
+    private static async Task<CliFailure?> ReadAllAsync(
+        AssertClient client, string? prefix, Func<FeedEvent, Task> take, CancellationToken cancellation)
     {
-        if (last == 0)
+        var end = await FollowAsync(client, [("position", "start"), ("follow", "false"), ("prefix", prefix)], async record =>
         {
-            return null;
-        }
-
-        // Filtered here, since the node would not send a last arrival that does not match. If the feed goes idle first,
-        // the last arrival has been redacted.
-        var end = await FollowAsync(client, null, 0, async record =>
-        {
-            if (IsUnder(record, prefix))
+            if (record.Arrival > 0)
             {
                 await take(record);
             }
 
-            return record.Arrival < last;
-        }, () => false, cancellation);
-        return end.Failure;
+            return record.Kind != FeedEvent.End;
+        }, cancellation);
+        return end is { Failure: { } failure, WasOpen: true }
+            ? failure with { Message = $"{failure.Message} The export is incomplete: run it again." }
+            : end.Failure;
     }
 
-    private static bool IsUnder(FeedEvent record, string? prefix)
-    {
-        var subject = record.Data.Member("assertion").Said("subject");
-        return string.IsNullOrEmpty(prefix) || record.Kind != "claim" || subject == prefix
-            || (subject.StartsWith(prefix, StringComparison.Ordinal) && (prefix[^1] == '/' || subject[prefix.Length] == '/'));
-    }
-
-    /// <summary>Handles events and idle heartbeats until either callback returns false or the feed ends.</summary>
+    /// <summary>Handles events and heartbeats until the callback returns false or the feed ends.</summary>
     private static async Task<FeedEnd> FollowAsync(
-        AssertClient client, string? prefix, ulong after, Func<FeedEvent, Task<bool>> take, Func<bool> idle, CancellationToken cancellation)
+        AssertClient client, (string Name, string? Value)[] parameters, Func<FeedEvent, Task<bool>> take,
+        CancellationToken cancellation)
     {
         using var silence = new CancellationTokenSource(Silence, client.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(silence.Token, cancellation);
         var wasOpen = false;
         try
         {
-            var (feed, failure, mayPass) = await client.OpenFeedAsync(after, prefix, either.Token);
+            var (feed, failure, mayPass) = await client.OpenFeedAsync(parameters, either.Token);
             if (feed is null)
             {
                 return new FeedEnd(failure, mayPass, wasOpen);
@@ -164,7 +164,7 @@ internal static class FeedVerbs
                 await foreach (var record in FeedReader.ReadAsync(await feed.Content.ReadAsStreamAsync(either.Token), either.Token))
                 {
                     silence.CancelAfter(Silence);
-                    if (!(record.Arrival == 0 ? idle() : await take(record)))
+                    if (!await take(record))
                     {
                         return new FeedEnd(null, false, wasOpen);
                     }
@@ -180,7 +180,7 @@ internal static class FeedVerbs
             return Lost($"no data from the node for {Silence.TotalSeconds:0} s.");
         }
 
-        return Lost("the node closed the feed because it is stopping.");
+        return Lost("the node closed the feed, because it is stopping or a range has changed its owners.");
 
         FeedEnd Lost(string why) => new(CliFailure.Unreachable(why), MayPass: true, wasOpen);
     }

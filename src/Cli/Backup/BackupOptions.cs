@@ -31,9 +31,7 @@ internal static partial class BackupOptions
 
     public static Option<long?> Rate() => Parsed<long>(
         "--rate-limit", "BYTES", "a number of bytes per second, such as 50MB",
-        text => MemoryText.TryParse(text.Replace("ib", "b", StringComparison.OrdinalIgnoreCase)) is > 0 and var bytes
-            ? bytes
-            : null,
+        text => MemoryText.TryParseTyped(text) is > 0 and var bytes ? bytes : null,
         "Most bytes to read from the cluster per second, such as 50MB. Default: no limit.");
 
     public static Option<TimeSpan?> Duration(string name, string description) => Parsed<TimeSpan>(

@@ -16,11 +16,11 @@ internal sealed class ConnectionOptions
 
     private const string RedisVariable = "REDISCLI_AUTH";
 
-    private readonly Option<HostPort?> _node = new("--node")
+    private readonly Option<RedisUrl?> _node = new("--node")
     {
-        Description = $"RESP address of any node of the cluster. Default: {ServerAccess.DefaultNode}.",
+        Description = $"RESP address or redis:// URL of any node of the cluster. Default: {ServerAccess.DefaultNode}.",
         HelpName = "HOST:PORT",
-        CustomParser = result => ParseAddress(result, result.Tokens[0].Value),
+        CustomParser = result => ParseUrl(result, result.Tokens[0].Value),
     };
 
     private readonly Option<bool> _tls = new("--tls") { Description = "Use TLS, and trust the system's CAs." };
@@ -45,19 +45,11 @@ internal sealed class ConnectionOptions
         ];
         Array.ForEach(hasNode ? all : all[1..], command.Options.Add);
         command.Does(async (parsed, cancellation) => options.Read(parsed, out var problem) is { } access
-            ? await work(parsed, access with { NamedNode = parsed.GetValue(options._node) }, cancellation)
+            ? await work(parsed, access, cancellation)
             : CliFailure.Usage(problem));
     }
 
-    public static HostPort ParseAddress(ArgumentResult result, string text)
-    {
-        if (!HostPort.TryParse(text, out var address) || address.Port == 0)
-        {
-            result.AddError($"invalid address '{text}': use host:port, such as 127.0.0.1:6379.");
-        }
-
-        return address;
-    }
+    public static HostPort ParseAddress(ArgumentResult result, string text) => ParseUrl(result, text)?.Node ?? default;
 
     public static string ReadPassword(string path) => TextFile.ReadAllLines(path)[0] is { Length: > 0 } line
         ? line
@@ -73,6 +65,19 @@ internal sealed class ConnectionOptions
     public static Option<string> Text(string name, string form, string description) =>
         new(name) { Description = description, HelpName = form };
 
+    private static RedisUrl? ParseUrl(ArgumentResult result, string text)
+    {
+        var url = TypedAddress.Parse(text, ServerAccess.DefaultNode.Port) is { Port: > 0 } address
+            ? new RedisUrl { Node = address, UsesTls = false, User = "", Password = "", Database = null }
+            : RedisUrl.Parse(text);
+        if (url is null)
+        {
+            result.AddError($"invalid address '{text}': use host:port, such as 127.0.0.1:6379.");
+        }
+
+        return url;
+    }
+
     private ServerAccess? Read(ParseResult parsed, out string problem)
     {
         var (caFile, directory) = (parsed.GetValue(_caFile), parsed.GetValue(_directory));
@@ -82,12 +87,13 @@ internal sealed class ConnectionOptions
             return null;
         }
 
-        var (user, path) = (parsed.GetValue(_user) ?? "", parsed.GetValue(_passwordFile));
+        var url = parsed.GetValue(_node);
+        var (user, path) = (parsed.GetValue(_user) ?? url?.User ?? "", parsed.GetValue(_passwordFile));
         try
         {
-            var password = path is null
-                ? Environment.GetEnvironmentVariable(Variable) ?? Environment.GetEnvironmentVariable(RedisVariable) ?? ""
-                : ReadPassword(path);
+            var password = path is not null ? ReadPassword(path)
+                : url is { Password.Length: > 0 } ? url.Password
+                : Environment.GetEnvironmentVariable(Variable) ?? Environment.GetEnvironmentVariable(RedisVariable) ?? "";
             path = directory is null ? caFile : Path.Combine(directory, Tls.CaFile);
             var authorities = path is null ? null : ReadAuthorities(path);
             problem = user.Length > 0 && password.Length == 0 ? $"--user needs a password. {ServerAccess.LogIn}" : "";
@@ -95,9 +101,13 @@ internal sealed class ConnectionOptions
             {
                 User = user,
                 Password = () => password,
-                UseTls = parsed.GetValue(_tls),
+                UseTls = parsed.GetValue(_tls) || url?.UsesTls == true,
                 TlsAuthorities = authorities,
-            });
+            })
+            {
+                NamedNode = url?.Node,
+                Database = url?.Database ?? 0,
+            };
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException
             or CryptographicException)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Trefoil.Cli.Output;
+using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Connections;
 
@@ -42,7 +43,8 @@ internal sealed record HttpPort(string Setting, string Field, string DefaultUrl)
 
     public Uri? ParseUrl(ArgumentResult result, string text)
     {
-        if (Uri.TryCreate(text, UriKind.Absolute, out var given)
+        var url = TypedAddress.Parse(text, new Uri(DefaultUrl).Port) is { } address ? $"http://{address}" : text;
+        if (Uri.TryCreate(url, UriKind.Absolute, out var given)
             && given is { Scheme: "http" or "https", PathAndQuery: "/" })
         {
             return given;

@@ -13,6 +13,9 @@ internal sealed record ServerAccess(ClusterClientOptions Options)
 {
     public const string LogIn = $"Set {ConnectionOptions.Variable} or pass --password-file.";
 
+    /// <summary>How a RESP client fails at the H of HTTP.</summary>
+    private const string HttpAnswer = "a line that begins with byte 72";
+
     private const string UseTls = "requires TLS. Pass --cacert with the cluster's ca.crt.";
     private const string CheckLogin = $"Check --user, and --password-file, {ConnectionOptions.Variable} or REDISCLI_AUTH.";
     private const string Grant = "Log in as another user, or grant the right with `trefoil user set`.";
@@ -26,6 +29,13 @@ internal sealed record ServerAccess(ClusterClientOptions Options)
     /// <summary>The value of <c>--node</c>, if it was given.</summary>
     public HostPort? NamedNode { get; init; }
 
+    /// <summary>The database in the URL of <c>--node</c>; 0 if it names none.</summary>
+    public int Database { get; init; }
+
+    /// <summary>The refusal of a verb that works on all databases; null unless the URL names one.</summary>
+    public CliFailure? OneDatabase => Database == 0 ? null
+        : CliFailure.Usage($"this command works on all databases. Leave /{Database} out of --node.");
+
     /// <summary>The RESP address to start from.</summary>
     public HostPort Node => NamedNode ?? DefaultNode;
 
@@ -37,6 +47,8 @@ internal sealed record ServerAccess(ClusterClientOptions Options)
             : Starts("WRONGPASS") ? CliFailure.Usage($"{server} refused the login. {CheckLogin}")
             : Starts("NOPERM") ? CliFailure.Failed($"{server} refused: {error.TrimEnd('.')}. {Grant}")
             : Starts("ERR this port requires TLS") ? CliFailure.Usage($"{server} {UseTls}")
+            : error.Contains(HttpAnswer, StringComparison.Ordinal) ? CliFailure.Usage(
+                $"{server} is an HTTP port. Use the node's resp_port, which is {DefaultNode.Port} by default.")
             : Starts(TlsDialer.Refused) ? CliFailure.Usage(
                 $"{server}: {error}. Check --cacert and the address, or run `trefoil cert init HOST --renew`.")
             : Starts(TlsDialer.Failed) || Starts("no TLS handshake")

@@ -60,7 +60,7 @@ internal static class KvCommand
             var given = parsed.GetValue(words) ?? [];
             await using var link =
                 new RoamingConnection(access.Node, options, time) { LearnsNodes = given.Length == 0 };
-            if (parsed.GetValue(database) is not 0 and var chosen)
+            if ((parsed.GetResult(database) is null ? access.Database : parsed.GetValue(database)) is not 0 and var chosen)
             {
                 await link.RememberAsync(new("SELECT", Say.Number(chosen)), cancellation);
             }

@@ -69,7 +69,7 @@ internal static class LocalCommand
     }
 
     private static Option<string> Dir() =>
-        new("--dir") { Description = "The cluster's directory.", HelpName = "D", Required = true };
+        new("--dir") { Description = "The cluster's directory.", HelpName = "DIR", Required = true };
 
     private static Argument<int> Index() => new("i") { Description = "The node's number, from 1." };
 

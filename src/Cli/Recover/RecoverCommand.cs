@@ -12,7 +12,7 @@ internal static class RecoverCommand
         Description = "Required: acknowledged writes and committed topology changes may be lost, and a majority that comes back would form a second cluster.",
     };
 
-    private static readonly Option<string> DataDir = new("--data-dir") { Description = "A survivor's data directory. Its node must be down.", Required = true };
+    private static readonly Option<string> DataDir = new("--data-dir") { Description = "A survivor's data directory. Its node must be down.", HelpName = "DIR", Required = true };
 
     private static readonly Option<string[]> Keep = new("--keep")
     {
@@ -20,9 +20,9 @@ internal static class RecoverCommand
         DefaultValueFactory = _ => [],
     };
 
-    private static readonly Option<string?> WritePlan = new("--write-plan") { Description = "File to write the recovery plan to, for the other survivors." };
+    private static readonly Option<string?> WritePlan = new("--write-plan") { Description = "File to write the recovery plan to, for the other survivors.", HelpName = "FILE" };
 
-    private static readonly Option<string?> Plan = new("--plan") { Description = "The first survivor's plan: this directory joins its new cluster." };
+    private static readonly Option<string?> Plan = new("--plan") { Description = "The first survivor's plan: this directory joins its new cluster.", HelpName = "FILE" };
 
     public static Command Build()
     {

@@ -8,12 +8,20 @@ internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topo
 {
     private const int MaxCommands = 100_000;
 
+    /// <summary>The topology after each step.</summary>
+    public IReadOnlyList<Topology> States { get; private init; } = [];
+
     /// <summary>True if neither the controller nor any shard has anything left to do.</summary>
     public static bool IsSettled(Topology topology, Func<NodeId, bool> isUp) =>
-        !Reactions(topology, isUp).Any() && Of(topology, isUp).Steps.Count == 0;
+        !Reactions(topology, isUp, DefaultPort).Any() && Of(topology, isUp).Steps.Count == 0;
 
     /// <summary>Runs the controller to its end, after applying <paramref name="changes"/>.</summary>
-    public static PlacementPreview Of(Topology topology, Func<NodeId, bool> isUp, params Setting[] changes)
+    public static PlacementPreview Of(Topology topology, Func<NodeId, bool> isUp, params Setting[] changes) =>
+        Of(topology, isUp, DefaultPort, changes);
+
+    /// <summary>The same, where <paramref name="portOf"/> gives the port of a machine's further member by its ordinal.</summary>
+    public static PlacementPreview Of(
+        Topology topology, Func<NodeId, bool> isUp, Func<NodeRecord, int, int> portOf, Setting[] changes)
     {
         foreach (var (key, value) in changes)
         {
@@ -21,9 +29,10 @@ internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topo
         }
 
         var (controller, steps) = (new PlacementController { IsDryRun = true }, new List<PlacementStep>());
+        var states = new List<Topology>();
         while (steps.Count < MaxCommands && topology.IsManaged())
         {
-            topology = Reacted(topology, isUp);
+            topology = Reacted(topology, isUp, portOf);
             if (controller.Tick(TimeSpan.FromMinutes(steps.Count), 0, topology, Condition) is not { } step)
             {
                 break;
@@ -31,17 +40,19 @@ internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topo
 
             steps.Add(step);
             TryApply(ref topology, step.Command);
+            states.Add(topology);
         }
 
-        return new PlacementPreview(steps, topology);
+        return new PlacementPreview(steps, topology) { States = states };
 
         NodeCondition Condition(NodeId node) => isUp(topology.MachineOf(node)) ? NodeCondition.Up : NodeCondition.Lost;
     }
 
     /// <summary>The topology once nodes, primaries and elections have nothing more to commit.</summary>
-    public static Topology Reacted(Topology topology, Func<NodeId, bool> isUp)
+    public static Topology Reacted(Topology topology, Func<NodeId, bool> isUp, Func<NodeRecord, int, int>? portOf = null)
     {
-        for (var i = 0; i < MaxCommands && Reactions(topology, IsUp).Any(next => TryApply(ref topology, next)); i++)
+        portOf ??= DefaultPort;
+        for (var i = 0; i < MaxCommands && Reactions(topology, IsUp, portOf).Any(next => TryApply(ref topology, next)); i++)
         {
         }
 
@@ -49,6 +60,9 @@ internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topo
 
         bool IsUp(NodeId member) => isUp(topology.MachineOf(member));
     }
+
+    public static int DefaultPort(NodeRecord machine, int ordinal) =>
+        Math.Min(ushort.MaxValue, KeyMembers.DefaultPort(machine.Endpoints.RespPort, ordinal));
 
     private static bool TryApply(ref Topology topology, TopologyCommand command)
     {
@@ -62,14 +76,14 @@ internal sealed record PlacementPreview(IReadOnlyList<PlacementStep> Steps, Topo
         shard.Candidate.IsNone ? topology.SuccessorIn(shard) ?? shard.Primary : shard.Candidate;
 
     /// <summary>What nodes, primaries and elections would commit by themselves.</summary>
-    private static IEnumerable<TopologyCommand> Reactions(Topology topology, Func<NodeId, bool> isUp)
+    private static IEnumerable<TopologyCommand> Reactions(
+        Topology topology, Func<NodeId, bool> isUp, Func<NodeRecord, int, int> portOf)
     {
         foreach (var machine in topology.LackingMembers().Where(machine => isUp(machine.Id)))
         {
             var ordinal = topology.MembersOn(machine.Id).Count();
-            var port = Math.Min(ushort.MaxValue, KeyMembers.DefaultPort(machine.Endpoints.RespPort, ordinal));
             var id = new NodeId(~machine.Id.High, machine.Id.Low + (ulong)ordinal);
-            yield return new TopologyCommand.HostMember(default, machine.Id, ordinal, id, port);
+            yield return new TopologyCommand.HostMember(default, machine.Id, ordinal, id, portOf(machine, ordinal));
         }
 
         foreach (var spare in topology.Nodes.Where(node => topology.IsEmptying(node.Id) && isUp(node.Id)))

@@ -18,7 +18,7 @@ internal sealed class OptionRules(IServiceProviderIsService services) : IValidat
     public static IEnumerable<HostPort?> SeedsOf(ClusterOptions options) =>
         from seed in options.Seeds.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
         select IsHost(seed) ? new(seed.Trim('[', ']'), options.Port)
-            : HostPort.TryParse(seed, out var at) && at.Port > 0 && IsHost(at.Host) ? at
+            : TypedAddress.Parse(seed, options.Port) is { Port: > 0 } at && IsHost(at.Host) ? at
             : (HostPort?)null;
 
     public ValidateOptionsResult Validate(string? name, ClusterOptions options)

@@ -133,8 +133,9 @@ internal sealed class RaftService(
         };
         try
         {
-            Own(DirectoryLock.TryAcquire(options.DataDir, out var refusal) ?? throw new IOException(refusal));
-            var (store, identity, restore) = MachineStore.Open(new FileDisk(options.DataDir), options.Name, random);
+            var directory = TypedPath.Expand(options.DataDir);
+            Own(DirectoryLock.TryAcquire(directory, out var refusal) ?? throw new IOException(refusal));
+            var (store, identity, restore) = MachineStore.Open(new FileDisk(directory), options.Name, random);
             return (Own(store), new(config, identity, restore, address, hosted, random));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or UnknownFormat)

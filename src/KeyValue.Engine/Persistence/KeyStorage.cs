@@ -26,7 +26,12 @@ public sealed class KeyStorage : IDisposable
         Mark = new AckMarkFile(disk, options.AppendOnly ? options.PageCache : "");
         RunsInPlace = options.Background is not null;
         BufferBytes = (int)Math.Clamp(options.SegmentBytes / 16, 512, 4 << 20);
-        Snapshots = new Snapshots(disk, keys, log, time, recovery.SnapshotBytes, options.Background ?? OnThread);
+        Snapshots = new Snapshots(disk, keys, log, time, recovery.SnapshotBytes, options.Background ?? OnThread)
+        {
+            Room = options.Room,
+        };
+        Room = options.Room;
+        Room.SnapshotNeeds += Snapshots.BytesToWrite;
         Recovery = recovery;
     }
 
@@ -35,6 +40,8 @@ public sealed class KeyStorage : IDisposable
 
     /// <summary>The node's data directory.</summary>
     internal IDisk Disk { get; }
+
+    internal DiskRoom Room { get; }
 
     internal KeyLog Log { get; }
 
@@ -132,6 +139,7 @@ public sealed class KeyStorage : IDisposable
     /// <summary>Shuts down cleanly: syncs and seals the WAL. The store must not be used afterwards.</summary>
     public void Dispose()
     {
+        Room.SnapshotNeeds -= Snapshots.BytesToWrite;
         Snapshots.Dispose();
         _thread?.Dispose();
         Log.Close();

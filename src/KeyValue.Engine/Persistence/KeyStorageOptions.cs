@@ -39,7 +39,9 @@ public sealed record KeyStorageOptions
     /// <summary>The name of the disk's page cache (<see cref="Storage.PageCache"/>); empty if it is unknown.</summary>
     internal string PageCache { get; init; } = "";
 
-    /// <summary>The free bytes of the disk.</summary>
+    internal Storage.DiskRoom Room { get; init; } = new();
+
+    /// <summary>The bytes of the disk that segments for other members and the next snapshot may take.</summary>
     internal Func<long> FreeBytes { get; init; } = static () => long.MaxValue;
 
     internal Action<string> Warn { get; init; } = _ => { };

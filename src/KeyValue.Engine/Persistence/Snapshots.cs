@@ -25,6 +25,8 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
     private long _startedTicks;
     private ulong _covered;
 
+    public DiskRoom Room { get; init; } = new();
+
     public bool InProgress => _inProgress;
 
     /// <summary>Completes when the latest snapshot ends; true if it is durable.</summary>
@@ -85,6 +87,10 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
             return true;
         }
     }
+
+    /// <summary>What the next snapshot, or the running one, has yet to write before the WAL can be trimmed; about.</summary>
+    public long BytesToWrite() =>
+        log.IsWritten ? Math.Max(0, Math.Min(keys.Bytes, LastBytes + log.Size) - (_writer?.Bytes ?? 0)) : 0;
 
     /// <summary>Cancels the running snapshot unless it is already written. This is not a failure.</summary>
     public void CallOff() => _calledOff = true;
@@ -152,7 +158,7 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
                 History = history,
                 IsOfOneLsn = keys.IsStandalone && !(IsRewrite && log.IsWritten),
             };
-            var isWhole = writer.Run(_covered, time.GetUtcNow().ToUnixTimeMilliseconds(), IsCancelled)
+            var isWhole = writer.Run(_covered, time.GetUtcNow().ToUnixTimeMilliseconds(), MustStop)
                 && AwaitAcknowledged(writer.LastLsn);
             problem = _calledOff ? "" : isWhole ? null : _cancelled ? "the server stops" : "";
             file.Dispose();
@@ -170,9 +176,30 @@ internal sealed class Snapshots(IDisk disk, Keyspace keys, KeyLog log, TimeProvi
             problem = failure.Message;
         }
 
+        if (problem is not null)
+        {
+            Discard();
+        }
+
         Finish(problem);
         finished.SetResult(problem is null);
     }
+
+    /// <summary>What a snapshot has written in vain would only take disk space.</summary>
+    private void Discard()
+    {
+        try
+        {
+            disk.Delete(SnapshotFiles.Temporary);
+        }
+        catch (IOException)
+        {
+            // Left behind until the next snapshot or start.
+        }
+    }
+
+    /// <summary>A snapshot that took the last free bytes would make the WAL fail, which ends the process.</summary>
+    private bool MustStop() => Room.StopsRewrites ? throw new IOException("the disk is full") : IsCancelled();
 
     private bool IsCancelled() => _cancelled || _excluded || _calledOff;
 

@@ -66,6 +66,12 @@ internal sealed class ClusterView
     /// <summary>This member's part of the slots that its process holds, and so of the memory for keys.</summary>
     public double MemoryShare { get; private init; }
 
+    /// <summary>Nodes whose disks are full say so in the topology.</summary>
+    public bool MarksDisks { get; private init; }
+
+    /// <summary>Too many of this shard's disks are full for it to grow.</summary>
+    public bool LacksRoom { get; private init; }
+
     /// <summary>The <see cref="FeatureLevel"/> of what this node may log.</summary>
     private int Level { get; init; }
 
@@ -138,6 +144,8 @@ internal sealed class ClusterView
             Primary = primary,
             IsInSet = topology.ShardOf(source.Self)?.ReplicaSet.Contains(source.Self) ?? true,
             MemoryShare = topology.HasHostedMembers() ? ShareIn(topology, source.Self) : 1,
+            MarksDisks = FeatureLevel.Of(topology) >= FeatureLevel.DiskMarks,
+            LacksRoom = topology.ShardOf(source.Self) is { } own && !topology.HasRoomForKeys(own),
             SlotsOk = ok,
             SlotsSuspect = suspect,
             SlotsFailed = failed,

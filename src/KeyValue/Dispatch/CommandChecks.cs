@@ -105,6 +105,21 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         return grows;
     }
 
+    /// <summary>Called when the disk is nearly full.</summary>
+    public static bool RefuseFilling(CommandContext context, CommandSpec spec, DiskLimit disk)
+    {
+        var queued = spec.Name == "exec" ? context.Client.Transaction : null;
+        var grows = queued?.Grows ?? spec.Has(CommandFlags.DenyOom);
+        if (!(queued?.Writes ?? spec.Has(CommandFlags.Write))
+            || disk.Refusal(grows, queued?.Bytes ?? context.RequestBound) is not { } refusal)
+        {
+            return false;
+        }
+
+        context.Reply.Error(refusal);
+        return true;
+    }
+
     private static byte[] Unknown(CommandContext context)
     {
         if (context.Commands.FindUnserved(context[0]) is { } unserved && Unserved.Reason(unserved) is { } reason)

@@ -22,6 +22,7 @@ internal sealed class Dispatcher(
     private readonly CommandChecks _checks = new(guard, memory);
     private readonly CommandRunner _runner = new(member, holds, inFlight, pause, tracking, router, new(member));
     private readonly ReplicationChecks _copies = new(member);
+    private readonly DiskLimit _disk = new(member);
     private readonly NestedRouter _nested = new(member, inFlight, router);
 
     public TransactionRunner Transactions =>
@@ -100,6 +101,7 @@ internal sealed class Dispatcher(
         && TryRoute(context, spec, view)
         && HasMemory(context, spec)
         && !_copies.Refuse(context, spec, view)
+        && !(_disk.IsTight(view) && CommandChecks.RefuseFilling(context, spec, _disk))
         && MayQueue(context, spec, view)
         && !CommandChecks.RefuseListener(context, spec);
 

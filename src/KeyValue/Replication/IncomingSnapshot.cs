@@ -5,7 +5,7 @@ using Trefoil.Storage;
 namespace Trefoil.KeyValue.Replication;
 
 /// <summary>Receives a primary's snapshot into a file. The core's driver calls it.</summary>
-internal sealed class IncomingSnapshot(IDisk disk, Action<string, Action> run) : IDisposable
+internal sealed class IncomingSnapshot(IDisk disk, DiskRoom room, Action<string, Action> run) : IDisposable
 {
     /// <summary>The file is synced in the background after so many bytes, so that little is left to sync at the end.</summary>
     private const int SyncEveryBytes = 4 << 20;
@@ -24,6 +24,11 @@ internal sealed class IncomingSnapshot(IDisk disk, Action<string, Action> run) :
     {
         try
         {
+            if (room.StopsRewrites)
+            {
+                throw new IOException("the disk is full");
+            }
+
             if (offset == 0)
             {
                 Begin(transfer);

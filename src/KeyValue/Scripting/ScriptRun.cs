@@ -24,6 +24,7 @@ internal sealed class ScriptRun(
 
     private readonly RunningScript _running = new();
     private readonly ReplicationChecks _copies = new(member);
+    private readonly DiskLimit _disk = new(member);
     private ScriptFlags _flags;
     private bool _lacksMemory;
     private long _maxStoreBytes;
@@ -193,7 +194,9 @@ internal sealed class ScriptRun(
     {
         var refusal = _lacksMemory && spec.Has(CommandFlags.DenyOom)
             ? OutOfMemory
-            : _copies.WriteRefusal(member.View) ?? (_running.TryWrite() ? null : "ERR Script killed by user");
+            : _copies.WriteRefusal(member.View)
+                ?? _disk.Refusal(spec.Has(CommandFlags.DenyOom) && !Has(ScriptFlags.AllowOom), bytes: 0)
+                ?? (_running.TryWrite() ? null : "ERR Script killed by user");
         if (refusal is null)
         {
             var room = member.Settings.MemoryRoom;

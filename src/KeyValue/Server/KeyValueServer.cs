@@ -69,7 +69,7 @@ public sealed class KeyValueServer : IDisposable
         Scripts = new(member, host =>
             new(member, Guard, Statistics, Memory, Monitors, Busy, Dispatcher, host, Connect("lua", "", () => { })));
         Functions = new(member, Busy, Scripts);
-        Schedule = storage is null ? null : new(storage, settings);
+        Schedule = storage is null ? null : new(storage, settings, store);
         Import = storage is null ? null : new(member, Memory, Schedule!, storage);
         Table = CommandTable.Build(AllCommands.Of(this));
         _authority = new(member);
@@ -176,6 +176,8 @@ public sealed class KeyValueServer : IDisposable
     internal Monitors Monitors { get; } = new();
 
     internal MemoryLimit Memory { get; }
+
+    internal DiskLimit Disk => field ??= new(Member);
 
     internal ClientPause Pause { get; }
 

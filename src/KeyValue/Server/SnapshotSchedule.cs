@@ -1,12 +1,17 @@
 using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Store;
+using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Server;
 
-/// <summary>Starts automatic snapshots: at save points, and when the WAL outgrows the last snapshot.</summary>
-internal sealed class SnapshotSchedule(KeyStorage storage, ServerSettings settings)
+/// <summary>Starts automatic snapshots: at save points, when the WAL outgrows the last one, and to free space.</summary>
+internal sealed class SnapshotSchedule(KeyStorage storage, ServerSettings settings, Keyspace keys)
 {
     /// <summary>Seconds between retries of a failed snapshot.</summary>
     private const int RetrySeconds = 5;
+
+    /// <summary>Less than a segment of the WAL is not worth a snapshot.</summary>
+    private const long WorthFreeing = 64 << 20;
 
     /// <summary>A rewrite was requested during a save, and runs after it.</summary>
     public bool IsScheduled { get; set; }
@@ -28,7 +33,7 @@ internal sealed class SnapshotSchedule(KeyStorage storage, ServerSettings settin
         {
             IsSaveScheduled = !snapshots.TryStart(isRewrite: false, out _);
         }
-        else if (IsScheduled || LogHasGrown())
+        else if (IsScheduled || LogHasGrown() || (changes > 0 && storage.Log.IsWritten && FreesSpace(now)))
         {
             IsScheduled = !snapshots.TryStart(isRewrite: true, out _, mayWait: true);
         }
@@ -44,5 +49,15 @@ internal sealed class SnapshotSchedule(KeyStorage storage, ServerSettings settin
         var size = storage.Log.Size;
         return storage.Log.IsWritten && settings.LogRewritePercentage > 0 && size >= settings.LogRewriteMinBytes
             && size >= storage.Snapshots.LastBytes / 100 * settings.LogRewritePercentage;
+    }
+
+    /// <summary>Most keys of the last snapshot are gone, or the disk is full and the WAL can be trimmed.</summary>
+    private bool FreesSpace(long now)
+    {
+        var (snapshots, level) = (storage.Snapshots, storage.Room.Level);
+        var isMostlyDeleted = settings.LogRewritePercentage > 0 && snapshots.LastBytes > (2 * keys.Bytes) + WorthFreeing;
+        var isNeeded = level >= DiskLevel.NoKeyWrites || (level > DiskLevel.Ample && storage.Log.Size >= WorthFreeing);
+        var hasRested = now - snapshots.LastTriedAt >= Math.Max(RetrySeconds, 4 * snapshots.LastSeconds);
+        return (isMostlyDeleted || isNeeded) && hasRested;
     }
 }

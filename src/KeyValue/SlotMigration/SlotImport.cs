@@ -21,6 +21,8 @@ internal sealed class SlotImport(ShardMember member, MemoryLimit memory)
     /// <summary>Longer strings are applied in pieces, since appending or writing a record locks the WAL.</summary>
     private const int HugeBytes = 1 << 20;
 
+    private readonly DiskLimit _disk = new(member);
+
     /// <summary>How often a caller waiting for the gate checks whether to give up.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(5);
 
@@ -33,6 +35,11 @@ internal sealed class SlotImport(ShardMember member, MemoryLimit memory)
         if (effect.Failed || effect.IsClearAll)
         {
             return SlotCopy.ExcuseIn(record) ?? Unknown(record);
+        }
+
+        if (_disk.Refusal(grows: true, record.Length) is { } full)
+        {
+            return full;
         }
 
         if (record.Length > HugeBytes && effect.Slot != Tables.Catalog && effect.Next() && effect.Kind == EffectKind.SetString)

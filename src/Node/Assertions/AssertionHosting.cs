@@ -38,6 +38,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private readonly NodeConfig _config = node.Config;
     private readonly ILogger _log = node.Log;
     private IOrderedStore _ordered = null!;
+    private Reclaimer? _reclaimer;
     private AssertionService? _service;
     private AssertionCluster? _cluster;
     private RpcClient? _calls;
@@ -102,6 +103,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             // The nodes of a static cluster share no assertions.
             Level = () => FeatureLevel.Of(source.Topology, source is StaticClusterSource),
         };
+        _reclaimer = node.Reclaim(ModelStore.Claims, _ordered);
+        (_service.Pump.Room, _service.Pump.Redacted) = (new(node.Status.Room.Disk), _reclaimer.Request);
         recovered.Ranges.Saved.IsAllowed = () => FeatureLevel.Of(source.Topology) >= FeatureLevel.RangeCopies;
         _clock = clock;
         _calls = PeerCalls.NewClient(node);
@@ -110,6 +113,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         {
             NotJoined = () => node.Status.Refusal,
             Disk = node.Status.Requests,
+            LacksRoom = node.Status.Room.LacksRoom,
         };
         _cluster.Http.Dialer = node.Security.Tls?.Dialer;
         source.TopologyChanged += _cluster.Changed;
@@ -186,7 +190,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     /// <summary>Stores hints for an unreachable member, outside all local ranges and hidden from reads.</summary>
     /// <remarks>A leaving node accepts none, because it may already have reported that it holds nothing.</remarks>
     private Task<bool> KeepAsync(NodeId target, IReadOnlyList<Record> records) =>
-        _cluster!.Map is var map && map.Topology.IsLeaving(map.Self) ? Task.FromResult(false)
+        _cluster!.Map is var map && (map.Topology.IsLeaving(map.Self) || _cluster.LacksRoom(map.Self))
+        ? Task.FromResult(false)
         : _hints!.KeepAsync(target, [.. records.Select(record => (ReadOnlyMemory<byte>)RecordCodec.Encode(record))]);
 
     /// <summary>Sends hints to a node, which may be this one; true once they are durable there.</summary>
@@ -215,6 +220,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     /// <summary>Closes the port, commits pending writes, then closes the store.</summary>
     public async ValueTask DisposeAsync()
     {
+        _reclaimer?.Dispose();
         await port.DisposeAsync();
         await (_hints?.DisposeAsync() ?? ValueTask.CompletedTask);
         _cluster?.Dispose();

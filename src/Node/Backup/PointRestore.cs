@@ -113,6 +113,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
                     : BackupMessage.Write(),
             WriteResult.NoDatabase or WriteResult.NoPolicy => throw UnknownPolicy(),
             WriteResult.TooFewCopies(var copies, var reason) => throw BackupRefusal.Busy($"{copies.Message}: {reason}"),
+            WriteResult.NoRoom => throw BackupRefusal.Malformed(WriteResult.NoRoom.Error),
             _ => throw BackupRefusal.Busy("the write queue is full, or the node is shutting down"),
         };
     }

@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Primitives;
+using Trefoil.Storage;
 
 namespace Trefoil.Node.Configuration;
 
@@ -60,7 +61,9 @@ public abstract record ConfigKey(string Name, string Summary)
     /// <summary>The normalized value; null and the problem if <see cref="Type"/> refuses it.</summary>
     private protected string? Parse(string text, out string problem)
     {
-        var value = IsBoolean && bool.TryParse(text, out var flag) ? SettingType.Format(flag) : text;
+        var value = IsBoolean && bool.TryParse(text, out var flag) ? SettingType.Format(flag)
+            : Type.Kind == SettingKind.Size && MemoryText.TryParseTyped(text) is { } bytes ? SettingType.Format(bytes)
+            : text;
         problem = Type.Check(value) is null ? "" : $"{Name} must be {Type.Expected}, not '{text}'";
         return problem.Length == 0 ? Type.Normalize(value) : null;
     }
@@ -73,6 +76,10 @@ public abstract record ConfigKey(string Name, string Summary)
         /// <summary>Returns what is wrong with a value, as a sentence; null if it is valid.</summary>
         public Func<string, string?> Check { get; init; } = static _ => null;
 
+        /// <summary>It names a file or a directory; empty means none, unless it has a default.</summary>
+        private bool IsPath =>
+            Name.EndsWith("_dir", StringComparison.Ordinal) || Name.EndsWith("_file", StringComparison.Ordinal);
+
         public override string Form => Choices.Length > 0 ? string.Join('|', Choices) : "text";
 
         public override string Default => Show(new NodeConfig());
@@ -84,9 +91,14 @@ public abstract record ConfigKey(string Name, string Summary)
             text = Array.Find(Choices, choice => choice.Equals(text, StringComparison.OrdinalIgnoreCase)) ?? text;
             problem = Choices.Length > 0 && !Choices.Contains(text)
                 ? $"{Name} must be one of {string.Join(", ", Choices)}, not '{text}'"
-                : Check(text) ?? "";
-            return problem.Length == 0 ? With(config, text) : null;
+                : PathProblem(text) ?? Check(text) ?? "";
+            return problem.Length == 0 ? With(config, IsPath ? TypedPath.Expand(text) : text) : null;
         }
+
+        private string? PathProblem(string text) =>
+            IsPath && (text.Length > 0 || Get(new NodeConfig()).Length > 0) && TypedPath.Problem(text) is { } problem
+                ? $"{Name} cannot be used: {problem}"
+                : null;
     }
 
     /// <summary>An integer in a range.</summary>
@@ -146,6 +158,8 @@ public abstract record ConfigKey(string Name, string Summary)
     public sealed record Addresses(
         string Name, string Summary, Func<NodeConfig, IReadOnlyList<HostPort>, NodeConfig> With) : ConfigKey(Name, Summary)
     {
+        private const string RedisScheme = "redis://";
+
         public override string Form => "host:port,...";
 
         public override string Default => "[]";
@@ -159,7 +173,8 @@ public abstract record ConfigKey(string Name, string Summary)
             var addresses = new List<HostPort>();
             foreach (var part in SplitList(text))
             {
-                if (!HostPort.TryParse(part, out var address))
+                var bare = part.StartsWith(RedisScheme, StringComparison.OrdinalIgnoreCase) ? part[RedisScheme.Length..] : part;
+                if (TypedAddress.Parse(bare, new NodeConfig().RespPort) is not { } address)
                 {
                     problem = $"{Name} must hold addresses like 127.0.0.1:6379, not '{part}'";
                     return null;

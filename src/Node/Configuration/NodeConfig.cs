@@ -202,6 +202,9 @@ public sealed record NodeConfig
 
     internal ApiLimits Claims { get; init; } = new();
 
+    /// <summary>0: an eighth of the disk, up to a limit.</summary>
+    internal long DiskReserve { get; init; }
+
     internal HintLimits Hints { get; init; } = new();
 
     internal bool IsManaged => Placement == PlacementSettings.Auto;

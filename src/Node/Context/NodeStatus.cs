@@ -1,3 +1,4 @@
+using System.Globalization;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
@@ -21,6 +22,8 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
     public DamageReports Damage { get; } = new(config);
 
     public DiskWatch Disk { get; } = new();
+
+    public RoomWatch Room { get; } = new(cluster, config);
 
     /// <summary>Admission control for claim and point requests.</summary>
     public DiskGate Requests { get; } = new();
@@ -72,6 +75,19 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
         if (Disk.Stall is { } stall)
         {
             yield return new(MemberView.StallField, stall);
+        }
+
+        yield return new(MemberView.SpareField, Room.Disk.Spare.ToString(CultureInfo.InvariantCulture));
+        yield return new(MemberView.RangeBytesField, Room.RangeBytes.ToString(CultureInfo.InvariantCulture));
+        if (config.MemberPorts.Count > 0)
+        {
+            var ports = config.MemberPorts.Select((_, index) => MemberPorts.Of(config, index + 1)?.Announced);
+            yield return new(MemberView.PortsField, string.Join(',', ports));
+        }
+
+        if (Room.Problem is { } full)
+        {
+            yield return new(FullDisks.Field, full);
         }
 
         if (cluster.Topology.Machines.Where(node => cluster.HealthOf(node.Id).IsCutOff).ToList() is [_, ..] unreachable)

@@ -24,6 +24,7 @@ internal sealed class HostedMembers(
     private volatile Running[] _running = [];
     private volatile StartFailure? _failure;
     private volatile bool _wasReset;
+    private StartFailure? _portProblem; // of a member that is not listed yet, and so holds nothing
     private List<int> _offered = [];
     private uint _starts;
     private Task _following = Task.CompletedTask;
@@ -39,7 +40,8 @@ internal sealed class HostedMembers(
     {
         // A node that is still alone checks the ports that three machines would need.
         var shards = Source.Topology.Machines.Count <= 1 ? node.Config.Shards : "";
-        var failure = await FollowAsync(shards.Length == 0 ? 1 : KeyMembers.MembersFor(shards, machines: 3));
+        var failure = await FollowAsync(shards.Length == 0 ? 1 : KeyMembers.MembersFor(shards, machines: 3))
+            ?? (shards.Length == 0 ? null : _portProblem);
         if (failure is null)
         {
             Source.TopologyChanged += _changed.Set;
@@ -76,16 +78,17 @@ internal sealed class HostedMembers(
 
     private async Task KeepFollowingAsync()
     {
-        while (true)
+        for (string? logged = null; ;)
         {
             var changed = _changed.Reset();
-            var failure = await FollowAsync(members: 1);
-            if (failure is not null && failure.Message != _failure?.Message)
+            _failure = await FollowAsync(members: 1);
+            var failure = _failure ?? _portProblem;
+            if (failure is not null && failure.Message != logged)
             {
                 KeyNotices.Warning(node.Log, $"a key member cannot start: {failure.Message}");
             }
 
-            _failure = failure;
+            logged = failure?.Message;
             await (failure is null ? changed.WaitAsync(_stop.Token) : Task.Delay(Retry, node.Time, _stop.Token));
         }
     }
@@ -123,7 +126,8 @@ internal sealed class HostedMembers(
         }
 
         var highest = listed.Count == 0 ? 0 : listed[^1].Ordinal;
-        return OfferPorts(Math.Max(highest, Math.Max(members, topology.MembersPerMachine()) - 1));
+        _portProblem = OfferPorts(Math.Max(highest, Math.Max(members, topology.MembersNeeded()(Source.Self)) - 1));
+        return null;
     }
 
     private async Task<StartFailure?> StartAsync(NodeRecord record, Topology topology)

@@ -30,6 +30,7 @@ internal static class KeyCopies
             _ when !status.LinkUp => "its primary does not answer",
             { Step: RegainStep.CatchingUp } when server.Memory.IsTooFullToCopy =>
                 "it has no memory for its primary's keys. Raise its limit and restart it",
+            _ when !server.Disk.MayCopyMore => "its disk is full. Free space on it, or enlarge it",
             { Restarts: > 1 and var restarts } =>
                 $"the snapshot has begun {restarts + 1} times, as the primary cannot keep the writes that are made "
                 + "meanwhile. Reduce the writes, or give the primary more free disk space or a larger repl-backlog-size",

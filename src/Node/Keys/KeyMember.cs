@@ -9,6 +9,7 @@ using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Security;
+using Trefoil.Sharding;
 using Trefoil.Storage;
 
 namespace Trefoil.Node.Keys;
@@ -63,7 +64,11 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
             return (null, StartFailure.Configuration(problem));
         }
 
-        if (own is not null)
+        if (own is null)
+        {
+            node.Status.Room.Publish = mark => server.Member.Published.Set(NodeSettings.DiskFull, mark);
+        }
+        else
         {
             server.Member.Join(own.Member.Group);
             server.ApplyNewSettings();

@@ -5,7 +5,6 @@ using Trefoil.KeyValue.Server.Admin;
 using Trefoil.KeyValue.Store;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
-using Trefoil.Node.Observability;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
@@ -35,7 +34,8 @@ internal static class KeyRecovery
             MemoryRoom = HeapLimit.KeyRoom > 0 ? Math.Max(1, HeapLimit.KeyRoom - usedBytes) : 0,
             MayEvict = EvictionPolicies.Parse(policy) is not (null or EvictionPolicy.NoEviction) and { } known
                 && !known.IsVolatile(),
-            FreeBytes = () => NodeMetrics.DiskOf(node)?.Free ?? long.MaxValue,
+            Room = node.Status.Room.Disk,
+            FreeBytes = () => Math.Min(node.Status.Room.Disk.Spare, long.MaxValue / 2) + keys.Bytes,
             Warn = warning => KeyNotices.Warning(log, warning),
         };
 

@@ -191,6 +191,15 @@ internal static partial class NodeLog
     [LoggerMessage(171, LogLevel.Information, "the disk answers again")]
     public static partial void DiskResumed(ILogger log);
 
+    [LoggerMessage(176, LogLevel.Error, "{Problem}. Delete data or enlarge the disk")]
+    public static partial void DiskFull(ILogger log, string problem);
+
+    [LoggerMessage(177, LogLevel.Information, "the disk has room again")]
+    public static partial void DiskHasRoom(ILogger log);
+
+    [LoggerMessage(178, LogLevel.Information, "a compaction of {Model} freed {Bytes} bytes in {Milliseconds} ms")]
+    public static partial void Reclaimed(ILogger log, string model, long bytes, long milliseconds);
+
     [LoggerMessage(172, LogLevel.Warning, "keys: acknowledged writes may be lost in shard {Shard} before epoch {Epoch}: "
         + "too many of its members lost unsynced data at once. replication_ack = durable prevents this")]
     public static partial void WritesMayBeLost(ILogger log, string shard, ulong epoch);

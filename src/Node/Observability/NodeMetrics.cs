@@ -50,31 +50,26 @@ internal static class NodeMetrics
         ProcessMetrics.Register(metrics, () => node.Security.Tls);
     }
 
-    /// <summary>The free and total bytes of the data directory's file system; null if unavailable.</summary>
-    public static (long Free, long Size)? DiskOf(NodeContext node)
-    {
-        try
-        {
-            var drive = new DriveInfo(Path.GetFullPath(node.Config.DataDir));
-            return (drive.AvailableFreeSpace, drive.TotalSize);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            return null;
-        }
-    }
-
     private static void RegisterStorage(MetricRegistry metrics, NodeContext node)
     {
         metrics.Durations(
             "trefoil_wal_fsync_duration_seconds", "Time to sync a WAL: keys, assertions, timeseries, raft or hints.",
             ["log"], () => node.Probes.Fsyncs);
-        metrics.Gauge("trefoil_disk_free_bytes", "Free space in the file system of data_dir.", () => DiskOf(node)?.Free);
-        metrics.Gauge("trefoil_disk_size_bytes", "Size of the file system of data_dir.", () => DiskOf(node)?.Size);
+        metrics.Gauge("trefoil_disk_free_bytes", "Free space in the file system of data_dir.", () => Room().Read()?.Free);
+        metrics.Gauge("trefoil_disk_size_bytes", "Size of the file system of data_dir.", () => Room().Read()?.Size);
+        metrics.Gauge(
+            "trefoil_disk_spare_bytes", "Bytes that can be written before the disk refuses writes; negative while it does.",
+            () => Room().Disk.Spare);
         (ModelStore Store, string Model)[] stores =
             [(ModelStore.Keys, "keys"), (ModelStore.Claims, "assertions"), (ModelStore.Points, "timeseries")];
         metrics.Gauge(
             "trefoil_store_damaged", "1 if damage was found in a store and is not repaired yet.", ["model"],
             () => stores.Select(each => new Reading(node.Status.Damage.Has(each.Store) ? 1 : 0, each.Model)));
+        metrics.Gauge(
+            "trefoil_store_reclaiming", "1 while deleted claims or points wait for a compaction, or are in one.", ["model"],
+            () => stores.Where(each => Room().Reclaimers.ContainsKey(each.Store))
+                .Select(each => new Reading(Room().Reclaimers[each.Store].IsBusy ? 1 : 0, each.Model)));
+
+        RoomWatch Room() => node.Status.Room;
     }
 }

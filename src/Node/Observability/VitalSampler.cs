@@ -63,7 +63,7 @@ internal sealed class VitalSampler : IAsyncDisposable
                 [.. keys.Select(server => server.Statistics.Waits)]),
             LoadOf(seconds, [probes.Assertions.Queries, probes.Assertions.Writes]),
             LoadOf(seconds, [probes.TimeSeries.Queries, probes.TimeSeries.Writes]),
-            lag, Environment.WorkingSet, cores, NodeMetrics.DiskOf(_node)?.Free ?? 0);
+            lag, Environment.WorkingSet, cores, _node.Status.Room.Read()?.Free ?? 0);
     }
 
     private ModelLoad LoadOf(double seconds, Timings[] requests, params Timings[] waits) =>

@@ -61,6 +61,7 @@ internal static class Verdict
             About(member => member.Damage is not null, "has a damaged store", "have damaged stores"),
             About(member => member.Copies.Count > 0, "lacks a copy of some data", "lack a copy of some data"),
             About(member => member.Stall is not null, "has a disk that hangs", "have disks that hang"),
+            About(member => member.DiskFull is not null, "has a full disk", "have full disks"),
         ];
         return sentences.OfType<string>();
 

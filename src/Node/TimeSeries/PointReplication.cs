@@ -42,7 +42,7 @@ internal sealed class PointReplication : IAsyncDisposable
     public static PointReplication? Start(
         TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, NodeConfig config, ILogger log,
         IDisk disk, Prng random, TimeProvider time, Action<IOException> diskFailed, Func<RpcClient> newClient,
-        out string refusal)
+        Func<NodeId, bool> lacksRoom, out string refusal)
     {
         refusal = "";
         var opened = HintStore.Open(disk, Hints, config.Hints with { LongestPause = LongestPause }, random);
@@ -66,12 +66,17 @@ internal sealed class PointReplication : IAsyncDisposable
                 peers.Backlog.Behind.ToList().ForEach(peer => peers.Backlog.Repaired(peer));
             });
         var coordinator = new WriteCoordinator(
-            service, router, clock, peers, (node, points) => hints.KeepAsync(node, [points]), time)
+            service, router, clock, peers, (node, points) => KeepAsync(node, points, expires: true), time)
         {
             HintBytes = () => hints.Bytes,
-            KeepOnlyCopy = (node, points) => hints.KeepAsync(node, [points], expires: false),
+            KeepOnlyCopy = (node, points) => KeepAsync(node, points, expires: false),
+            LacksRoom = lacksRoom,
         };
         return new PointReplication(peers, hints, coordinator);
+
+        // Hints for a full node would fill this one too. Anti-entropy repair brings it the points.
+        Task<bool> KeepAsync(NodeId node, ReadOnlyMemory<byte> points, bool expires) =>
+            lacksRoom(node) || lacksRoom(router().Self) ? Task.FromResult(false) : hints.KeepAsync(node, [points], expires);
 
         Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended) => parcel.To == router().Self
             ? PointHintRoutes.StoreHereAsync(service.Pump, parcel.Hints)

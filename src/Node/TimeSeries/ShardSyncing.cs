@@ -54,6 +54,7 @@ internal sealed class ShardSyncing(
                 map, clock.Read, answers.AnswerAsync, AskAsync, ActAsync, Tell, () => service.Store.Rules)
             {
                 UsesGroups = () => service.Store.UsesGroups,
+                TakeLack = service.Pump.Room.TakeLack,
             },
             NewPrng(), node.Time, after, Tell, isWoken: true);
         stops.Push(syncer.DisposeAsync);

@@ -46,6 +46,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IOrderedStore _ordered = null!;
+    private Reclaimer? _reclaimer;
     private TimeSeriesApi _api = null!;
     private TimeSeriesListener? _listener;
     private StaticPeers? _staticPeers;
@@ -74,6 +75,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
 
         _ordered = ordered;
+        _reclaimer = node.Reclaim(ModelStore.Points, ordered);
         node.Stops.Push(DisposeAsync);
         failure = await ListenAsync(cancellation) ?? Recover(node.Time);
         await _ready;
@@ -102,6 +104,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     /// <summary>Stops the store's users, closes the port, commits pending writes, then closes the store.</summary>
     public async ValueTask DisposeAsync()
     {
+        _reclaimer?.Dispose();
         await _stopping.CancelAsync();
         await _following;
         await (_continuous?.DisposeAsync() ?? ValueTask.CompletedTask);
@@ -192,17 +195,18 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             node.Cluster, Announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0,
             Announcement.Of(_config));
         Func<ShardRouter> shards = () => agreed?.Current ?? node.StaticShards!.Router;
-        var limits = _config.PointLimits.Queries;
         _calls = PeerCalls.NewClient(node);
         _gatherer = NewGatherer(store, shards);
         _peers = new SchemaPeers(_calls, shards, clock.Observe, time);
         store.Backlog = new ChangeBacklog(time);
+        store.Removed = _reclaimer!.Request;
         _service = new TimeSeriesService(
-            store, clock.Read, time, limits, node.DiskFailed, _gatherer, _peers,
+            store, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, _peers,
             new() { MaxWaitingBytes = _api.Limits.QueueBytes })
         {
             Shards = shards,
         };
+        _service.Pump.Room = new(node.Status.Room.Disk);
         var syncing = new ShardSyncing(node, _service, shards, clock, _stops)
         {
             ConfirmShard = agreed is null ? null : agreed.ConfirmAsync,
@@ -382,7 +386,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         _replication = PointReplication.Start(
             service, shards, clock.Read, _config, _log, node.Disk, random, time, node.DiskFailed,
-            () => PeerCalls.NewClient(node), out refusal);
+            () => PeerCalls.NewClient(node), node.Status.Room.LacksRoom, out refusal);
         if (_replication is null)
         {
             return null;

@@ -50,6 +50,9 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
     /// <summary>The feature level allows scans.</summary>
     internal bool CopiesInBulk { get; init; }
 
+    /// <summary>This side is taking all of the peer's records by a scan.</summary>
+    internal bool TakesAll => _incoming.IsScanning;
+
     /// <summary>Whether a side with so many records lacks at least half of those of another.</summary>
     internal static bool LacksMost(long records, long others) => others - records >= Math.Max(FewRecords, records);
 

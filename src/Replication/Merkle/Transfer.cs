@@ -7,6 +7,8 @@ internal sealed class Transfer(SyncSide from, SyncSide to)
     private IReadOnlyList<ReadOnlyMemory<byte>> _page = [];
     private byte[]? _scanFrom; // null unless a scan is under way
 
+    public bool IsScanning => _scanFrom is not null;
+
     public void Add(ListedRecord record) => _listed.Enqueue(record);
 
     /// <summary>Brings all records of the set, in the order in which they are stored.</summary>

@@ -41,6 +41,15 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_flush")]
     public static partial void Flush(RocksHandle store, nint options, out nint error);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_compact_range")]
+    public static partial void Compact(RocksHandle store, byte* from, nuint fromLength, byte* to, nuint toLength);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_disable_manual_compaction")]
+    public static partial void DisableCompact(RocksHandle store);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_enable_manual_compaction")]
+    public static partial void EnableCompact(RocksHandle store);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_approximate_sizes")]
     public static partial void ApproximateSizes(
         RocksHandle store, int count, byte** from, nuint* fromLength, byte** to, nuint* toLength, ulong* sizes, out nint error);

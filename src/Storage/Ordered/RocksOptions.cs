@@ -60,6 +60,11 @@ public sealed record RocksOptions
     /// </summary>
     private const string InsertHints = "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.1";
 
+    /// <summary>A compaction writes at most 512 MiB below level 0, and takes no disk space before it needs it.</summary>
+    private const string DiskUse = "max_compaction_bytes=536870912;allow_fallocate=false";
+
+    private const string Texts = InsertHints + ";" + DiskUse;
+
     /// <summary>The newest table format that Trefoil 0.1.0 reads, so that an upgrade can be rolled back.</summary>
     private const int FormatVersion = 5;
 
@@ -100,13 +105,13 @@ public sealed record RocksOptions
         return options;
     }
 
-    /// <summary>Options with <see cref="InsertHints"/>, for which the C interface has no function.</summary>
+    /// <summary>Options with <see cref="Texts"/>, for which the C interface has no function.</summary>
     private static nint CreateHinting()
     {
         var (plain, options) = (Native.Create(), Native.Create());
-        Native.FromText(plain, InsertHints, options, out var error);
+        Native.FromText(plain, Texts, options, out var error);
         Native.Destroy(plain);
-        return RocksNative.Text(error) is { } text ? throw new InvalidOperationException($"RocksDB does not take '{InsertHints}': {text}") : options;
+        return RocksNative.Text(error) is { } text ? throw new InvalidOperationException($"RocksDB does not take '{Texts}': {text}") : options;
     }
 
     private static unsafe void SetCompression(nint options)

@@ -149,6 +149,29 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>Closes it once every cursor and snapshot is disposed; RocksDB flushes before.</summary>
     public void Dispose() => _handle.Dispose();
 
+    /// <summary>The bytes of the tables that hold the data.</summary>
+    internal long LiveBytes => (long)Property("rocksdb.live-sst-files-size");
+
+    /// <summary>The bytes of all tables on the disk, also those that a compaction is writing.</summary>
+    internal long TableBytes() =>
+        new DirectoryInfo(_directory).EnumerateFiles("*.sst").Sum(file => file.Exists ? file.Length : 0);
+
+    /// <summary>Rewrites the tables without what was deleted. Waits for it, or until <see cref="AllowCompact"/> ends it.</summary>
+    internal void Compact() => RocksNative.Compact(_handle, null, 0, null, 0);
+
+    /// <summary>With false, ends a running <see cref="Compact"/> and prevents others. Calls must alternate.</summary>
+    internal void AllowCompact(bool isAllowed)
+    {
+        if (isAllowed)
+        {
+            RocksNative.EnableCompact(_handle);
+        }
+        else
+        {
+            RocksNative.DisableCompact(_handle);
+        }
+    }
+
     internal bool Get(nint options, ReadOnlySpan<byte> key, ByteWriter? value)
     {
         ArgumentOutOfRangeException.ThrowIfZero(key.Length, nameof(key));

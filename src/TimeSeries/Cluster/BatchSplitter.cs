@@ -25,13 +25,15 @@ internal sealed class BatchSplitter(OwnerGroups groups)
     private readonly BatchPart?[] _open = new BatchPart?[groups.All.Count];
     private readonly List<BatchPart> _parts = [];
 
-    /// <summary>Points that are too long for any message.</summary>
+    /// <summary>Points that are too long for any message, and those that the splitter was told to leave out.</summary>
     public List<PointRefusal> Refusals { get; } = [];
 
     /// <summary>All points but <see cref="Refusals"/>. Once for each splitter.</summary>
-    public IReadOnlyList<BatchPart> Split(PointBatch batch)
+    public IReadOnlyList<BatchPart> Split(PointBatch batch, List<PointRefusal>? refused = null)
     {
-        if (groups.All is [var only] && batch.Bytes.Length <= MaxBytes)
+        Refusals.AddRange(refused ?? []);
+        var skipped = Refusals.Count == 0 ? null : Refusals.Select(refusal => refusal.Point).ToHashSet();
+        if (groups.All is [var only] && batch.Bytes.Length <= MaxBytes && skipped is null)
         {
             return [new BatchPart(only, batch, null)];
         }
@@ -40,6 +42,11 @@ internal sealed class BatchSplitter(OwnerGroups groups)
         for (var i = 0; reader.MoveNext(); i++)
         {
             Learn(reader);
+            if (skipped?.Contains(i) == true)
+            {
+                continue;
+            }
+
             var (keyAt, keyLength, measurement, id) = _series[reader.Series];
             var shape = _shapes[reader.Shape];
             var size = PointBatch.HeadSize + keyLength + shape.Length + reader.Values.Length + reader.Texts.Length;

@@ -45,6 +45,27 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
         return answer;
     }
 
+    /// <summary>Tells the coordinator of a write which of its points exceed a limit here.</summary>
+    public async Task<RpcAnswer<PointOutcome>> AdmitAsync(PointWrite write, CancellationToken ended)
+    {
+        var batch = new PointBatch();
+        if (!batch.TryLoad(write.Points.Span))
+        {
+            return new PointOutcome { Status = PointStatus.Malformed };
+        }
+
+        if (await service.Pump.AdmitAsync(write.Database, write.RetentionPolicy, [batch]) is not [var refusals])
+        {
+            return new PointOutcome { Status = PointStatus.Busy };
+        }
+
+        var first = refusals.Take(TimeSeriesOptions.MaxRefusals);
+        var outcome = PointMessages.Write(new WriteResult.Stored(0, refusals.Count, [.. first]));
+        outcome.Excess.Add(refusals.Select(refusal => (uint)refusal.Point));
+        outcome.Room = (uint)service.Store.RoomIn(write.Database);
+        return outcome;
+    }
+
     /// <summary>Whether a peer's write has a version too far ahead of <paramref name="nowMs"/>, the wall
     /// clock.</summary>
     public static bool IsAhead(PointWrite write, long nowMs) =>
@@ -83,6 +104,7 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
 
         observe(HybridTime.Unpack(write.Version, NodeId.None));
         var outcome = PointMessages.Write(await service.Pump.MergeAsync(write.Database, write.RetentionPolicy, batch, write.Version));
+        outcome.Room = service.Store.AdmitsOnce ? (uint)service.Store.RoomIn(write.Database) : 0;
         if (_idle.Count < MostKept)
         {
             batch.Clear();

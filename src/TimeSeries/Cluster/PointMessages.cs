@@ -43,7 +43,7 @@ internal static class PointMessages
                 return new PointOutcome { Status = PointStatus.NoDatabase };
             case WriteResult.NoPolicy:
                 return new PointOutcome { Status = PointStatus.NoPolicy };
-            case WriteResult.Full:
+            case WriteResult.Full or WriteResult.NoRoom:
                 return new PointOutcome { Status = PointStatus.Busy };
             default:
                 return new PointOutcome { Status = PointStatus.Stopping };
@@ -56,7 +56,7 @@ internal static class PointMessages
             (int)outcome.Written, (int)outcome.Refused, [.. outcome.Refusals.Select(refusal => new PointRefusal((int)refusal.Point, (RefusalKind)refusal.Reason, refusal.Error))])),
         PointStatus.NoDatabase => new ReplicationError.ReplicationFailed("it does not know the database yet"),
         PointStatus.NoPolicy => new ReplicationError.ReplicationFailed("it does not know the retention policy yet"),
-        PointStatus.Busy => new ReplicationError.ReplicationFailed("its write queue is full"),
+        PointStatus.Busy => new ReplicationError.ReplicationFailed("its write queue or its disk is full"),
         PointStatus.Stopping => new ReplicationError.ReplicationFailed("it is shutting down"),
         PointStatus.ClockAhead => new ReplicationError.ReplicationFailed("the clocks of the nodes are more than ten minutes apart"),
         _ => new ReplicationError.Serialization("it cannot read the points"),

@@ -9,6 +9,7 @@ internal static class PointMethods
     private const string Service = "trefoil.timeseries.v1.PointService";
 
     public static readonly RpcMethod<StorePointsRequest, StorePointsResponse> StorePoints = new(Service, "StorePoints", RpcRight.Peer);
+    public static readonly RpcMethod<PointWrite, PointOutcome> AdmitPoints = new(Service, "AdmitPoints", RpcRight.Peer);
     public static readonly RpcMethod<GetDigestsRequest, GetDigestsResponse> GetDigests = new(Service, "GetDigests", RpcRight.Peer);
     public static readonly RpcMethod<GetPointsRequest, GetPointsResponse> GetPoints = new(Service, "GetPoints", RpcRight.Peer);
     public static readonly RpcMethod<GetGroupsRequest, GetGroupsResponse> GetGroups =

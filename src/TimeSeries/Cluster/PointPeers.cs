@@ -17,6 +17,9 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
     /// <summary>For the answer of a node that may have to wait for its disk.</summary>
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>An owner that takes longer to say what its limits allow is passed over for the next.</summary>
+    private static readonly TimeSpan AdmitTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>In bytes. What would wait behind more is kept as a hint instead.</summary>
     private static readonly SharedCallLimits Limits = new(Calls: 4, OneCall: 3 << 20, Waiting: 64 << 20);
 
@@ -62,6 +65,32 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
     internal Task<PointAnswer> SendAsync(NodeId node, PointWrite write) => Backlog.TrackAsync(
         node, PeerOf(node).Calls.SendAsync(write, write.Points.Length), answer => answer.Error is { IsTransient: true });
 
+    /// <summary>How many more series of a database a node had room for when it last answered; 0 if unknown.</summary>
+    internal long RoomOn(NodeId node, string database) => PeerOf(node).Room.GetValueOrDefault(database);
+
+    /// <summary>The points that exceed a node's limits; null if it does not say.</summary>
+    internal async Task<List<PointRefusal>?> AdmitAsync(NodeId node, PointWrite write)
+    {
+        try
+        {
+            if (router().Find(node) is not { } found
+                || await calls.CallAsync(found.Rpc, PointMethods.AdmitPoints, write, AdmitTimeout, _stopping.Token)
+                    is not { IsOk: true, Message: { } outcome }
+                || PointMessages.Read(outcome).Stored is not { Refusals: var first }
+                || (first.Count == 0 && outcome.Excess.Count > 0))
+            {
+                return null;
+            }
+
+            PeerOf(node).Room[write.Database] = outcome.Room;
+            return [.. outcome.Excess.Select((point, i) => first[Math.Min(i, first.Count - 1)] with { Point = (int)point })];
+        }
+        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
+        {
+            return null;
+        }
+    }
+
     private Peer PeerOf(NodeId node) => _peers.GetOrAdd(node, id => new Peer(id, this));
 
     private async Task<PointAnswer[]> CallAsync(Peer peer, PointWrite[] writes)
@@ -78,6 +107,11 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
             var answer = await calls.CallAsync(node.Rpc, PointMethods.StorePoints, request, StoreTimeout, _stopping.Token);
             var error = answer.IsOk ? null : PointMessages.Read(answer.Status);
             peer.IsAway = error is ReplicationError.Network;
+            foreach (var (write, outcome) in writes.Zip(error is null ? answer.Message!.Outcomes : []))
+            {
+                peer.Room[write.Database] = outcome.Room;
+            }
+
             return error is not null ? Fail(error)
                 : answer.Message!.Outcomes.Count == writes.Length ? [.. answer.Message.Outcomes.Select(PointMessages.Read)]
                 : Fail(new ReplicationError.Serialization($"{node.Name} answered {answer.Message.Outcomes.Count} of {writes.Length} writes"));
@@ -104,6 +138,9 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
         public NodeId Id { get; }
 
         public SharedCalls<PointWrite, PointAnswer> Calls { get; }
+
+        /// <summary>By database.</summary>
+        public ConcurrentDictionary<string, uint> Room { get; } = [];
 
         public volatile bool IsAway;
     }

@@ -15,6 +15,7 @@ public static class PointService
         return
         [
             RpcHandler.Unary(PointMethods.StorePoints, points.StoreAsync),
+            RpcHandler.Unary(PointMethods.AdmitPoints, points.AdmitAsync),
         ];
     }
 }

@@ -15,6 +15,7 @@ public sealed class WriteCoordinator
     private readonly Func<ShardRouter> _router;
     private readonly Func<HybridTime> _clock;
     private readonly WritePaths _paths;
+    private readonly Admission _admission;
     private volatile OwnerGroups? _groups; // of the router that was seen last
     private long _tooFew;
 
@@ -30,6 +31,7 @@ public sealed class WriteCoordinator
         ArgumentNullException.ThrowIfNull(peers);
         (_service, _router, _clock) = (service, router, clock);
         _paths = new WritePaths(StoreAsync, peers.SendAsync, keep, time);
+        _admission = new Admission(service, peers);
     }
 
     /// <summary>Bytes of hints stored here for unreachable nodes.</summary>
@@ -37,6 +39,9 @@ public sealed class WriteCoordinator
 
     /// <summary>The failure detector's verdict on a node.</summary>
     internal Func<NodeId, bool> IsUp { get; set; } = static _ => true;
+
+    /// <summary>Whether a node's disk is too full for new points.</summary>
+    internal Func<NodeId, bool> LacksRoom { get; init; } = static _ => false;
 
     /// <summary>Stores a hint that may be the only copy of a write; null treats it like any other hint.</summary>
     internal Func<NodeId, ReadOnlyMemory<byte>, Task<bool>>? KeepOnlyCopy { get; init; }
@@ -53,50 +58,73 @@ public sealed class WriteCoordinator
         ArgumentNullException.ThrowIfNull(batch);
         if (_service.Store.Find(database, policy, out var missing) is not { } target)
         {
-            return new PendingWrite(Task.FromResult(missing!), Task.CompletedTask);
+            return PendingWrite.Of(missing!);
         }
 
-        var name = target.Settings.Name;
+        var request = new Request(database, target.Settings.Name, batch, level, within);
         if (NewFields.In(target, batch) is not { Count: > 0 } fields)
         {
-            return Send(database, name, batch, level, within);
+            return Admit(request, hasNewFields: false);
         }
 
-        // A write that an operator's shard state refuses must not fix the types of its fields.
+        // A write that a shard's state or full disks refuse must not fix the types of its fields.
         var groups = GroupsOf(_router());
-        return groups.All.Any(group => group.Closed is { Owners.Count: > 0 })
-            && Refusal(new BatchSplitter(groups).Split(batch)) is { } refused
+        return groups.All.Any(group => group.Closed is { Owners.Count: > 0 } || group.Owners.Any(LacksRoom))
+            && Refusal(groups.Router, new BatchSplitter(groups).Split(batch), level) is { } refused
             ? refused
             : PendingWrite.After(
-                _service.ChangeAsync(new StoreChange.KeepFields(database, name, fields)),
-                () => Send(database, name, batch, level, within));
+                _service.ChangeAsync(new StoreChange.KeepFields(database, request.Policy, fields)),
+                _ => Admit(request, hasNewFields: NewFields.In(target, batch).Count > 0));
     }
 
     private OwnerGroups GroupsOf(ShardRouter router) =>
         _groups is { } known && known.Router == router ? known : _groups = new OwnerGroups(router);
 
-    /// <summary>Null unless a part is for a shard that takes no writes.</summary>
-    private PendingWrite? Refusal(IReadOnlyList<BatchPart> parts)
+    /// <summary>Null unless a part is for a shard that takes no writes, or whose owners have no room.</summary>
+    private PendingWrite? Refusal(ShardRouter router, IReadOnlyList<BatchPart> parts, Consistency? level)
     {
-        if (parts.FirstOrDefault(part => part.Owners.Closed is not null)?.Owners.Closed is not { } closed)
+        if (parts.FirstOrDefault(part => part.Owners.Closed is not null)?.Owners.Closed is { } closed)
         {
-            return null;
+            var reason = $"shard {closed.Id} is {closed.State} and takes no writes now: nothing was stored, retry later";
+            return PendingWrite.Of(TooFewCopies(new(0, 1), reason));
         }
 
-        var reason = $"shard {closed.Id} is {closed.State} and takes no writes now: nothing was stored, retry later";
-        return new PendingWrite(Task.FromResult<WriteResult>(TooFewCopies(new(0, 1), reason)), Task.CompletedTask);
+        return parts.All(part => HasRoom(part.Owners.Owners)) ? null : PendingWrite.Of(new WriteResult.NoRoom());
+
+        bool HasRoom(IReadOnlyList<NodeId> owners) => owners.Count(LacksRoom) is var full && (full == 0
+            || owners.Count - full >= Math.Max(Consistencies.CopiesOf(LevelOf(router, level), owners.Count), router.MinCopies));
     }
 
-    private PendingWrite Send(string database, string policy, PointBatch batch, Consistency? level, TimeSpan within)
+    /// <summary>Sends what exceeds no limit. Fields that the nodes have not agreed on may exceed theirs.</summary>
+    private PendingWrite Admit(Request request, bool hasNewFields)
     {
-        var router = _router();
-        var splitter = new BatchSplitter(GroupsOf(router));
-        var parts = splitter.Split(batch);
-        if (Refusal(parts) is { } refused)
+        var groups = GroupsOf(_router());
+        var (router, splitter) = (groups.Router, new BatchSplitter(groups));
+        var parts = splitter.Split(request.Batch);
+        if (Refusal(router, parts, request.Level) is { } refused)
         {
             return refused;
         }
 
+        var mayExceed = _service.Store.AdmitsOnce
+            && (hasNewFields || _admission.IsNeeded(router.Self, request.Database, parts, request.Batch.Count));
+        return !mayExceed ? Send(request, router, parts, splitter.Refusals) : PendingWrite.After(
+            _admission.DecideAsync(router.Self, request.Database, request.Policy, parts),
+            excess => excess is null ? PendingWrite.Of(new WriteResult.Full()) : SendAllBut(request, excess));
+    }
+
+    /// <summary>The owners may have changed while the limits were decided.</summary>
+    private PendingWrite SendAllBut(Request request, List<PointRefusal> excess)
+    {
+        var groups = GroupsOf(_router());
+        var splitter = new BatchSplitter(groups);
+        var parts = splitter.Split(request.Batch, excess);
+        return Refusal(groups.Router, parts, request.Level) ?? Send(request, groups.Router, parts, splitter.Refusals);
+    }
+
+    private PendingWrite Send(Request request, ShardRouter router, IReadOnlyList<BatchPart> parts, List<PointRefusal> refusals)
+    {
+        var (database, policy, _, level, within) = request;
         var version = _clock().Packed;
         var hintsSuffice = (level ?? Consistencies.Of(router.Mode)) == Consistency.Any && router.MinCopies <= 1;
         var paths = hintsSuffice && KeepOnlyCopy is { } keep ? _paths with { Keep = keep } : _paths;
@@ -104,7 +132,7 @@ public sealed class WriteCoordinator
             paths, router.Self, part, PointMessages.Write(database, policy, version, part.Batch),
             QuorumOf(router, part.Owners, level, IsUp, within))).ToArray();
         Array.ForEach(writes, write => write.Begin());
-        return new PendingWrite(DecideAsync(writes, splitter.Refusals, within), Task.WhenAll(writes.Select(write => write.Settled)));
+        return new PendingWrite(DecideAsync(writes, refusals, within), Task.WhenAll(writes.Select(write => write.Settled)));
     }
 
     /// <summary>The influx shell requests <c>all</c> by default. So that such writes survive a node failure, a managed
@@ -112,14 +140,19 @@ public sealed class WriteCoordinator
     internal static QuorumWrite QuorumOf(
         ShardRouter router, OwnerGroup group, Consistency? asked, Func<NodeId, bool> isUp, TimeSpan within)
     {
-        var allLive = asked == Consistency.All && router is { MinCopies: > 1, Mode: ReplicationMode.Quorum };
-        var level = allLive ? Consistency.Quorum : asked ?? Consistencies.Of(router.Mode);
+        var level = LevelOf(router, asked);
+        var allLive = asked == Consistency.All && level != Consistency.All;
         return new QuorumWrite(router.Self, group.Owners, group.Joining, level, TimeSpan.Zero, within)
         {
             MinCopies = router.MinCopies,
             Awaited = allLive ? [.. group.Owners.Where(isUp)] : [],
         };
     }
+
+    private static Consistency LevelOf(ShardRouter router, Consistency? asked) =>
+        asked == Consistency.All && router is { MinCopies: > 1, Mode: ReplicationMode.Quorum }
+            ? Consistency.Quorum
+            : asked ?? Consistencies.Of(router.Mode);
 
     private async Task<WriteResult> DecideAsync(PartWrite[] writes, List<PointRefusal> refusals, TimeSpan within)
     {
@@ -165,6 +198,8 @@ public sealed class WriteCoordinator
             WriteResult.Stored stored => new PointAnswer(null, stored),
             var other => PointMessages.Read(PointMessages.Write(other)),
         };
+
+    private sealed record Request(string Database, string Policy, PointBatch Batch, Consistency? Level, TimeSpan Within);
 }
 
 /// <summary>A write in flight.</summary>
@@ -173,18 +208,16 @@ public sealed class WriteCoordinator
 /// fault on a disk failure.</param>
 public readonly record struct PendingWrite(Task<WriteResult> Done, Task Released)
 {
-    /// <summary>Starts a write after <paramref name="first"/> completes, whatever its result.</summary>
-    internal static PendingWrite After(Task<ChangeResult> first, Func<PendingWrite> begin)
+    /// <summary>A write that was decided without being sent.</summary>
+    internal static PendingWrite Of(WriteResult result) => new(Task.FromResult(result), Task.CompletedTask);
+
+    /// <summary>Starts a write after <paramref name="first"/> completes.</summary>
+    internal static PendingWrite After<T>(Task<T> first, Func<T, PendingWrite> begin)
     {
         var begun = BeginAsync();
         return new PendingWrite(DoneAsync(), ReleasedAsync());
 
-        async Task<PendingWrite> BeginAsync()
-        {
-            await first;
-            return begin();
-        }
-
+        async Task<PendingWrite> BeginAsync() => begin(await first);
         async Task<WriteResult> DoneAsync() => await (await begun).Done;
         async Task ReleasedAsync() => await (await begun).Released;
     }

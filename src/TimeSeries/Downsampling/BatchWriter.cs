@@ -85,6 +85,7 @@ internal sealed class BatchWriter
                 WriteResult.NoDatabase missing => $"database not found: {missing.Name}",
                 WriteResult.NoPolicy missing => $"retention policy not found: {missing.Name}",
                 WriteResult.TooFewCopies(var copies, var reason) => $"{copies.Message}: {reason}",
+                WriteResult.NoRoom => WriteResult.NoRoom.Error,
                 _ => "the server is shutting down",
             }),
         };

@@ -183,6 +183,8 @@ internal sealed class WriteRoute(
                 return Refusal.NoPolicy(missing.Name);
             case WriteResult.TooFewCopies(var copies, var reason):
                 return new Refusal(StatusCodes.Status503ServiceUnavailable, $"{copies.Message}: {reason}");
+            case WriteResult.NoRoom:
+                return new Refusal(StatusCodes.Status503ServiceUnavailable, WriteResult.NoRoom.Error);
             case WriteResult.Full:
                 return new Refusal(StatusCodes.Status503ServiceUnavailable, "the write queue is full: nothing was stored, retry in a second");
             default:

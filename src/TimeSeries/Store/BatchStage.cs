@@ -7,6 +7,7 @@ namespace Trefoil.TimeSeries.Store;
 internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
 {
     private readonly List<PointRefusal> _refusals = [];
+    private readonly LimitCheck _limits = new(options);
     private NamedSeries[] _series = new NamedSeries[64];
     private NamedShape[] _shapes = new NamedShape[16];
     private int _seriesCount;
@@ -150,9 +151,15 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         // Not there when the batch named it: a point that spells the same series in another way may have made it since.
         var shard = catalog.ShardOf(key, named.Id, reader.Time);
         named = named with { Series = named.Series ?? policy.Series.Find(key, named.Id, shard) };
-        if (intake.IsNew && (!Fits(measurement, name, fields) || (named.Series is null && !HasRoom(policy, measurement, name, key, named.Id))))
+        var maxFields = intake.HasLimits ? options.MaxFieldsPerMeasurement : GroupStage.MaxFields;
+        if (intake.IsNew && !Fits(measurement, name, fields, maxFields))
         {
             return false;
+        }
+
+        if (intake.HasLimits && named.Series is null && _limits.OfSeries(policy, name, key, named.Id) is { } excess)
+        {
+            return Refuse(excess.Kind, excess.Error);
         }
 
         named = named with { Series = named.Series ?? catalog.Create(policy, key, named.Id, shard, intake.Lsn) };
@@ -161,7 +168,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         return true;
     }
 
-    private bool Fits(Measurement? measurement, string name, ReadOnlySpan<byte> fields)
+    private bool Fits(Measurement? measurement, string name, ReadOnlySpan<byte> fields, int maxFields)
     {
         var reader = new FieldsReader(fields);
         var count = measurement?.Fields.Count ?? 0;
@@ -179,8 +186,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
             }
         }
 
-        return count <= options.MaxFieldsPerMeasurement
-            || Refuse(RefusalKind.FieldLimit, $"max-fields-per-measurement limit exceeded ({options.MaxFieldsPerMeasurement}): measurement=\"{name}\"");
+        return LimitCheck.OfFields(name, count, maxFields) is not { } excess || Refuse(excess.Kind, excess.Error);
     }
 
     /// <summary>A point may name a new field twice: the first decides, as between points.</summary>
@@ -192,32 +198,6 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         }
 
         return reader.Type;
-    }
-
-    private bool HasRoom(Policy policy, Measurement? measurement, string name, ReadOnlySpan<byte> key, ulong id)
-    {
-        if (policy.Database.SeriesCount >= options.MaxSeriesPerDatabase && policy.Series.Find(key, id) is null)
-        {
-            return Refuse(RefusalKind.SeriesLimit, $"max-series-per-database limit exceeded: ({options.MaxSeriesPerDatabase})");
-        }
-
-        if (measurement is null || measurement.LiveSeries < options.MaxValuesPerTag
-            || measurement.Index.ValueCount < options.MaxValuesPerTag)
-        {
-            return true;
-        }
-
-        foreach (var tag in SeriesKey.TagsOf(key))
-        {
-            if (measurement.Index.Find(tag.Key, tag.Value) is null && measurement.Index.CountValues(tag.Key) is var count && count >= options.MaxValuesPerTag)
-            {
-                return Refuse(
-                    RefusalKind.TagValueLimit,
-                    $"max-values-per-tag limit exceeded ({count}/{options.MaxValuesPerTag}): measurement=\"{name}\" tag=\"{tag.Key}\" value=\"{tag.Value}\"");
-            }
-        }
-
-        return true;
     }
 
     private bool Refuse(RefusalKind kind, string problem)

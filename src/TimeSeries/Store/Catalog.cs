@@ -183,6 +183,7 @@ internal sealed partial class Catalog
         var series = new Series(number, measurement, _keys.Add(key), id, shard, lsn);
         policy.Series.Add(series);
         measurement.Add(series);
+        policy.Database.MostTagValues = Math.Max(policy.Database.MostTagValues, measurement.Index.MostValues);
         _series.Add(series);
         return series;
     }

@@ -18,7 +18,22 @@ public sealed class Database
     public Policy? Default => Volatile.Read(ref _default);
 
     /// <summary>Series of all its policies; for the writer.</summary>
-    internal int SeriesCount => _policies.Sum(policy => policy.Series.Count);
+    internal int SeriesCount
+    {
+        get
+        {
+            var count = 0;
+            foreach (var policy in Volatile.Read(ref _policies))
+            {
+                count += policy.Series.Count;
+            }
+
+            return count;
+        }
+    }
+
+    /// <summary>No tag of any measurement has had more values since the store was opened.</summary>
+    internal int MostTagValues { get; set; }
 
     /// <summary>The policy of this name, the default one if the name is empty; null if there is none.</summary>
     public Policy? Find(string policy) =>

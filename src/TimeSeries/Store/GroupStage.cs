@@ -13,7 +13,7 @@ namespace Trefoil.TimeSeries.Store;
 internal sealed class GroupStage(Catalog catalog, TouchedSlices touched)
 {
     /// <summary>The keys of blocks number their columns with 16 bits, and the times take one.</summary>
-    private const int MaxFields = ushort.MaxValue - 1;
+    public const int MaxFields = ushort.MaxValue - 1;
 
     private readonly GroupBatchReader _group = new();
     private readonly GroupBatchWriter _taken = new();

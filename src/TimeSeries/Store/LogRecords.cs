@@ -112,12 +112,14 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
     /// <param name="at">When it was accepted: the version of its values.</param>
     /// <param name="sealing">What is on its way into the ordered store.</param>
     /// <param name="ordered">The ordered store.</param>
-    public WriteResult.Stored Take(Wal wal, Policy policy, PointBatch batch, HybridTime at, Heads? sealing, IOrderedStore ordered)
+    /// <param name="hasLimits">See <see cref="Intake.HasLimits"/>.</param>
+    public WriteResult.Stored Take(
+        Wal wal, Policy policy, PointBatch batch, HybridTime at, Heads? sealing, IOrderedStore ordered, bool hasLimits)
     {
         var dropped = _dropped.Mark(Catalog.Agreed, policy, batch, at.Packed);
         _late.Begin();
         var intake = IntakeOf(policy, wal.NextLsn, at) with { Late = Catalog.KeepsVersions ? _late : null, IsNew = true };
-        var result = Stage.Take(intake, batch);
+        var result = Stage.Take(intake with { HasLimits = hasLimits }, batch);
         _late.Settle(intake, batch, sealing, ordered);
         if (result.Written > _late.Superseded + dropped)
         {

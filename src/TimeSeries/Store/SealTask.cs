@@ -42,6 +42,9 @@ public sealed class SealTask
     /// <summary>Series whose last points were too old for their retention policy.</summary>
     internal IReadOnlyList<Series> Emptied => _emptied;
 
+    /// <inheritdoc cref="SeriesSealer.HasRemoved"/>
+    internal bool HasRemoved { get; private set; }
+
     /// <summary>What is sealed; nobody adds to it any more.</summary>
     internal Heads Heads { get; }
 
@@ -104,5 +107,7 @@ public sealed class SealTask
                 (head.Series.Since <= _before ? sealer : newcomers).Seal(Heads, head, _lsn);
             }
         }
+
+        HasRemoved = sealer.HasRemoved;
     }
 }

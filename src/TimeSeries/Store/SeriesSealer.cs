@@ -15,6 +15,9 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
     private readonly RowUnion _union = new();
     private RowGroup _united = new(writer.KeepsVersions);
 
+    /// <summary>It has dropped, expired or deleted rows that were stored.</summary>
+    public bool HasRemoved { get; private set; }
+
     public void Seal(Heads heads, SeriesHead head, ulong lsn)
     {
         var series = head.Series;
@@ -27,6 +30,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
         else
         {
             series.LastGroup = null;
+            HasRemoved |= _head.Deleted.Count > 0;
             Rewrite(series);
         }
 
@@ -40,6 +44,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
         {
             writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
             writer.Rest();
+            HasRemoved = true;
         }
     }
 
@@ -55,6 +60,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
 
             writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
             writer.Rest();
+            HasRemoved = true;
             series.LastGroup = null;
         }
 

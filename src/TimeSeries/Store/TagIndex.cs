@@ -14,8 +14,8 @@ internal sealed class TagIndex
     /// <summary>Every series of the measurement.</summary>
     public SeriesList All { get; } = new();
 
-    /// <summary>The values of all keys together; for the writer.</summary>
-    public int ValueCount { get; private set; }
+    /// <summary>The values of the key that has most; for the writer.</summary>
+    public int MostValues { get; private set; }
 
     /// <summary>In no order.</summary>
     public IEnumerable<string> Keys => _keys.Select(pair => pair.Key);
@@ -40,7 +40,7 @@ internal sealed class TagIndex
         {
             var values = Take(_keys, tags.Key, _ => new KeyValues());
             var list = Take(values.Lists, tags.Value, value => new SeriesList(value));
-            ValueCount += list.All.IsEmpty ? 1 : 0;
+            MostValues = list.All.IsEmpty ? Math.Max(MostValues, values.Lists.Count) : MostValues;
             list.Add(series);
         }
 

@@ -24,6 +24,7 @@ public sealed class TimeSeriesPump : IDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1); // so long without writes is idle
     private const int ChangeBytes = 1000; // what a change counts as, about
     private static readonly WriteResult Full = new WriteResult.Full(), Closed = new WriteResult.Closed();
+    private static readonly WriteResult NoRoom = new WriteResult.NoRoom();
     private readonly TimeSeriesStore _store;
     private readonly Func<HybridTime> _clock;
     private readonly GroupCommitWriter<IPost> _writer;
@@ -51,6 +52,9 @@ public sealed class TimeSeriesPump : IDisposable
         _writer.Start("time-series");
     }
 
+    /// <summary>Refuses points while the disk is full. Set it before the first post.</summary>
+    internal CopyGate Room { get; set; } = new(new DiskRoom());
+
     /// <summary>Bytes that wait now.</summary>
     public long WaitingBytes => _writer.Queued.Bytes;
 
@@ -69,7 +73,7 @@ public sealed class TimeSeriesPump : IDisposable
     {
         ArgumentNullException.ThrowIfNull(batch);
         var post = new Post<WriteResult>(batch.Bytes.Length, at => _store.Stage(database, policy, batch, at));
-        return _writer.PostAsync(post, Full, Closed);
+        return Room.AdmitsWrites ? _writer.PostAsync(post, Full, Closed) : Task.FromResult(NoRoom);
     }
 
     /// <summary>Hands points over that some node of a cluster accepted, see <see cref="TimeSeriesStore.Merge"/>; otherwise as <see cref="WriteAsync"/>.</summary>
@@ -82,13 +86,21 @@ public sealed class TimeSeriesPump : IDisposable
     {
         ArgumentNullException.ThrowIfNull(batch);
         var post = new Post<WriteResult>(batch.Bytes.Length, _ => _store.Merge(database, policy, batch, version));
-        return _writer.PostAsync(post, Full, Closed);
+        return Room.TryCopy() ? _writer.PostAsync(post, Full, Closed) : Task.FromResult(NoRoom);
     }
 
     /// <summary>Hands copied groups over, see <see cref="TimeSeriesStore.MergeGroups"/>; otherwise as
     /// <see cref="WriteAsync"/>.</summary>
-    internal Task<WriteResult?> MergeGroupsAsync(VersionedPoints groups) =>
-        _writer.PostAsync(new Post<WriteResult?>(groups.Points.Length, _ => _store.MergeGroups(groups)), Full, Closed);
+    internal Task<WriteResult?> MergeGroupsAsync(VersionedPoints groups) => Room.TryCopy()
+        ? _writer.PostAsync(new Post<WriteResult?>(groups.Points.Length, _ => _store.MergeGroups(groups)), Full, Closed)
+        : Task.FromResult<WriteResult?>(NoRoom);
+
+    /// <summary>See <see cref="TimeSeriesStore.Admit"/>. Null if too much waits, or the server is shutting down.</summary>
+    internal Task<List<PointRefusal>[]?> AdmitAsync(string database, string policy, IReadOnlyList<PointBatch> batches)
+    {
+        var post = new Post<List<PointRefusal>[]?>(ChangeBytes, _ => _store.Admit(database, policy, batches));
+        return _writer.PostAsync(post, whenFull: null, whenClosed: null);
+    }
 
     /// <summary>Has all points of a shard taken away that come to a digest: see <see cref="TimeSeriesStore.LetGo"/>. False if they are still there.</summary>
     /// <exception cref="IOException">The disk failed: whether they are there is unknown.</exception>

@@ -23,6 +23,9 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>Slice size of <see cref="DigestSlices"/>: about 69 seconds.</summary>
     public const int SliceBits = TouchedSlices.SliceBits;
 
+    /// <summary>Deleted points leave the ordered store with a seal, which a busy store begins after this time.</summary>
+    private const long SealAfterDeletionMs = 10_000;
+
     private readonly Wal _wal;
     private readonly IOrderedStore _ordered;
     private readonly TimeSeriesOptions _options;
@@ -35,6 +38,7 @@ public sealed class TimeSeriesStore : IDisposable
     private Generations _generations;
     private ulong _visible;
     private bool _isSweepDue;
+    private long? _deletedAtMs; // the first deletion since the last seal
     private bool _failed;
 
     internal TimeSeriesStore(Wal wal, IOrderedStore ordered, TimeSeriesOptions options, LogRecords records)
@@ -46,6 +50,7 @@ public sealed class TimeSeriesStore : IDisposable
         _agreed = new AgreedSchema(_catalog, _said, _planner, Apply);
         _generations = new Generations(records.Heads, null);
         _visible = wal.NextLsn - 1;
+        _deletedAtMs = _catalog.Dropped.Any() ? 0 : null;
     }
 
     /// <summary>True if enough is unsealed to need a seal. At twice that amount, writers should wait for it.</summary>
@@ -54,7 +59,8 @@ public sealed class TimeSeriesStore : IDisposable
 
     /// <summary>A lower threshold for an idle store: blocks read faster than heads, and replay gets shorter.</summary>
     public bool WantsSealWhenIdle =>
-        _visible > _ordered.AppliedLsn && _records.Heads.UnpackedBytes >= _options.SealBytes / 16;
+        _visible > _ordered.AppliedLsn
+        && (_records.Heads.UnpackedBytes >= _options.SealBytes / 16 || (Removed is not null && _deletedAtMs is not null));
 
     /// <summary>True if no seal is running, all staged data is committed, and some of it is unsealed.</summary>
     public bool CanSeal => _generations.Sealing is null && _visible == _wal.NextLsn - 1 && _visible > _ordered.AppliedLsn;
@@ -85,6 +91,12 @@ public sealed class TimeSeriesStore : IDisposable
     /// <inheritdoc cref="TimeSeriesOptions.UsesGroups"/>
     internal bool UsesGroups => _options.UsesGroups();
 
+    /// <summary>From the same feature level, limits are applied before a write is sent, and not by each owner.</summary>
+    internal bool AdmitsOnce => UsesGroups;
+
+    /// <summary>Raised on the owner's thread when a seal has removed points, whose room a compaction can free.</summary>
+    internal Action? Removed { get; set; }
+
     /// <summary>Gets every commit for the archive. Set it before anything is staged.</summary>
     internal ChangeBacklog? Backlog { get => _records.Backlog; set => _records.Backlog = value; }
 
@@ -100,7 +112,10 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>Stages a batch for the WAL. An empty <paramref name="policy"/> means the default retention policy.
     /// Refused and superseded points are marked in <paramref name="batch"/>, which may be cleared on return.
     /// <paramref name="at"/> is when this node accepted it; see <see cref="Merge"/>.</summary>
-    public WriteResult Stage(string database, string policy, PointBatch batch, HybridTime at)
+    public WriteResult Stage(string database, string policy, PointBatch batch, HybridTime at) =>
+        Stage(database, policy, batch, at, hasLimits: true);
+
+    private WriteResult Stage(string database, string policy, PointBatch batch, HybridTime at, bool hasLimits)
     {
         ArgumentNullException.ThrowIfNull(batch);
         ThrowIfFailed();
@@ -110,7 +125,7 @@ public sealed class TimeSeriesStore : IDisposable
         }
 
         _failed = true;
-        var result = _records.Take(_wal, target, batch, at, _generations.Sealing, _ordered);
+        var result = _records.Take(_wal, target, batch, at, _generations.Sealing, _ordered, hasLimits);
         _failed = false;
         return result;
     }
@@ -133,7 +148,18 @@ public sealed class TimeSeriesStore : IDisposable
     /// the higher version wins, then the greater value; within a batch the last value wins. Superseded values count as
     /// written. This requires a <see cref="TimeSeriesOptions.Placement"/>; without one, the last arrival
     /// wins.</remarks>
-    public WriteResult Merge(string database, string policy, PointBatch batch, ulong version) => Stage(database, policy, batch, HybridTime.Unpack(version, NodeId.None));
+    public WriteResult Merge(string database, string policy, PointBatch batch, ulong version) =>
+        Stage(database, policy, batch, HybridTime.Unpack(version, NodeId.None), hasLimits: !AdmitsOnce);
+
+    /// <inheritdoc cref="LimitCheck.RoomIn"/>
+    internal int RoomIn(string database) => _catalog.Find(database) is { } found ? LimitCheck.RoomIn(found, _options) : 0;
+
+    /// <summary>The points of each batch that exceed a limit if the batches are stored in this order.</summary>
+    internal List<PointRefusal>[] Admit(string database, string policy, IReadOnlyList<PointBatch> batches)
+    {
+        var (check, target) = (new LimitCheck(_options), Find(database, policy, out _));
+        return [.. batches.Select(batch => target is null ? [] : check.Admit(target, batch))];
+    }
 
     /// <summary>Stages a <see cref="Blocks.GroupBatch"/> of another node, by the rules of <see cref="Merge"/>. Its
     /// version is the highest in it. Null if it is malformed, or if this store keeps no versions.</summary>
@@ -246,6 +272,8 @@ public sealed class TimeSeriesStore : IDisposable
             Apply(records, now);
             _isSweepDue = Expiry.Due(_catalog).Any();
         }
+
+        _isSweepDue |= Removed is not null && now.PhysicalMs - _deletedAtMs >= SealAfterDeletionMs;
     }
 
     /// <summary>Makes everything staged durable, then visible. On return all of it may be acknowledged.</summary>
@@ -283,7 +311,7 @@ public sealed class TimeSeriesStore : IDisposable
 
         var task = new SealTask(_ordered, _records, _visible, _options.SealBatchBytes);
         Volatile.Write(ref _generations, new Generations(_records.Heads, task.Heads));
-        (_isSweepDue, _records.ChangeBytes) = (false, 0);
+        (_isSweepDue, _deletedAtMs, _records.ChangeBytes) = (false, null, 0);
         return task;
     }
 
@@ -310,6 +338,10 @@ public sealed class TimeSeriesStore : IDisposable
         _failed = true;
         Trim();
         _failed = false;
+        if (task.HasRemoved)
+        {
+            Removed?.Invoke();
+        }
     }
 
     /// <summary>Frees the memory reserved for further writes. No seal may be running.</summary>
@@ -393,6 +425,11 @@ public sealed class TimeSeriesStore : IDisposable
     private void Apply(List<CatalogRecord> records, HybridTime at)
     {
         _failed = true;
+        if (records.Exists(record => record is not CatalogRecord.Expire && record.Reach(_catalog) is not null))
+        {
+            _deletedAtMs ??= at.PhysicalMs;
+        }
+
         var lsn = _records.Append(_wal, records, at);
         records.ForEach(record => _catalog.Apply(record, lsn, _records.Heads));
         Backlog?.Stage(lsn, records.OfType<CatalogRecord.Agree>().Select(agreed => agreed.Record));

@@ -57,6 +57,12 @@ public abstract record WriteResult
     /// <param name="Reason">Why not more, of one that has not.</param>
     public sealed record TooFewCopies(ReplicationError.QuorumNotReached Problem, string Reason) : WriteResult;
 
+    /// <summary>Too many disks are full; nothing was taken. It may be sent again.</summary>
+    internal sealed record NoRoom : WriteResult
+    {
+        public const string Error = "the disk is full: nothing was stored. Drop data or free disk space, then retry";
+    }
+
     /// <summary>The store is shutting down; nothing was taken.</summary>
     public sealed record Closed : WriteResult;
 }

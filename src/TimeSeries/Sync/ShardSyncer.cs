@@ -25,6 +25,9 @@ public sealed record SyncSurroundings(
 {
     /// <inheritdoc cref="ShardSession.UsesGroups"/>
     internal Func<bool> UsesGroups { get; init; } = static () => false;
+
+    /// <inheritdoc cref="Storage.CopyGate.TakeLack"/>
+    internal Func<bool> TakeLack { get; init; } = static () => false;
 }
 
 /// <summary>Keeps the shards of this node equal to what their other owners have: runs what <see cref="ShardComparisons"/> decides.</summary>
@@ -38,6 +41,7 @@ public sealed class ShardSyncer : IAsyncDisposable
     private readonly SyncSurroundings _surroundings;
     private readonly ShardComparisons _comparisons;
     private long _rules;
+    private bool _lacksRoom;
     private volatile bool _hasCaughtUp;
     private volatile CopyProgress? _progress;
 
@@ -62,7 +66,8 @@ public sealed class ShardSyncer : IAsyncDisposable
         _progress = _comparisons.Progress;
         _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted) { IsUrgent = () => _comparisons.IsLacking };
         _driver.Start(
-            Update, now => _comparisons.Begin(now, surroundings.Clock()) is { } due ? () => CompareAsync(due) : null,
+            Update,
+            now => !_lacksRoom && _comparisons.Begin(now, surroundings.Clock()) is { } due ? () => CompareAsync(due) : null,
             isWoken ? _comparisons.NextUrgent : null, after);
     }
 
@@ -104,7 +109,9 @@ public sealed class ShardSyncer : IAsyncDisposable
     {
         lock (_driver.Gate)
         {
-            if (wasAbsent)
+            // A node that refuses points misses them as an absent one does.
+            _lacksRoom = _surroundings.TakeLack();
+            if (wasAbsent || _lacksRoom)
             {
                 _comparisons.Return(now);
             }
@@ -120,7 +127,7 @@ public sealed class ShardSyncer : IAsyncDisposable
         }
     }
 
-    private void Publish() => (_hasCaughtUp, _progress) = (_comparisons.HasCaughtUp, _comparisons.Progress);
+    private void Publish() => (_hasCaughtUp, _progress) = (!_lacksRoom && _comparisons.HasCaughtUp, _comparisons.Progress);
 
     private async Task CompareAsync(ShardComparison comparison)
     {

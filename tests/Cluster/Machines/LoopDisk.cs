@@ -9,8 +9,9 @@ namespace Trefoil.Cluster.Machines;
 /// <summary>An ext4 file system in a sparse image of its own, which can hang or lose what was not synced.</summary>
 internal sealed partial class LoopDisk : IAsyncDisposable
 {
+    public const long UsualBytes = 4L << 30;
+
     private const string Prefix = "trefoil-disk";
-    private const long Bytes = 4L << 30;
     private const uint FiFreeze = 0xC0045877;
     private const uint FiThaw = 0xC0045878;
     private const uint Ext4Shutdown = 0x8004587D;
@@ -25,8 +26,10 @@ internal sealed partial class LoopDisk : IAsyncDisposable
 
     private bool IsMounted => Mounts().Any(mount => mount.Image == _image);
 
+    public long FreeBytes => new DriveInfo(_path).AvailableFreeSpace;
+
     /// <summary>Mounts a new file system at a path. Skips the test where that is not permitted.</summary>
-    public static async Task<LoopDisk> CreateAsync(string path)
+    public static async Task<LoopDisk> CreateAsync(string path, long bytes = UsualBytes)
     {
         Assert.SkipUnless(
             Environment.IsPrivilegedProcess, $"loop mounts need root, and the tests run as {Environment.UserName}");
@@ -37,7 +40,7 @@ internal sealed partial class LoopDisk : IAsyncDisposable
         {
             using (var image = File.Create(disk._image))
             {
-                image.SetLength(Bytes);
+                image.SetLength(bytes);
             }
 
             (await Tool.RunAsync("/usr/sbin/mkfs.ext4", "-qm0", "-E", "lazy_journal_init,nodiscard", disk._image)).Ok();
@@ -76,7 +79,7 @@ internal sealed partial class LoopDisk : IAsyncDisposable
         Assert.True(IsMounted, $"{_path} is not this disk");
         var ballast = Path.Combine(_path, "ballast");
         File.Delete(ballast);
-        var size = Math.Max(0, new DriveInfo(_path).AvailableFreeSpace - bytes);
+        var size = Math.Max(0, FreeBytes - bytes);
         File.OpenHandle(ballast, FileMode.CreateNew, FileAccess.Write, preallocationSize: size).Dispose();
     }
 

@@ -17,14 +17,17 @@ internal sealed class MachineRoom : IAsyncDisposable
 
     public Ledger Ledger { get; private set; } = null!;
 
-    public static async Task<MachineRoom> OpenAsync(string ack, params string[] flags)
+    public static Task<MachineRoom> OpenAsync(string ack, params string[] flags) =>
+        OpenAsync(LoopDisk.UsualBytes, ack, flags);
+
+    public static async Task<MachineRoom> OpenAsync(long diskBytes, string ack, params string[] flags)
     {
         var room = new MachineRoom([.. AckModes.Flags(ack), .. flags]);
         try
         {
             foreach (var node in room.Nodes.All)
             {
-                room._disks[node] = await LoopDisk.CreateAsync(node.Data);
+                room._disks[node] = await LoopDisk.CreateAsync(node.Data, diskBytes);
             }
 
             await LoopDisk.RemoveAbandonedAsync();

@@ -142,6 +142,7 @@ public sealed class ReplacementTests
             Assert.Equal("OK", (await writer.SendAsync("SET", $"large{key}", value)).Text);
         }
 
+        var count = await nodes[0].CallAsync("DBSIZE");
         foreach (var (node, disk) in new[] { (nodes[0], first), (nodes[1], second) })
         {
             await Eventually.Equals("SAVE", "OK", () => RespCall.LocalAsync(node.Port, "SAVE"), Deadline);
@@ -151,9 +152,9 @@ public sealed class ReplacementTests
         nodes[2].Destroy();
         await StartAsync(nodes[2]);
 
-        (await nodes[0].ClusterAsync("check", "--wait")).Ok();
+        await nodes[2].LogsAsync("replication: Installed");
+        await Eventually.Equals("the keys", count, () => RespCall.LocalAsync(nodes[2].Port, "DBSIZE"), Deadline);
         Assert.DoesNotContain(nodes.All, node => node.HasExited);
-        Assert.Equal(await nodes[0].CallAsync("DBSIZE"), await RespCall.LocalAsync(nodes[2].Port, "DBSIZE"));
     }
 
     [Fact]

@@ -205,6 +205,29 @@ public sealed class MachinePlacementTests
     private string Layout() => string.Join('\n', _topology.Shards.Select(shard => string.Join(
         ' ', _topology.MembersOf(shard).Select(node => $"{node.Endpoints.Host}/{node.Zone}"))));
 
+    [Theory]
+    [InlineData("abcab")]
+    [InlineData("aaabc")]
+    [InlineData("abcaaab")]
+    [InlineData("abcda")]
+    public void With_zone_survival_no_zone_has_two_copies_of_a_shard(string zones)
+    {
+        Found("auto");
+        Apply(new TopologyCommand.UpdateNode(default, Member(1), _topology.Nodes[0].Endpoints, zones[..1]));
+        Set(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.ZoneSurvival));
+        Join(zones.Length - 1, () => zones[_joined - 1].ToString());
+        Settle();
+
+        Set(KeyMembers.ZoneSurvivalKey, "yes");
+        Settle();
+
+        var shards = _topology.Shards.Where(shard => _topology.RangesOf(shard.Primary).Any()).ToList();
+        Assert.Equal(zones.Length, shards.Count);
+        Assert.All(shards, shard => Assert.Equal(3, shard.ReplicaSet.Select(ZoneOf).Distinct().Count()));
+
+        string ZoneOf(NodeId member) => _topology.MachineOf(_topology.Find(member)!).Zone;
+    }
+
     private void Found(string shards)
     {
         (_topology, _joined) = (Of(1).Topology, 1);

@@ -22,7 +22,8 @@ public sealed class ReferenceTests
         | Environment | `TREFOIL_MAX_CLIENTS=500` |
         | Flag of `trefoil start` or `trefoil serve` | `--max-clients 500` |
 
-        Sizes take Redis' units (`1k` is 1000 bytes, `1kb` is 1024) and are quoted in TOML. `trefoil start` differs from
+        Sizes take Redis' units (`1k` is 1000 bytes, `1kb` is 1024) and are quoted in TOML. Except in `CONFIG SET`, they may
+        also be written as `1.5GB` or `512Mi`. A path may begin with `~`, and a seed needs no port. `trefoil start` differs from
         `trefoil serve` only in the defaults that are marked.
 
         `CONFIG GET` shows every setting but the secrets, with hyphens for underscores unless another name is listed. It

@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Unit.Wire.Rdb;
 using Trefoil.Wire.Rdb;
@@ -37,7 +38,7 @@ internal static class ImportTargets
         input =>
         {
             var text = Encoding.Latin1.GetString(input);
-            _ = (SourceAddress.Parse(text), SourceAddress.Redact(text));
+            _ = (RedisUrl.Parse(text), RedisUrl.Redact(text));
             var write = new SourceWrite(text.Split(' '));
             foreach (var part in Translation.Translate(write, splitsKeys: true) ?? [write])
             {

@@ -72,7 +72,7 @@ public sealed class ArchitectureTests
             + "Replication Sentinel Simulator TimeSeries",
         "Storage: Assertions KeyValue.Engine Node TimeSeries",
         "TimeSeries: Backup Cli Gateway Node Simulator",
-        "Storage.Files: Assertions Backup Consensus KeyValue.Engine Node Storage TimeSeries",
+        "Storage.Files: Assertions Backup Cli Consensus Hosting KeyValue KeyValue.Engine Node Storage TimeSeries",
         "Wire: Cli Drivers Gateway Hosting KeyValue KeyValue.Engine",
     ];
 

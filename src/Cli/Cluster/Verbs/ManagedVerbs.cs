@@ -92,6 +92,9 @@ internal static class ManagedVerbs
         Setting[] mark = [new(PlacementSettings.DrainPrefix + id, cancels ? "" : "true")];
         var goal = cancels
             ? new Goal("drain", mark, [["TREFOIL.DRAIN", node.Id, "CANCEL"]], $"{node.Address} stays", (_, _) => null)
+            {
+                IsRetreat = true,
+            }
             : new Goal(
                 "drain", mark, [["TREFOIL.DRAIN", node.Id]],
                 $"{node.Address} is drained. `trefoil cluster remove {node.Address}` removes it",
@@ -147,7 +150,14 @@ internal static class ManagedVerbs
             return CliFailure.Failed("a cluster with a cluster file cannot be managed. Nothing was changed.");
         }
 
-        var plan = PlacementPreview.Of(topology, Health(view), goal.Settings);
+        var ports = new PortCheck(view);
+        var plan = PlacementPreview.Of(topology, Health(view), ports.PortOf, goal.Settings);
+        if (!goal.IsRetreat
+            && (await ports.OfAsync(topology, plan.Result, cancellation) ?? new RoomCheck(view).Of(topology, plan)) is { } unfit)
+        {
+            return unfit;
+        }
+
         await session.SayAsync(PlacementText.Plan(plan));
         if (!session.DryRun)
         {
@@ -177,5 +187,9 @@ internal static class ManagedVerbs
     /// <summary>The settings to preview, the commands that set them, and the test for completion.</summary>
     private sealed record Goal(
         string Verb, Setting[] Settings, string[][] Commands, string Done,
-        Func<Topology, Func<NodeId, bool>, string?> Missing, bool EndsStandalone = false);
+        Func<Topology, Func<NodeId, bool>, string?> Missing, bool EndsStandalone = false)
+    {
+        /// <summary>It takes a request back, which must be possible however full the nodes are.</summary>
+        public bool IsRetreat { get; init; }
+    }
 }

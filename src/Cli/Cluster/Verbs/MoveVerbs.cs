@@ -3,6 +3,7 @@ using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Moving;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Cluster.Sessions;
+using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
 using Trefoil.Cli.Progress;
 using Trefoil.Sharding.Planning;
@@ -36,6 +37,12 @@ internal static class MoveVerbs
         if (moves is null || Unreachable(view, moves) is not null)
         {
             return failure ?? Unreachable(view, moves!);
+        }
+
+        var (whole, _) = await ModelLook.CompleteAsync(session.Calls, view, cancellation);
+        if (new RoomCheck(whole ?? view).Of(moves) is { } tooLarge)
+        {
+            return tooLarge;
         }
 
         if (session.DryRun)

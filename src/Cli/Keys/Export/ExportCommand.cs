@@ -23,6 +23,11 @@ internal sealed class ExportCommand(string path, ServerAccess access, ImportRepo
         var command = new Command("export", "Write all keys and functions to one RDB file that Valkey loads.") { file, force };
         ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
         {
+            if (access.OneDatabase is { } narrowed)
+            {
+                return narrowed;
+            }
+
             var path = parsed.GetRequiredValue(file);
             if (Problem(path, parsed.GetValue(force)) is { } problem)
             {

@@ -13,7 +13,7 @@ internal sealed class ImportCommand
 
     private readonly Argument<string> _source = new("source")
     {
-        Description = $"An RDB file, - for stdin, or a running server: {SourceAddress.Form}. Any node of a cluster "
+        Description = $"An RDB file, - for stdin, or a running server: {RedisUrl.Form}. Any node of a cluster "
             + "stands for all its primaries.",
     };
 
@@ -55,7 +55,8 @@ internal sealed class ImportCommand
             self._source, self._follow, self._dryRun, self._replace, self._skip, self._database, self._passwordFile,
             self._caFile, self._spool,
         };
-        ConnectionOptions.Does(command, (parsed, access, interrupt) => self.RunAsync(parsed, access, time, interrupt));
+        ConnectionOptions.Does(command, async (parsed, access, interrupt) =>
+            access.OneDatabase ?? await self.RunAsync(parsed, access, time, interrupt));
         return command;
     }
 
@@ -65,7 +66,7 @@ internal sealed class ImportCommand
         ParseResult parsed, ServerAccess access, TimeProvider time, CancellationToken interrupt)
     {
         var source = parsed.GetRequiredValue(_source);
-        var address = SourceAddress.Parse(source);
+        var address = RedisUrl.Parse(source);
         var plan = new ImportPlan
         {
             Follows = parsed.GetValue(_follow),
@@ -94,8 +95,8 @@ internal sealed class ImportCommand
         return failure;
     }
 
-    private static string? Problem(ImportPlan plan, string source, SourceAddress? address) =>
-        address is null && SourceAddress.IsUrl(source) ? $"the source's URL is not valid. Use {SourceAddress.Form}."
+    private static string? Problem(ImportPlan plan, string source, RedisUrl? address) =>
+        address is null && RedisUrl.IsUrl(source) ? $"the source's URL is not valid. Use {RedisUrl.Form}."
         : plan.Follows && address is null ? "--follow needs a running server as its source, such as redis://host:6379."
         : plan.Follows && plan.Replaces ? "--follow needs an empty target, so it cannot be used with --replace."
         : plan.SourceDatabase < 0 ? "--source-db must be 0 or more."
@@ -104,7 +105,7 @@ internal sealed class ImportCommand
         : !Directory.Exists(plan.SpoolDirectory) ? $"'{plan.SpoolDirectory}' is not a directory. Check --spool-dir."
         : null;
 
-    private string? ReadLogin(ParseResult parsed, SourceAddress address, ref ClusterClientOptions login)
+    private string? ReadLogin(ParseResult parsed, RedisUrl address, ref ClusterClientOptions login)
     {
         var path = parsed.GetValue(_passwordFile);
         try

@@ -168,6 +168,10 @@ internal static class ConfigTable
         Published(NodeSettings.ReplicaPriority, "A member with a lower number is preferred as primary (0 = last).",
             Whole(0), "100") with { Alias = "slave-priority" },
         ClusterWide(
+            KeyMembers.ZoneSurvivalKey,
+            "With shards and three or more zones, keep each copy in another zone. On in a cluster that was founded with a zone.",
+            YesNo, "no"),
+        ClusterWide(
             PrimaryPreference.ZoneKey, "Zone that is preferred for primaries, before replica_priority (empty = none).",
             AnyText, ""),
         Text("repl-backlog-size", "Size of the in-memory backlog from which a reconnecting replica catches up.", Size(1),

@@ -81,6 +81,25 @@ internal static class MemoryText
         : bytes % (1 << 10) == 0 ? $"{bytes >> 10}kb"
         : $"{bytes}";
 
+    /// <summary>Also what people type where Redis does not judge: 1.5GB, 512Mi, 2 GiB, 1T.</summary>
+    public static long? TryParseTyped(string text)
+    {
+        var typed = text.Trim().ToLowerInvariant();
+        var digits = typed.TakeWhile(letter => letter is (>= '0' and <= '9') or '.').Count();
+        var unit = typed[digits..].TrimStart() is [var prefix, 'i', .. "" or "b"] ? $"{prefix}b" : typed[digits..].TrimStart();
+        var factor = unit switch
+        {
+            "t" => 1_000_000_000_000,
+            "tb" => 1L << 40,
+            _ => TryParse("1" + unit),
+        };
+        var isNumber = decimal.TryParse(typed[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number);
+        var isWhole = factor > 1 || number == decimal.Truncate(number);
+        return isNumber && isWhole && !unit.Any(char.IsAsciiDigit) && factor is { } each && number <= long.MaxValue / each
+            ? (long)(number * each)
+            : null;
+    }
+
     public static long? TryParse(string text)
     {
         var digits = 0;

@@ -92,7 +92,7 @@ public sealed class RangeSyncerTests
         using var cluster = new SilentCluster(joining, () => MapOf(ranges, 1), new FakeClock(), async (_, ended) =>
         {
             Interlocked.Increment(ref proposed);
-            await Task.Delay(Timeout.Infinite, ended);
+            await new TaskCompletionSource().Task.WaitAsync(ended);
             return CommandResult.Ok;
         });
         await full.Pump.PostAsync([.. Enumerable.Range(0, 200).Select(i => StoreWorld.Claim($"s/{i}", "p", "v", 1))]);

@@ -71,7 +71,7 @@ internal sealed class ServedCluster : IAsyncDisposable
     {
         foreach (var (number, node) in _nodes)
         {
-            node.Rpc = await RpcWorld.StartAsync(SyncService.Handlers(node.Service, null, _ => { }));
+            node.Rpc = await RpcWorld.StartAsync(SyncService.Handlers(node.Service, node.Cluster, _ => { }));
             node.Cluster.Compare = () => Task.FromResult(true);
             var endpoints = new NodeEndpoints("127.0.0.1", ApiPort: node.Port, RpcPort: node.Rpc.Peer.Port);
             Ranges.Cluster.Do(id => new TopologyCommand.UpdateNode(id, Member(number), endpoints, ""));

@@ -1,7 +1,6 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Rpc;
-using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
 

@@ -20,7 +20,7 @@ public class FeedRouteTests
         using var body = new MemoryStream();
         var context = new DefaultHttpContext { RequestAborted = client.Token };
         context.Response.Body = body;
-        clock.AtStep(8, client.Cancel);
+        clock.AtStep(14, client.Cancel);
         Assert.Null(RequestTarget.TryRead("/v1/feed?since=0&prefix=b", out var target));
 
         using var stopping = new CancellationTokenSource();
@@ -28,7 +28,7 @@ public class FeedRouteTests
         var identity = new RequestIdentity(
             context, new("/v1/feed", Need.ReadClaims, Writes: false), access)
         { Caller = access.Anonymous };
-        var feed = new FeedRoute(service, new(new ApiMetrics(), stopping.Token))
+        var feed = new FeedRoute(service, null!, new(new ApiMetrics(), stopping.Token))
             .FollowAsync(new(context, target) { Identity = identity });
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => feed.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));

@@ -94,6 +94,24 @@ public sealed class RecordCallTests : CallTests
         Assert.True((await waiting).IsOk);
     }
 
+    /// <summary>Else the third owner would list and send the second half of the range too.</summary>
+    [Fact]
+    public async Task A_range_that_is_being_copied_counts_as_empty_for_other_owners()
+    {
+        Service.Ranges.Follow(SyncWorld.Map(1, generation: 5));
+        Service.Ranges.Build();
+        await Service.Pump.PostAsync([Claim("a", "p", "v", 1)]);
+        var turns = new SyncTurns(LoneService.Self, TimeProvider.System);
+        var calls = new RecordCalls(Service, Observed.Add, turns: turns);
+        var first = new SubtreeRequest { RangeId = 1, Generation = 5, Nodes = { 0 }, Beginner = SyncMessages.Write(new NodeId(8, 8)) };
+        var copy = turns.Begin(new SyncPair(1, new NodeId(9, 9)));
+
+        copy.TakesAll = true;
+        Assert.Equal(0UL, (await calls.GetSubtreeAsync(first, Cancellation)).Message!.RecordCount);
+        copy.TakesAll = false;
+        Assert.Equal(1UL, (await calls.GetSubtreeAsync(first, Cancellation)).Message!.RecordCount);
+    }
+
     [Fact]
     public async Task Records_come_in_pages_until_there_are_as_many_as_were_asked_for()
     {

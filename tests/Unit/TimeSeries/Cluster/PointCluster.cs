@@ -201,7 +201,8 @@ internal sealed class PointCluster : IAsyncDisposable
 
         public void Join() => Replication = PointReplication.Start(
             Service, _router, Read, new NodeConfig(), NullLogger.Instance,
-            new MemoryDisk(), new Prng(1), TimeProvider.System, error => throw error, () => new(new CallProof(""), TimeProvider.System), out _)!;
+            new MemoryDisk(), new Prng(1), TimeProvider.System, error => throw error, () => new(new CallProof(""), TimeProvider.System),
+            _ => false, out _)!;
 
         public void Observe(HybridTime at) => Interlocked.Exchange(ref _ticks, Math.Max(_ticks, at.PhysicalMs));
 

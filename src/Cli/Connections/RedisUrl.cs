@@ -2,11 +2,11 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Trefoil.Primitives;
 
-namespace Trefoil.Cli.Keys.Import;
+namespace Trefoil.Cli.Connections;
 
 /// <summary>The parts of <c>redis://user:password@host:port/database</c>.</summary>
 /// <remarks>A class, because a record would print the password. No message quotes the URL.</remarks>
-internal sealed partial class SourceAddress
+internal sealed partial class RedisUrl
 {
     public const string Form = "redis://[user:password@]host[:port][/database], or rediss://... for TLS";
 
@@ -29,7 +29,7 @@ internal sealed partial class SourceAddress
     public static string Redact(string text) => Login().Replace(text, "${scheme}***@");
 
     /// <summary>Null if it is not of the form. As in redis-cli, a login without a colon is a password.</summary>
-    public static SourceAddress? Parse(string text)
+    public static RedisUrl? Parse(string text)
     {
         var parts = Url().Match(text).Groups;
         var port = parts["port"].Success ? parts["port"].Value : "6379";

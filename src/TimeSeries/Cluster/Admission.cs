@@ -1,0 +1,50 @@
+using Trefoil.Primitives;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.TimeSeries.Cluster;
+
+/// <summary>Applies the limits on series, tag values and fields to a write before it is sent. Any thread.</summary>
+/// <remarks>
+/// One owner of each part decides: this node if it is one. The owners then store whatever they get, so they never differ
+/// in what they have refused. Far from the limits nobody is asked.
+/// </remarks>
+internal sealed class Admission(TimeSeriesService service, PointPeers peers)
+{
+    /// <summary>False if no owner can be near a limit on series or tag values with all these points.</summary>
+    public bool IsNeeded(NodeId self, string database, IReadOnlyList<BatchPart> parts, int points) =>
+        parts.Any(part => points > (part.Owners.Owners.Contains(self)
+            ? service.Store.RoomIn(database)
+            : Others(part).Select(owner => peers.RoomOn(owner, database)).FirstOrDefault()));
+
+    /// <summary>The refused points, by their places in the write. Null if this node's write queue is full.</summary>
+    public async Task<List<PointRefusal>?> DecideAsync(
+        NodeId self, string database, string policy, IReadOnlyList<BatchPart> parts)
+    {
+        var own = parts.Where(part => part.Owners.Owners.Contains(self)).ToList();
+        var asked = Task.WhenAll(parts.Except(own).Select(part => AskAsync(database, policy, part)));
+        var here = own.Count == 0 ? [] : await service.Pump.AdmitAsync(database, policy, own.ConvertAll(part => part.Batch));
+        var there = await asked;
+        return here is null ? null : [.. own.Zip(here, InWrite).Concat(there).SelectMany(refusals => refusals)];
+    }
+
+    private static IEnumerable<PointRefusal> InWrite(BatchPart part, List<PointRefusal> refusals) =>
+        refusals.Where(refusal => (uint)refusal.Point < part.Batch.Count)
+            .Select(refusal => refusal with { Point = part.PlaceOf(refusal.Point) });
+
+    /// <summary>The owners that answered last come first.</summary>
+    private IEnumerable<NodeId> Others(BatchPart part) => part.Owners.Owners.OrderBy(owner => !peers.IsThere(owner));
+
+    /// <summary>If no owner answers, nothing is refused here: the write then fails, or is kept as hints.</summary>
+    private async Task<IEnumerable<PointRefusal>> AskAsync(string database, string policy, BatchPart part)
+    {
+        foreach (var owner in Others(part))
+        {
+            if (await peers.AdmitAsync(owner, PointMessages.Write(database, policy, 0, part.Batch)) is { } refusals)
+            {
+                return InWrite(part, refusals);
+            }
+        }
+
+        return [];
+    }
+}

@@ -1,0 +1,138 @@
+using System.Text;
+using Trefoil.TimeSeries.Model;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>Which limit a point exceeds, and that in words.</summary>
+internal readonly record struct Excess(RefusalKind Kind, string Error);
+
+/// <summary>The limits on series, tag values and fields. For the store's writer, except <see cref="RoomIn"/>.</summary>
+/// <remarks>What <see cref="Admit(Policy, PointBatch)"/> has let through counts as stored while this object lives.</remarks>
+internal sealed class LimitCheck(TimeSeriesOptions options)
+{
+    // These are looked up, never walked.
+    private readonly HashSet<ulong> _series = [];
+    private readonly Dictionary<(string Measurement, string Tag), HashSet<string>> _values = [];
+    private readonly Dictionary<string, HashSet<string>> _fields = [];
+
+    /// <summary>So many new series cannot exceed the limits on series and tag values. Any thread.</summary>
+    public static int RoomIn(Database database, TimeSeriesOptions options) => Math.Max(0, Math.Min(
+        options.MaxSeriesPerDatabase - database.SeriesCount, options.MaxValuesPerTag - database.MostTagValues));
+
+    /// <summary>Null if a measurement may have so many fields.</summary>
+    public static Excess? OfFields(string measurement, int count, int limit) => count <= limit ? null : new(
+        RefusalKind.FieldLimit, $"max-fields-per-measurement limit exceeded ({limit}): measurement=\"{measurement}\"");
+
+    /// <summary>Null if the series exists or may be added.</summary>
+    public Excess? OfSeries(Policy policy, string name, ReadOnlySpan<byte> key, ulong id)
+    {
+        if (RoomIn(policy.Database, options) > _series.Count || _series.Contains(id) || policy.Series.Find(key, id) is not null)
+        {
+            return null;
+        }
+
+        if (policy.Database.SeriesCount + _series.Count >= options.MaxSeriesPerDatabase)
+        {
+            return new(RefusalKind.SeriesLimit, $"max-series-per-database limit exceeded: ({options.MaxSeriesPerDatabase})");
+        }
+
+        var measurement = policy.Find(name);
+        var mayExceed = (measurement?.LiveSeries ?? 0) + _series.Count >= options.MaxValuesPerTag;
+        foreach (var tag in mayExceed ? SeriesKey.TagsOf(key) : [])
+        {
+            var admitted = _values.GetValueOrDefault((name, tag.Key));
+            var isKnown = measurement?.Index.Find(tag.Key, tag.Value) is not null || admitted?.Contains(tag.Value) == true;
+            var count = (measurement?.Index.CountValues(tag.Key) ?? 0) + (admitted?.Count ?? 0);
+            if (!isKnown && count >= options.MaxValuesPerTag)
+            {
+                return new(
+                    RefusalKind.TagValueLimit,
+                    $"max-values-per-tag limit exceeded ({count}/{options.MaxValuesPerTag}): measurement=\"{name}\" "
+                    + $"tag=\"{tag.Key}\" value=\"{tag.Value}\"");
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>All points of a batch that exceed a limit. It stores nothing.</summary>
+    public List<PointRefusal> Admit(Policy policy, PointBatch batch)
+    {
+        List<(int At, int Length)> keys = [], shapes = [];
+        var verdicts = new Dictionary<(int Series, int Shape), Excess?>(); // looked up, never walked
+        var refusals = new List<PointRefusal>();
+        var reader = new PointReader(batch.Bytes);
+        for (var point = 0; reader.MoveNext(); point++)
+        {
+            keys.AddRange(reader.NewSeries.IsEmpty ? [] : [(reader.NewSeriesAt, reader.NewSeries.Length)]);
+            shapes.AddRange(reader.NewShape.IsEmpty ? [] : [(reader.NewShapeAt, reader.NewShape.Length)]);
+            if (reader.Time < policy.CutoffNs)
+            {
+                continue;
+            }
+
+            if (!verdicts.TryGetValue((reader.Series, reader.Shape), out var verdict))
+            {
+                var (key, shape) = (keys[reader.Series], shapes[reader.Shape]);
+                verdict = Admit(policy, reader.At(key.At, key.Length), reader.At(shape.At, shape.Length));
+                verdicts[(reader.Series, reader.Shape)] = verdict;
+            }
+
+            if (verdict is var (kind, error))
+            {
+                refusals.Add(new PointRefusal(point, kind, error));
+            }
+        }
+
+        return refusals;
+    }
+
+    /// <summary>The fields that a measurement lacks; null if one has another type there.</summary>
+    private static List<string>? NewFields(Measurement? measurement, ReadOnlySpan<byte> fields)
+    {
+        List<string> added = [];
+        for (var reader = new FieldsReader(fields); reader.MoveNext();)
+        {
+            var name = Encoding.UTF8.GetString(reader.Name);
+            if (measurement?.Find(name) is not { } known)
+            {
+                added.Add(name);
+            }
+            else if (known.Type != reader.Type)
+            {
+                return null;
+            }
+        }
+
+        return added;
+    }
+
+    private Excess? Admit(Policy policy, ReadOnlySpan<byte> key, ReadOnlySpan<byte> fields)
+    {
+        var (name, id) = (Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key)), SeriesKey.IdOf(key));
+        var measurement = policy.Find(name);
+        if (NewFields(measurement, fields) is not { } added)
+        {
+            return null; // The owners refuse it, so it takes no room.
+        }
+
+        HashSet<string> admitted = [.. _fields.GetValueOrDefault(name) ?? [], .. added];
+        var count = added.Count == 0 ? 0 : (measurement?.Fields.Count ?? 0) + admitted.Count;
+        if ((OfFields(name, count, options.MaxFieldsPerMeasurement) ?? OfSeries(policy, name, key, id)) is { } excess)
+        {
+            return excess;
+        }
+
+        _fields[name] = admitted;
+        if (policy.Series.Find(key, id) is null && _series.Add(id))
+        {
+            foreach (var tag in SeriesKey.TagsOf(key).Where(tag => measurement?.Index.Find(tag.Key, tag.Value) is null))
+            {
+                _values.TryAdd((name, tag.Key), []);
+                _values[(name, tag.Key)].Add(tag.Value);
+            }
+        }
+
+        return null;
+    }
+}
