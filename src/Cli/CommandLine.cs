@@ -10,6 +10,7 @@ using Trefoil.Cli.Connections;
 using Trefoil.Cli.Demo;
 using Trefoil.Cli.Gateway;
 using Trefoil.Cli.Help;
+using Trefoil.Cli.Input;
 using Trefoil.Cli.Keys;
 using Trefoil.Cli.Local;
 using Trefoil.Cli.Mcp;

@@ -10,7 +10,7 @@ internal sealed class ConceptRoutes(AssertionService service)
 {
     /// <summary>Children of a page, where the client does not say.</summary>
     public const int DefaultLimit = 50;
-    private const int MaxLimit = 200;
+    public const int MaxLimit = 200;
 
     public Task BrowseAsync(Exchange exchange)
     {

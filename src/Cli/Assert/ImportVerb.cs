@@ -12,7 +12,11 @@ namespace Trefoil.Cli.Assert;
 /// <summary>import: a file of claims.</summary>
 internal sealed class ImportVerb(Terminal terminal)
 {
-    private readonly Argument<string> _file = new("file") { Description = "Claims as JSON lines, a JSON array or CSV, also in gzip; '-' is stdin." };
+    private readonly Argument<string> _file = new("file")
+    {
+        Description = "Claims as JSON lines, a JSON array or CSV, also in gzip; '-' is stdin.",
+        CustomParser = PathSymbols.ParseInput,
+    };
     private readonly InputOptions _input = new("json", $"CSV: unit of times that are numbers: {TimePrecisions.Names}. Default: detected.");
     private readonly Option<SigningKey?> _key =
         KeyFile.Option(

@@ -10,7 +10,11 @@ namespace Trefoil.Cli.TimeSeries;
 /// <summary>write: loads a file of points.</summary>
 internal sealed class WriteVerb(Option<string> database, Terminal terminal)
 {
-    private readonly Argument<string> _file = new("file") { Description = "Line protocol, an InfluxDB export or CSV, also in gzip; '-' is stdin." };
+    private readonly Argument<string> _file = new("file")
+    {
+        Description = "Line protocol, an InfluxDB export or CSV, also in gzip; '-' is stdin.",
+        CustomParser = PathSymbols.ParseInput,
+    };
     private readonly InputOptions _input = new("lp", $"Timestamp unit: {TimePrecisions.Names}. Default: ns; detected in CSV.");
     private readonly Option<string?> _measurement = ParsedOption.Of(
         "--measurement", "NAME", "CSV: the measurement. Default: its column, or the file's name.", "a name", name => name.Length > 0 ? name : null);

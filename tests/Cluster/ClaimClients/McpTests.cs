@@ -27,7 +27,7 @@ public sealed class McpTests
 
     [Theory]
     [InlineData("", "--key with a file from `trefoil assert keygen FILE`, or --read-only")]
-    [InlineData("--read-only --url nowhere", "--url must be a URL")]
+    [InlineData("--read-only --url ftp://a", "--url must be a URL")]
     [InlineData("--read-only --url http://127.0.0.1:1 --node 127.0.0.1:1", "not both")]
     public async Task Wrong_flags_name_the_remedy(string flags, string remedy)
     {

@@ -113,12 +113,14 @@ public sealed class OperatingTests
     {
         using var busy = new TcpListener(IPAddress.Loopback, nodes[2].MemberPorts[1]);
         busy.Start();
-        var converting = ClusterAsync(nodes, "manage", "--shards", "auto");
+        Assert.Contains("which is taken", (await ClusterAsync(nodes, "manage", "--shards", "auto")).Error);
+        Assert.Equal("OK", await nodes[0].CallAsync("CONFIG", "SET", "sharded", "yes"));
+        Assert.Equal("OK", await nodes[0].CallAsync("CONFIG", "SET", "shards", "auto"));
         await nodes[2].LogsAsync($"a key member cannot start: port {nodes[2].MemberPorts[1]}");
         await Eventually.See("check", "a warning", nodes[0].PollCheckAsync,
             check => check.Output.Contains($"members-missing: {nodes[2].Address}", StringComparison.Ordinal), Deadline);
         busy.Stop();
-        Assert.EndsWith("managed and sharded\n", (await converting.WaitAsync(Deadline)).Ok().Output);
+        Assert.EndsWith("managed and sharded\n", (await ClusterAsync(nodes, "manage", "--shards", "auto")).Ok().Output);
     }
 
     private static async Task SeeMachinesAsync(SeededNodes nodes)

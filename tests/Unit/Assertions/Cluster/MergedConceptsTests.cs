@@ -9,7 +9,7 @@ namespace Trefoil.Unit.Assertions.Cluster;
 /// <summary>The tree of concepts where each of three nodes keeps a part of it.</summary>
 public sealed class MergedConceptsTests
 {
-    private static readonly string[] Segments = ["a", "a-b", "a.c", "b", "ab", "z"];
+    private static readonly string[] Segments = ["a", "a-b", "a-b-c", "a.c", "b", "ab", "z", "0", "é"];
 
     [Fact]
     public async Task A_place_reads_the_same_page_by_page_as_on_a_node_that_has_everything()
@@ -36,15 +36,23 @@ public sealed class MergedConceptsTests
     }
 
     [Fact]
-    public async Task Beyond_two_thousand_children_on_one_node_it_says_that_there_are_more()
+    public async Task Thousands_of_children_are_all_listed_and_one_that_they_straddle_is_listed_whole_and_once()
     {
-        await using var cluster = await ServedCluster.StartAsync(new RangeCluster(2, [2]));
-        var claims = Enumerable.Range(0, 2001).Select(i => Claim($"many/{i}", "is", 1));
-        await cluster.AskAsync(2, "/v1/assertions:batch?ack=local", string.Join('\n', claims));
+        await using var cluster = await ServedCluster.StartAsync(new RangeCluster(3, [2], [3]));
+        var siblings = Enumerable.Range(0, 4500).Select(i => $"many/host-{i:0000}").ToList();
+        string[] subjects = ["many/host", .. siblings, .. Enumerable.Range(0, 9).Select(i => $"many/host/{i}")];
+        await cluster.AskAsync(2, "/v1/assertions:batch?ack=local", string.Join('\n', subjects.Select(each => Claim(each, "is", 1))));
 
-        var page = JsonDocument.Parse((await cluster.AskAsync(1, "/v1/concepts/many?limit=1")).Body).RootElement;
+        var children = new List<JsonElement>();
+        for (var cursor = ""; cursor is not null;)
+        {
+            var page = JsonElement.Parse((await cluster.AskAsync(1, $"/v1/concepts/many?limit=200{cursor}")).Body);
+            children.AddRange(page.GetProperty("children").EnumerateArray());
+            cursor = page.TryGetProperty("next", out var next) ? "&cursor=" + next.GetString() : null;
+        }
 
-        Assert.True(page.GetProperty("moreChildren").GetBoolean());
+        Assert.Equal(["many/host", .. siblings], children.Select(child => child.GetProperty("path").GetString()));
+        Assert.Equal(10, children[0].GetProperty("claims").GetInt32());
     }
 
     [Fact]

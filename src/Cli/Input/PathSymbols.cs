@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Trefoil.Storage;
 
-namespace Trefoil.Cli;
+namespace Trefoil.Cli.Input;
 
 /// <summary>Gives every option and argument that names a file or a directory the same parser.</summary>
 internal static class PathSymbols
@@ -26,10 +26,14 @@ internal static class PathSymbols
         }
     }
 
+    /// <summary>For a file that may be stdin. Its reader refuses an empty name, and says how to ask for that.</summary>
+    public static string ParseInput(ArgumentResult result) =>
+        result.Tokens is [{ Value: "" }] ? "" : Parse(result, "file", isFile: true);
+
     private static Func<ArgumentResult, string?>? ParserOf(string? form, string name) =>
         form is "FILE" or "DIR" or "LOCATION" or "SOURCE" ? result => Parse(result, name, isFile: form == "FILE") : null;
 
-    private static string? Parse(ArgumentResult result, string name, bool isFile)
+    private static string Parse(ArgumentResult result, string name, bool isFile)
     {
         var path = result.Tokens is [var token] ? TypedPath.Expand(token.Value) : "";
         if (TypedPath.Problem(path) is { } problem)
