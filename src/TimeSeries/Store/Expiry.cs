@@ -2,11 +2,10 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>When points of a retention policy are too old, in steps: each moves the cutoff, a record of the log, and some of them sweep the ordered store.</summary>
+/// <summary>When points of a retention policy are too old, in steps: each moves the cutoff, a record of the log, and sweeps the ordered store.</summary>
 internal static class Expiry
 {
     private const int StepsPerDuration = 64;
-    private const int StepsPerSweep = 4;
 
     /// <summary>Points live up to this much longer than their policy says: a 64th of it, at most an hour.</summary>
     public static long StepOf(long durationNs) => Math.Clamp(durationNs / StepsPerDuration, 1, RetentionPolicy.HourNs);
@@ -33,6 +32,5 @@ internal static class Expiry
     /// <summary>Policies whose blocks are to be looked through.</summary>
     public static IEnumerable<Policy> Due(Catalog catalog) =>
         catalog.Databases.SelectMany(database => database.Policies)
-            .Where(policy => policy.CutoffNs > long.MinValue
-                && (policy.SweptNs == long.MinValue || policy.CutoffNs - policy.SweptNs >= StepsPerSweep * StepOf(policy.Settings.DurationNs)));
+            .Where(policy => policy.CutoffNs > policy.SweptNs);
 }

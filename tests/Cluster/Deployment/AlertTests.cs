@@ -4,6 +4,7 @@ using Xunit;
 namespace Trefoil.Cluster.Deployment;
 
 [Interop]
+[Collection(Exclusive.Name)] // Its tool needs a core for itself, or it misses its deadline.
 public sealed class AlertTests
 {
     [Fact]

@@ -124,21 +124,24 @@ public sealed class ClusterSizeTests
         await StartAsync(nodes.All);
         await nodes.AwaitCopiesAsync();
         using var client = new ClaimClient([nodes[0].Api]);
-        for (var round = 0; round < 24; round++)
+        for (var round = 0; round < 60; round++)
         {
-            var counting = WriteAndCountAsync($"r{round}");
-            while (!counting.IsCompleted)
-            {
-                await nodes[1 + (round % 4)].SignalAsync("-STOP");
-                await nodes[1 + (round % 4)].SignalAsync("-CONT");
-            }
+            var slow = nodes[1 + (round % 4)];
+            await slow.SignalAsync("-STOP");
+            var claims = Enumerable.Range(0, 8).Select(n => new Claim($"r{round}/{n}", "p", "v", 1)).ToList();
+            var counting = WriteAndCountAsync($"r{round}", claims);
+
+            // Either request may need the slow node.
+            await ((Task)counting).WaitAsync(TimeSpan.FromMilliseconds(100), Ended)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await slow.SignalAsync("-CONT");
 
             Assert.Equal(8, await counting);
         }
 
-        async Task<int> WriteAndCountAsync(string prefix)
+        async Task<int> WriteAndCountAsync(string prefix, List<Claim> claims)
         {
-            await client.PutAllAsync(Enumerable.Range(0, 8).Select(n => new Claim($"{prefix}/{n}", "p", "v", 1)), Ended);
+            await client.PutAllAsync(claims, Ended);
             return await client.QueryAsync(new() { Prefix = prefix }, Ended).CountAsync(Ended);
         }
     }
@@ -149,7 +152,7 @@ public sealed class ClusterSizeTests
         [
             "/v1/query?prefix=s&lens=all", "/v1/skeptic?prefix=s", "/v1/layered?subject=s/1/1", "/v1/contested",
             "/v1/concepts/s", $"/v1/trace/{ids[^1]}", $"/v1/trace/{ids[0]}", $"/v1/assertions/{ids[5]}?state=true",
-            $"/v1/assertions/{ids[7]}/proof", "/v1/diff?from=1&to=9999999999999",
+            $"/v1/assertions/{ids[7]}/proof", "/v1/diff?from=1&to=9999999999999", "/v1/concepts", "/v1/models",
         ];
         foreach (var target in reads)
         {

@@ -9,6 +9,7 @@ namespace Trefoil.Cluster.Native;
 
 /// <summary>docs/samples/Native is compiled from the packages without a trim or AOT warning, and works.</summary>
 [Interop]
+[Collection(Exclusive.Name)] // Its tool needs a core for itself, or it misses its deadline.
 public sealed class NativeApplicationTests(NativeSample sample) : IClassFixture<NativeSample>, IDisposable
 {
     private List<SampleProcess> _all = [];

@@ -120,7 +120,7 @@ public sealed class OperatingTests
         await Eventually.See("check", "a warning", nodes[0].PollCheckAsync,
             check => check.Output.Contains($"members-missing: {nodes[2].Address}", StringComparison.Ordinal), Deadline);
         busy.Stop();
-        Assert.EndsWith("managed and sharded\n", (await ClusterAsync(nodes, "manage", "--shards", "auto")).Ok().Output);
+        Assert.EndsWith("the cluster is managed\n", (await ClusterAsync(nodes, "manage", "--shards", "auto")).Ok().Output);
     }
 
     private static async Task SeeMachinesAsync(SeededNodes nodes)

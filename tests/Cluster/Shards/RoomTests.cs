@@ -65,7 +65,7 @@ public sealed class RoomTests
     }
 
     [Fact]
-    public async Task A_dry_run_names_the_ports_that_the_nodes_have_even_at_their_limit_of_clients()
+    public async Task A_conversion_names_the_ports_that_the_nodes_have_even_at_their_limit_of_clients()
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3, "--assertions", "false", "--timeseries", "false");
         nodes.All.ForEach(node => node.MemberPorts = [Ports.Take(), Ports.Take()]);
@@ -80,6 +80,7 @@ public sealed class RoomTests
         var plan = (await nodes[0].ClusterAsync("manage", "--shards", "auto", "--dry-run")).Ok().Output;
 
         Assert.All(nodes.All.SelectMany(node => node.MemberPorts), port => Assert.Contains($"127.0.0.1:{port}", plan));
+        Assert.EndsWith("managed and sharded\n", (await nodes[0].ClusterAsync("manage", "--shards", "auto")).Ok().Output);
     }
 
     [Fact]

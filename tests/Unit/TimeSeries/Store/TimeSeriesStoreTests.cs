@@ -157,6 +157,7 @@ public class TimeSeriesStoreTests
 
         world.Seal();
         Assert.Equal(2, world.Store.SeriesCount);
+        Expire(27);
         world.Restart();
         Assert.Equal($"host=both: {30 * hour}=2\nhost=new: {31 * hour}=1", world.Read("m", "f"));
         Assert.Equal(2, world.Store.SeriesCount);
