@@ -57,6 +57,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
 
         foreach (var policy in fields.Cast<SchemaRecord.KeepField>().GroupBy(field => (field.Database, field.Policy)))
         {
+            await service.Queries.Lookup.AwaitAsync(policy.Key.Database, policy.Key.Policy);
             if (service.Store.Find(policy.Key.Database, policy.Key.Policy, out _) is null)
             {
                 throw UnknownPolicy();
@@ -93,6 +94,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
     public async Task<ReadOnlyMemory<byte>> WriteAsync((string Database, string Policy, PointBatch Batch) points)
     {
         var (database, policy, batch) = points;
+        await service.Queries.Lookup.AwaitAsync(database, policy);
         WriteResult result;
         if (api.Coordinator is { } coordinator)
         {

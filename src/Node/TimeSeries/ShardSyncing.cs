@@ -30,7 +30,7 @@ internal sealed class ShardSyncing(
     {
         var answers = new SchemaAnswers(service, clock.Observe, Tell);
         node.Calls.Add(new SchemaCalls(answers).Handlers);
-        service.Queries.CatchUp = () => peers.CatchUpAsync(answers);
+        peers.Advise(service.Queries, answers);
         _askSchema = (peer, step, ended) =>
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request) : peers.AskAsync(peer, step.Request, ended);
         var syncer = new SchemaSyncer(map, answers, peers, Tell, NewPrng(), node.Time, Tell, isWoken: true);

@@ -6,6 +6,7 @@ using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.Wire.Grpc;
 
@@ -21,10 +22,16 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
     /// <summary>Who was told something waits so long for nodes that do not answer. They get it by comparison, as those do that are away.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
+    private const int MaxWaiting = 16_384;
+
     /// <summary>For the answer of a node that may have to wait for its disk.</summary>
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(10);
 
+    /// <summary>One comparison with a peer at a time. A request beyond those that may wait does without it.</summary>
+    private static readonly SharedCallLimits OneAtATime = new(Calls: 1, OneCall: MaxWaiting, Waiting: MaxWaiting);
+
     private readonly ConcurrentDictionary<NodeId, bool> _silent = new(); // asked, never walked
+    private readonly ConcurrentDictionary<NodeId, SharedCalls<ShardNode, bool>> _comparisons = new();
 
     /// <summary>Completes when every node has it on its disk that is there, and has answered within <see cref="Patience"/>.</summary>
     /// <remarks>A dead process refuses its port at once, so only a machine that is gone, or frozen, costs time, and that once: nobody waits for it again before it has answered something.</remarks>
@@ -41,6 +48,10 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
         return ([.. answered.SelectMany(call => call.Answer.Result!)], [.. answered.Select(call => call.Id)]);
     }
 
+    /// <summary>Lets a node's statements and writes ask these peers for the schema that it may have missed.</summary>
+    internal void Advise(QueryEngine queries, SchemaAnswers here) =>
+        (queries.CatchUp, queries.Lookup.Refresh) = (() => CatchUpAsync(here), () => RefreshAsync(here));
+
     /// <summary>Compares with the nodes that answer, so that a statement is judged by what they know too.</summary>
     /// <param name="here">Answers for this node.</param>
     /// <returns>Whether a majority of all nodes took part, and whether the cluster insists on that.</returns>
@@ -48,7 +59,7 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
     {
         var (map, count) = (router(), 1);
         var majority = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var calls = await CallAllAsync(map, CompareAsync);
+        var calls = await CallAllAsync(map, CountAsync);
         if (map.MinCopies > 1)
         {
             // A node that was silent may be back, and a slow one is no reason to refuse.
@@ -57,19 +68,9 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
 
         return (2 * Volatile.Read(ref count) > map.Nodes.Count, map.MinCopies > 1);
 
-        async Task<bool> CompareAsync(ShardNode peer)
-        {
-            var session = new SyncSession(default);
-            while (session.Next() is { } step)
-            {
-                session.Handle(await (step.Side == SyncSide.Local
-                    ? here.AnswerAsync(step.Request)
-                    : AskAsync(peer, step.Request, CancellationToken.None)));
-            }
-
-            return session.Report.Failure is null && 2 * Interlocked.Increment(ref count) > map.Nodes.Count
-                && majority.TrySetResult();
-        }
+        async Task<bool> CountAsync(ShardNode peer) =>
+            await CompareAsync(peer, here) && 2 * Interlocked.Increment(ref count) > map.Nodes.Count
+            && majority.TrySetResult();
     }
 
     /// <summary>Waits, for at most <paramref name="limit"/>, for nodes that run but take no time-series calls yet.</summary>
@@ -160,6 +161,31 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
 
     private static SyncAnswer Answer(ShardNode peer, GrpcStatus status, SyncAnswer? answer) =>
         status.IsOk && answer is not null ? answer : new SyncAnswer.Refused(status.IsOk ? $"{peer.Name} sent an invalid response" : status.Message);
+
+    /// <summary>Catches up for requests, which may be many, and so insists on no majority.</summary>
+    /// <remarks>Those that arrive during a comparison share the next, since they may name something newer.</remarks>
+    private async Task RefreshAsync(SchemaAnswers here)
+    {
+        await CallAllAsync(router(), peer => _comparisons.GetOrAdd(peer.Id, NewQueue).SendAsync(peer, size: 1));
+
+        SharedCalls<ShardNode, bool> NewQueue(NodeId id) => new(
+            OneAtATime, whenFull: false,
+            async asked => [.. Enumerable.Repeat(await CompareAsync(asked[^1], here), asked.Count)]);
+    }
+
+    /// <summary>True if this node and the peer know the same afterwards.</summary>
+    private async Task<bool> CompareAsync(ShardNode peer, SchemaAnswers here)
+    {
+        var session = new SyncSession(default);
+        while (session.Next() is { } step)
+        {
+            session.Handle(await (step.Side == SyncSide.Local
+                ? here.AnswerAsync(step.Request)
+                : AskAsync(peer, step.Request, CancellationToken.None)));
+        }
+
+        return session.Report.Failure is null;
+    }
 
     /// <summary>
     /// Calls all other nodes, and waits with <see cref="Patience"/> for those that have not been silent.

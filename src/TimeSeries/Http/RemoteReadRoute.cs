@@ -50,6 +50,7 @@ internal static class RemoteReadRoute
             IsLocal = parameters["local"] == "true",
             Text = "remote read " + string.Join("; ", selections),
         };
+        await engine.Lookup.AwaitAsync(database, policyName);
         if (await engine.ReadAsync(request, ReadAsync, stop) is not { } failure)
         {
             return missing;

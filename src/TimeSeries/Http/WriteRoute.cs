@@ -137,6 +137,11 @@ internal sealed class WriteRoute(
     private async Task<Refusal?> StoreAsync(
         HttpContext context, WriteTarget target, PointLoader loader, int bodyBytes, Func<WriteResult, string?> account)
     {
+        if (loader.Batch.Count > 0)
+        {
+            await service.Queries.Lookup.AwaitAsync(target.Database, target.RetentionPolicy);
+        }
+
         var write = Write(target, loader.Batch);
         try
         {

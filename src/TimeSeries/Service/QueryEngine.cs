@@ -34,6 +34,9 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     /// <summary>Fetches the peers' schema. Returns whether a majority replied and whether one is required.</summary>
     internal Func<Task<(bool HasMajority, bool NeedsMajority)>>? CatchUp { get; set; }
 
+    /// <summary>For writes and remote reads too.</summary>
+    internal SchemaLookup Lookup { get; } = new(store);
+
     /// <summary>Runs statements from <see cref="ParsedQuery.Parse"/> in order. The first failure ends the query, and
     /// the rest get "not executed". <paramref name="cancel"/> fires when the client disconnects or the server
     /// stops.</summary>
@@ -54,6 +57,8 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 continue;
             }
 
+            // This resumes on the query's own thread, because a SELECT computes on its caller's.
+            await Lookup.AwaitAsync(statements[id], request);
             using var budget = new Budget(limits, running.Token) { Random = new((ulong)(clock.GetTimestamp() + id)) };
             var results = statements[id] is Statement.Select select
                 ? select.Target is null ? Select(select, request, budget) : Into(select, request, budget)

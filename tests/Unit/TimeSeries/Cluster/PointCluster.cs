@@ -78,6 +78,8 @@ internal sealed class PointCluster : IAsyncDisposable
     /// <summary>Sets the clocks of all nodes forward.</summary>
     public void SetClocks(long ms) => Array.ForEach(_members, member => member.Observe(new(ms, 0, NodeId.None)));
 
+    public TimeSeriesService Service(int node) => _members[node].Service;
+
     public WriteCoordinator Coordinator(int node) => _members[node].Replication.Coordinator;
 
     /// <summary>Writes through a node; completes when nobody needs the batch any more.</summary>
@@ -124,6 +126,13 @@ internal sealed class PointCluster : IAsyncDisposable
         Route();
     }
 
+    /// <summary>Each comparison with the node waits for <paramref name="asked"/>, and then fails.</summary>
+    public async Task HoldComparisonsAsync(int node, Func<CancellationToken, Task> asked)
+    {
+        await _members[node].HoldComparisonsAsync(asked);
+        Route();
+    }
+
     /// <summary>It answers again, elsewhere.</summary>
     public async Task ListenAgainAsync(int node)
     {
@@ -166,7 +175,7 @@ internal sealed class PointCluster : IAsyncDisposable
             var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = Placement });
             Service = new TimeSeriesService(opened.Store, Read, TimeProvider.System, new QueryLimits(), error => throw error, cluster: null, _peers);
             Agreed = new SchemaAnswers(Service, Observe, replaced);
-            Service.Queries.CatchUp = () => _peers.CatchUpAsync(Agreed);
+            _peers.Advise(Service.Queries, Agreed);
         }
 
         public int Number { get; }
@@ -194,6 +203,16 @@ internal sealed class PointCluster : IAsyncDisposable
             {
                 await new TaskCompletionSource().Task.WaitAsync(ended);
                 return new MergeSchemaResponse();
+            })]);
+        }
+
+        public async Task HoldComparisonsAsync(Func<CancellationToken, Task> asked)
+        {
+            await Rpc.DisposeAsync();
+            Rpc = await RpcWorld.StartAsync([RpcHandler.Unary(PointMethods.GetSchemaDigests, async (_, ended) =>
+            {
+                await asked(ended);
+                return new();
             })]);
         }
 
