@@ -47,7 +47,7 @@ public sealed class NodeHost : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(config);
         ArgumentNullException.ThrowIfNull(logs);
-        time = time == TimeProvider.System ? new SteadyClock(time, static () => Environment.TickCount64) : time;
+        time = time == TimeProvider.System ? SteadyClock.OfMachine() : time;
         var (host, failure) = await CheckAndStartAsync(config, logs, time, cancellation);
         return (host, failure is { ExitCode: 2, HasPlace: false }
             ? failure with { Message = config.Places.Locate(failure.Message) }

@@ -1,3 +1,5 @@
+using Trefoil.KeyValue.Replication;
+
 namespace Trefoil.Node.Lifetime;
 
 /// <summary>The wall clock without jumps: after one, time follows the monotonic clock. Any thread.</summary>
@@ -29,6 +31,10 @@ internal sealed class SteadyClock(TimeProvider wall, Func<long> uptimeMs) : Time
             }
         }
     }
+
+    /// <summary>Counts with the lease clock, which includes suspend on Linux, so that waking up is no jump.</summary>
+    public static SteadyClock OfMachine() =>
+        new(System, static () => ServingGate.BootTicks() / TimeSpan.TicksPerMillisecond);
 
     /// <summary>The machine's clock behind a node's time provider, which may be a steady clock.</summary>
     public static TimeProvider WallOf(TimeProvider time) => time is SteadyClock steady ? steady.Wall : time;

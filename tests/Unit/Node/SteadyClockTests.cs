@@ -1,4 +1,5 @@
 using Trefoil.Assertions.Cluster;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Clocks;
 using Trefoil.Node.Lifetime;
 using Trefoil.Unit.Testing;
@@ -40,6 +41,16 @@ public sealed class SteadyClockTests
         _clock.Trust(_clock.OffsetMs);
         Pass(SteadyClock.JumpMs, 0);
         Assert.Equal(_wall.GetUtcNow(), _clock.GetUtcNow());
+    }
+
+    [Fact]
+    public void The_clock_of_a_machine_counts_the_time_in_which_it_was_suspended()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux has such a clock.");
+        var bootedAt = DateTimeOffset.UtcNow.AddTicks(-BootClock.Ticks());
+
+        // The two clocks differ only after a suspend, or in a time namespace that has an offset for one of them.
+        Assert.InRange(SteadyClock.OfMachine().OffsetMs - bootedAt.ToUnixTimeMilliseconds(), -60_000, 60_000);
     }
 
     [Theory]
