@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Trefoil.Hosting.Peers;
 using Trefoil.Membership;
 
 namespace Trefoil.Hosting.Gossip;
@@ -42,7 +43,7 @@ internal sealed class SwimStreamSocket : IDisposable
         }
         catch (SocketException pending) when (pending.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
         {
-            return Await(SelectMode.SelectWrite)
+            return Await(slice => PeerSockets.AwaitConnect(_socket, slice))
                 && _socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is 0;
         }
         catch (SocketException)
@@ -131,7 +132,9 @@ internal sealed class SwimStreamSocket : IDisposable
     }
 
     /// <summary>Waits in slices, so that stopping takes no longer than one of them.</summary>
-    private bool Await(SelectMode mode)
+    private bool Await(SelectMode mode) => Await(slice => _socket.Poll(slice, mode));
+
+    private bool Await(Func<TimeSpan, bool> isReadyWithin)
     {
         while (!_stop.IsCancellationRequested)
         {
@@ -141,7 +144,7 @@ internal sealed class SwimStreamSocket : IDisposable
                 return false;
             }
 
-            if (_socket.Poll(left < Slice ? left : Slice, mode))
+            if (isReadyWithin(left < Slice ? left : Slice))
             {
                 return true;
             }

@@ -69,7 +69,8 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
         }
     }
 
-    /// <summary>Dials once more after the peer has closed a connection, and reports it if that fails. Blocks.</summary>
+    /// <summary>Dials a peer that has closed a connection, and reports it unless a new one stays open.</summary>
+    /// <remarks>Blocks.</remarks>
     public void Probe()
     {
         try
@@ -86,8 +87,11 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
         }
         catch (SocketException)
         {
-            unreachable(address);
+            // The port refuses, which is the usual sign.
         }
+
+        // A proxy in front of a dead process accepts every connection, and closes it at once.
+        unreachable(address);
     }
 
     public void Dispose()
@@ -259,7 +263,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
             }
             catch (SocketException error) when (error.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
             {
-                if (!socket.Poll(ConnectTimeoutMs * 1000, SelectMode.SelectWrite))
+                if (!PeerSockets.AwaitConnect(socket, TimeSpan.FromMilliseconds(ConnectTimeoutMs)))
                 {
                     throw new SocketException((int)SocketError.TimedOut);
                 }

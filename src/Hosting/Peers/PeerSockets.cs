@@ -16,6 +16,15 @@ internal static class PeerSockets
     /// </remarks>
     public static void FailWhenSilent(Socket socket) => KeepAlive(socket, limitRetransmission: true);
 
+    /// <summary>Waits until a non-blocking connect has succeeded or failed; false if it is still pending.</summary>
+    /// <remarks>Windows reports a refused connection only as an error, and never as writable.</remarks>
+    public static bool AwaitConnect(Socket socket, TimeSpan within)
+    {
+        List<Socket> writable = [socket], failed = [socket];
+        Socket.Select(null, writable, failed, within);
+        return writable.Count + failed.Count > 0;
+    }
+
     /// <summary>Makes an idle connection fail about ten seconds after the peer's machine is lost.</summary>
     public static void KeepAlive(Socket socket, bool limitRetransmission = false)
     {

@@ -74,6 +74,39 @@ public sealed class PeerTransportTests : IDisposable
     }
 
     [Fact]
+    public async Task A_peer_is_reported_whose_proxy_accepts_every_connection_and_closes_it()
+    {
+        using var proxy = new TcpListener(IPAddress.Loopback, 0);
+        proxy.Start();
+        var (address, reports) = (new HostPort("127.0.0.1", ((IPEndPoint)proxy.LocalEndpoint).Port), 0);
+        using var link = new PeerLink(address, new PeerCounters(), _ => reports++);
+        using var stop = new CancellationTokenSource();
+        var closing = Task.Run(CloseAllAsync, TestContext.Current.CancellationToken);
+
+        // A proxy that is slow to close counts as a live peer, so a busy machine may need several probes.
+        await Eventually.True("the peer was reported unreachable", ProbeReports, Deadline);
+
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => closing);
+        Assert.False(ProbeReports(), "a peer that keeps the connection was reported");
+
+        bool ProbeReports()
+        {
+            reports = 0;
+            link.Probe();
+            return reports > 0;
+        }
+
+        async Task CloseAllAsync()
+        {
+            while (true)
+            {
+                (await proxy.AcceptSocketAsync(stop.Token)).Dispose();
+            }
+        }
+    }
+
+    [Fact]
     public async Task Every_address_of_a_name_is_tried()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
