@@ -84,6 +84,11 @@ public sealed partial class Wal : IDisposable
             return new WalOpenResult.Refused(refusal);
         }
 
+        if (replay.TornBytes > 0)
+        {
+            options.BeforeTornTailIsCut?.Invoke();
+        }
+
         // A segment whose creation the crash hit is on disk but not part of the log.
         foreach (var name in disk.List(directory))
         {

@@ -26,6 +26,9 @@ public sealed record WalOptions
 
     /// <summary>Every <see cref="Wal.Commit"/> with a sync preallocates.</summary>
     internal bool PreallocatesOnSync { get; init; }
+
+    /// <summary>Called by <see cref="Wal.Open"/> while a torn tail is still on the disk.</summary>
+    internal Action? BeforeTornTailIsCut { get; init; }
 }
 
 /// <summary>What replaying a log does next; see <see cref="WalVisitor"/>.</summary>

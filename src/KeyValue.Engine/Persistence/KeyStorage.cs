@@ -88,7 +88,7 @@ public sealed class KeyStorage : IDisposable
 
         var replay = new LogReplay(keys, workers, snapshot, limit);
         var opened = Wal.Open(
-            disk, KeyStorageOptions.LogDirectory, WalOptionsOf(options, random),
+            disk, KeyStorageOptions.LogDirectory, WalOptionsOf(disk, options, random),
             isIncoming ? static (_, _, _) => { }
         : replay.Visit);
         if (opened is not WalOpenResult.Opened { Wal: var wal, Recovery: var found })
@@ -142,7 +142,16 @@ public sealed class KeyStorage : IDisposable
         Room.SnapshotNeeds -= Snapshots.BytesToWrite;
         Snapshots.Dispose();
         _thread?.Dispose();
-        Log.Close();
+        try
+        {
+            Log.Close();
+        }
+        catch (IOException)
+        {
+            Mark.NoteDiskFailure();
+            throw;
+        }
+
         if (Mark.Mark == AckMark.Unsynced && (Log.IsWritten || Log.Changes == 0))
         {
             Mark.Mark = AckMark.Synced;
@@ -160,13 +169,14 @@ public sealed class KeyStorage : IDisposable
     }
 
     /// <summary>An append never triggers a write or a roll; <see cref="KeyLog"/> schedules both.</summary>
-    private static WalOptions WalOptionsOf(KeyStorageOptions options, Prng random) => new()
+    private static WalOptions WalOptionsOf(IDisk disk, KeyStorageOptions options, Prng random) => new()
     {
         SegmentBytes = options.SegmentBytes,
         RollsByItself = false,
         GroupBytes = int.MaxValue,
         MayPreallocate = true,
         Salt = (uint)random.Next(),
+        BeforeTornTailIsCut = () => AckMarkFile.Distrust(disk),
     };
 
     private static KeyLog LogOf(

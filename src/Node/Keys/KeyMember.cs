@@ -39,6 +39,8 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
             }));
         }
 
+        Shutdown.DiskFailing += storage.Mark.NoteDiskFailure;
+        stops.Push(Shutdown.Step(() => Shutdown.DiskFailing -= storage.Mark.NoteDiskFailure));
         stops.Push(Shutdown.Step(storage.Dispose));
         var directory = own is null ? config.DataDir : Path.Join(config.DataDir, store.Root.TrimEnd('/'));
         var settings = SettingsOf(config, node.Security.Access, start.Port, directory);

@@ -204,7 +204,7 @@ internal static partial class NodeLog
         + "too many of its members lost unsynced data at once. replication_ack = durable prevents this")]
     public static partial void WritesMayBeLost(ILogger log, string shard, ulong epoch);
 
-    [LoggerMessage(173, LogLevel.Warning, "keys: the last run ended without syncing, and its machine or mount with it. "
+    [LoggerMessage(173, LogLevel.Warning, "keys: the last run ended without syncing, and its last writes may be lost. "
         + "This node does not count in elections until it has caught up with a primary")]
     public static partial void KeysIncomplete(ILogger log);
 

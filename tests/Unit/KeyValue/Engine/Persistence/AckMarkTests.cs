@@ -57,6 +57,45 @@ public sealed class AckMarkTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_torn_tail_makes_unsynced_records_incomplete_also_if_the_start_fails_at_any_step(bool isUnsynced)
+    {
+        const string Segment = "wal/kv/0000000000000001.wal";
+        Open("boot 1").Mark.Mark = isUnsynced ? AckMark.Unsynced : AckMark.Synced;
+        _disk.Replace(Segment, [.. _disk.ReadAll(Segment), 1, 2, 3]);
+        for (var (step, hasStarted) = (0, false); !hasStarted; step++)
+        {
+            var disk = _disk.Clone();
+            disk.FailAt(step, stays: true);
+            hasStarted = Record.Exception(() => Open("boot 1", disk: disk)) is null;
+            disk.Repair();
+
+            Assert.Equal(isUnsynced ? AckMark.Incomplete : AckMark.Synced, Open("boot 1", disk: disk).Mark.Mark);
+        }
+    }
+
+    [Fact]
+    public void After_a_disk_failure_no_unsynced_record_is_trusted()
+    {
+        var mark = Open("boot 1").Mark;
+        mark.NoteDiskFailure();
+        Assert.Equal(AckMark.Synced, new AckMarkFile(_disk, "boot 1").Mark);
+
+        mark.Mark = AckMark.Unsynced;
+        Assert.Equal(AckMark.Incomplete, new AckMarkFile(_disk, "boot 1").Mark);
+    }
+
+    [Fact]
+    public void A_mount_id_that_may_be_reused_names_no_page_cache()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems do not tell.");
+
+        // Asked for the ordinary id, the kernel answers as those do that have no unique one.
+        Assert.Equal("", PageCache.NameOf("/proc", PageCache.StatFields.MountId));
+    }
+
     [Fact]
     public void A_file_system_has_one_page_cache_for_as_long_as_it_is_mounted()
     {
@@ -68,10 +107,10 @@ public sealed class AckMarkTests
         Assert.NotEqual(name, PageCache.NameOf("/proc"));
     }
 
-    private KeyStorage Open(string pageCache, bool appendOnly = true)
+    private KeyStorage Open(string pageCache, bool appendOnly = true, MemoryDisk? disk = null)
     {
         var options = new KeyStorageOptions { PageCache = pageCache, AppendOnly = appendOnly };
-        var opened = KeyStorage.Open(_disk, options, new Keyspace(), new Prng(1), TimeProvider.System);
+        var opened = KeyStorage.Open(disk ?? _disk, options, new Keyspace(), new Prng(1), TimeProvider.System);
         return Assert.IsType<KeyStorageResult.Opened>(opened).Storage;
     }
 }
