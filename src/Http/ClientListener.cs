@@ -14,9 +14,12 @@ namespace Trefoil.Http;
 internal sealed class ClientListener(SocketConnectionFactoryOptions options, byte[] refusal, int maxConnections)
     : IConnectionListenerFactory, IConnectionListener
 {
+    private const int Backlog = 511;
     private static readonly TimeSpan BackOff = TimeSpan.FromMilliseconds(100);
 
     private readonly SocketConnectionContextFactory _connections = new(options, NullLogger.Instance);
+    private readonly TaskCompletionSource _unbound = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task<bool> _isListening = Task.FromResult(true);
     private Socket _socket = null!;
     private int _open;
 
@@ -29,6 +32,9 @@ internal sealed class ClientListener(SocketConnectionFactoryOptions options, byt
 
     /// <summary>Stops listening when this completes. Open connections stay.</summary>
     public Task? Until { get; init; }
+
+    /// <summary>Begins to listen when this completes. Until then the port is bound, and refuses connections.</summary>
+    public Task From { get; init; } = Task.CompletedTask;
 
     /// <summary>The next client that fits; null once the listening socket is closed.</summary>
     public static async ValueTask<Socket?> AcceptAsync(
@@ -76,7 +82,15 @@ internal sealed class ClientListener(SocketConnectionFactoryOptions options, byt
         try
         {
             _socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
-            _socket.Listen(511);
+            if (From.IsCompleted)
+            {
+                _socket.Listen(Backlog);
+            }
+            else
+            {
+                AllowReuse(false);
+                _isListening = ListenLaterAsync();
+            }
         }
         catch (SocketException error) when (error.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
@@ -93,7 +107,8 @@ internal sealed class ClientListener(SocketConnectionFactoryOptions options, byt
 
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
-        if (await AcceptAsync(_socket, () => Volatile.Read(ref _open) < maxConnections, refusal, Refused)
+        if (!await _isListening
+            || await AcceptAsync(_socket, () => Volatile.Read(ref _open) < maxConnections, refusal, Refused)
             is not { } socket)
         {
             return null;
@@ -108,6 +123,7 @@ internal sealed class ClientListener(SocketConnectionFactoryOptions options, byt
     public ValueTask UnbindAsync(CancellationToken cancellationToken = default)
     {
         _socket.Dispose();
+        _unbound.TrySetResult();
         return default;
     }
 
@@ -116,5 +132,32 @@ internal sealed class ClientListener(SocketConnectionFactoryOptions options, byt
         _socket.Dispose();
         _connections.Dispose();
         return default;
+    }
+
+    /// <summary>False if the port was closed first.</summary>
+    private async Task<bool> ListenLaterAsync()
+    {
+        await Task.WhenAny(From, _unbound.Task);
+        try
+        {
+            AllowReuse(true);
+            _socket.Listen(Backlog);
+            return true;
+        }
+        catch (ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Linux lets others bind a port that does not listen yet, while it has SO_REUSEADDR.</summary>
+    /// <remarks>Listening needs the option again, because connections of an earlier process may linger.</remarks>
+    private void AllowReuse(bool isAllowed)
+    {
+        const int SocketLevel = 1, ReuseAddress = 2;
+        if (OperatingSystem.IsLinux())
+        {
+            _socket.SetRawSocketOption(SocketLevel, ReuseAddress, BitConverter.GetBytes(isAllowed ? 1 : 0));
+        }
     }
 }

@@ -13,7 +13,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Sentinel;
 
-/// <summary>The Sentinel port: listens from <see cref="StartAsync"/> until it is disposed.</summary>
+/// <summary>The Sentinel port: listens from when the node has joined until it is disposed.</summary>
 internal sealed class SentinelListener : IAsyncDisposable
 {
     /// <summary>No command of this port comes near it.</summary>
@@ -23,6 +23,7 @@ internal sealed class SentinelListener : IAsyncDisposable
     private readonly ConnectionPool _links;
     private readonly SentinelCommand _sentinel;
     private readonly ConcurrentDictionary<ConnectionContext, bool> _clients = new();
+    private readonly TaskCompletionSource _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private HttpHost? _host;
 
     private SentinelListener(KeyValueServer server, string name)
@@ -38,20 +39,25 @@ internal sealed class SentinelListener : IAsyncDisposable
         _sentinel = new(server, name, _links);
     }
 
-    /// <summary>Listens on the Sentinel port.</summary>
+    /// <summary>Binds the Sentinel port.</summary>
     /// <exception cref="IOException">The address is in use or not local.</exception>
     public static async Task<SentinelListener> StartAsync(
         KeyValueServer server, IPEndPoint endpoint, string name, CancellationToken cancellation)
     {
         var listener = new SentinelListener(server, name);
-        var transport = new ClientListener(new(), ClientListener.RespRefusal, server.Settings.MaxClients);
+        var transport = new ClientListener(new(), ClientListener.RespRefusal, server.Settings.MaxClients)
+        {
+            From = listener._joined.Task,
+        };
         var options = new HttpHostOptions(endpoint, transport, listen => listen.Run(listener.ServeAsync))
         {
             Tls = TlsGate.ForResp(server.Tls),
             StopDeadline = TimeSpan.Zero,
         };
+        listener.OpenIfJoined();
         listener._host = await HttpHost.StartAsync(options, cancellation);
-        server.Cluster.TopologyChanged += listener.WakeClients;
+        server.Cluster.TopologyChanged += listener.Wake;
+        listener.OpenIfJoined();
         return listener;
     }
 
@@ -66,7 +72,7 @@ internal sealed class SentinelListener : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _server.Cluster.TopologyChanged -= WakeClients;
+        _server.Cluster.TopologyChanged -= Wake;
         await _host!.DisposeAsync();
         await _links.DisposeAsync();
     }
@@ -103,16 +109,27 @@ internal sealed class SentinelListener : IAsyncDisposable
     }
 
     /// <summary>Off the publisher's thread, which must not be delayed.</summary>
-    private void WakeClients() => ThreadPool.UnsafeQueueUserWorkItem(
-        static clients =>
+    private void Wake() => ThreadPool.UnsafeQueueUserWorkItem(
+        static listener =>
         {
-            foreach (var (client, _) in clients)
+            listener.OpenIfJoined();
+            foreach (var (client, _) in listener._clients)
             {
                 client.Transport.Input.CancelPendingRead();
             }
         },
-        _clients,
+        this,
         preferLocal: false);
+
+    /// <summary>Some clients ask the next sentinel only if they cannot connect, and not after an error reply.</summary>
+    private void OpenIfJoined()
+    {
+        var awaitsCluster = _server.Primary.IsStandalone && _sentinel.View is null;
+        if (!awaitsCluster)
+        {
+            _joined.TrySetResult();
+        }
+    }
 
     private async Task ServeAsync(ConnectionContext connection)
     {

@@ -17,7 +17,7 @@ internal sealed class SentinelSession(
     private Caller? _caller;
     private string _name = "";
 
-    public SwitchSubscriptions Subscriptions { get; } = new(sentinel, reply);
+    public EventSubscriptions Subscriptions { get; } = new(sentinel, reply);
 
     /// <summary>Whether the connection must close once its replies are sent.</summary>
     public bool IsOver { get => field || (User is null && Subscriptions.Count > 0); private set; }

@@ -31,6 +31,11 @@ internal sealed class SentinelView(ShardMember member, string name, Topology top
         .Where(node => PrimaryPreference.PriorityOf(topology, node.Id) > 0)
         .MinBy(node => (PrimaryPreference.RankOf(topology, node.Id), node.Id != member.Cluster.Self));
 
+    private int Quorum => (shard.ReplicaSet.Count / 2) + 1;
+
+    /// <summary>An election that nobody asked for begins seconds before gossip declares the primary dead.</summary>
+    private bool IsPrimaryMissed => shard.IsElecting && shard.Candidate.IsNone;
+
     /// <summary>Null unless the cluster is standalone and has formed.</summary>
     public static SentinelView? Of(ShardMember member, string name) =>
         member.View is { IsStandalone: true, Topology: var topology } && topology.OwnerOf(0) is { } owner
@@ -38,11 +43,19 @@ internal sealed class SentinelView(ShardMember member, string name, Topology top
             ? new(member, name, topology, shard)
             : null;
 
+    public SentinelState State() => new(
+        new(name, PrimaryAddress, IsPrimaryDown || IsPrimaryMissed), Quorum,
+        [.. from node in Replicas
+            let address = new HostPort(HostOf(node), DataPortOf(node))
+            select new Instance(address.ToString(), address, !IsInSync(node))],
+        [.. from node in OtherSentinels
+            select new Instance(node.RespId, new(HostOf(node), SentinelPortOf(node)), !IsAlive(node))]);
+
     public (string Name, object Value)[] PrimaryFields() =>
     [
         .. Common(name, Primary, PrimaryAddress.Port, IsPrimaryDown ? "s_down,o_down,master,disconnected" : "master"),
         ("role-reported", "master"), ("config-epoch", shard.Epoch), ("num-slaves", Replicas.Count),
-        ("num-other-sentinels", OtherSentinels.Count), ("quorum", (shard.ReplicaSet.Count / 2) + 1),
+        ("num-other-sentinels", OtherSentinels.Count), ("quorum", Quorum),
     ];
 
     public (string Name, object Value)[] ReplicaFields(NodeRecord node) =>

@@ -1,7 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Trefoil.Client;
+using Trefoil.Node;
 using Trefoil.Node.Configuration;
+using Trefoil.Primitives;
 using Trefoil.Unit.Compatibility;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -12,6 +15,8 @@ namespace Trefoil.Unit.Node;
 public sealed class SentinelTests : IDisposable
 {
     private readonly EmbeddedNodes _nodes = new();
+
+    private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
     public void Dispose() => _nodes.Dispose();
 
@@ -32,6 +37,51 @@ public sealed class SentinelTests : IDisposable
         Assert.Contains(
             "(sentinel_port, and also api_port)",
             await _nodes.RefusalAsync(config with { SentinelPort = config.ApiPort }), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_port_is_held_but_refuses_connections_until_the_node_has_joined()
+    {
+        var (first, second) = (_nodes.Config("first"), _nodes.Config("second"));
+        HostPort[] seeds = [new(first.Bind, first.RespPort), new(second.Bind, second.RespPort)];
+        var port = Loopback.FreePort();
+        await using var host = await StartAsync(
+            first with { SentinelPort = port, SentinelDataPort = Loopback.FreePort() });
+
+        Assert.StartsWith("refused", await AskAsync(), StringComparison.Ordinal);
+        using (var rival = new TcpListener(IPAddress.Loopback, port))
+        {
+            Assert.Throws<SocketException>(rival.Start);
+        }
+
+        await using var peer = await StartAsync(second);
+        await Eventually.True("the port listens", IsListening, EmbeddedNodes.Deadline);
+        Assert.Equal("the primary", await AskAsync());
+
+        bool IsListening()
+        {
+            using var client = new TcpClient();
+            return Record.Exception(() => client.Connect(IPAddress.Loopback, port)) is null;
+        }
+
+        async Task<NodeHost> StartAsync(NodeConfig config)
+        {
+            var (started, failure) = await NodeHost.StartAsync(
+                config with { Placement = "auto", Seeds = seeds }, _nodes, TimeProvider.System, Ended);
+            return started ?? throw new InvalidOperationException(failure!.Message);
+        }
+
+        async Task<string> AskAsync()
+        {
+            var (connection, failure) = await RespConnection.ConnectAsync(
+                new HostPort(first.Bind, port), EmbeddedNodes.Deadline, TimeProvider.System, Ended);
+            await using (connection)
+            {
+                return connection is null ? $"refused: {failure}"
+                    : await connection.SendAsync("SENTINEL", "MASTERS") is { IsError: true } error ? error.Text!
+                    : "the primary";
+            }
+        }
     }
 
     [Theory]

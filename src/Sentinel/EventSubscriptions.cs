@@ -1,20 +1,17 @@
-using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Sentinel;
 
-/// <summary>One client's subscriptions. The only event is <c>+switch-master</c>.</summary>
-internal sealed class SwitchSubscriptions(SentinelCommand sentinel, RespWriter reply)
+/// <summary>One client's subscriptions to <see cref="SentinelEvents"/>.</summary>
+internal sealed class EventSubscriptions(SentinelCommand sentinel, RespWriter reply)
 {
-    private const string Switch = "+switch-master";
     private const int MaxNames = 256;
 
     private readonly List<string> _channels = [];
     private readonly List<string> _patterns = [];
-    private HostPort? _told;
+    private SentinelState? _told;
 
     public int Count => _channels.Count + _patterns.Count;
 
@@ -24,10 +21,11 @@ internal sealed class SwitchSubscriptions(SentinelCommand sentinel, RespWriter r
         var (list, adds) = (verb[0] == 'p' ? _patterns : _channels, !verb.Contains("un", StringComparison.Ordinal));
         if (adds && Count + names.Length > MaxNames)
         {
-            reply.Error($"ERR at most {MaxNames} subscriptions. The only channel with messages is {Switch}");
+            reply.Error($"ERR at most {MaxNames} subscriptions. PSUBSCRIBE * gets every event");
             return;
         }
 
+        _told = Count > 0 ? _told : sentinel.View?.State();
         List<string?> all = names.Length > 0 ? [.. names] : list.Count > 0 ? [.. list] : [null];
         foreach (var name in all)
         {
@@ -39,32 +37,39 @@ internal sealed class SwitchSubscriptions(SentinelCommand sentinel, RespWriter r
         }
     }
 
-    /// <summary>Writes the event if the primary is another than at the last call.</summary>
+    /// <summary>Writes the events of what has changed since the last call, or since the first subscription.</summary>
     public void Announce()
     {
-        var (before, now) = (_told, _told = sentinel.View?.PrimaryAddress ?? _told);
-        if (before is not { } old || now is not { } next || old == next)
+        if (Count == 0 || sentinel.View?.State() is not { } now)
         {
             return;
         }
 
-        var text = string.Create(
-            CultureInfo.InvariantCulture, $"{sentinel.Name} {old.Host} {old.Port} {next.Host} {next.Port}");
-        if (_channels.Contains(Switch))
+        foreach (var (channel, text) in SentinelEvents.Between(_told ?? now, now))
         {
-            reply.Push(3);
-            Write("message", Switch, text);
+            Publish(channel, text);
         }
 
-        foreach (var pattern in _patterns.Where(Matches))
-        {
-            reply.Push(4);
-            Write("pmessage", pattern, Switch, text);
-        }
+        _told = now;
     }
 
-    private static bool Matches(string pattern) =>
-        GlobPattern.IsMatch(Encoding.Latin1.GetBytes(pattern), "+switch-master"u8);
+    private static bool Matches(string pattern, string channel) =>
+        GlobPattern.IsMatch(Encoding.Latin1.GetBytes(pattern), Encoding.Latin1.GetBytes(channel));
+
+    private void Publish(string channel, string text)
+    {
+        if (_channels.Contains(channel))
+        {
+            reply.Push(3);
+            Write("message", channel, text);
+        }
+
+        foreach (var pattern in _patterns.Where(pattern => Matches(pattern, channel)))
+        {
+            reply.Push(4);
+            Write("pmessage", pattern, channel, text);
+        }
+    }
 
     private void Write(params string?[] words)
     {
