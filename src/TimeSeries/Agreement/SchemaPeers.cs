@@ -6,7 +6,6 @@ using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
-using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.Wire.Grpc;
 

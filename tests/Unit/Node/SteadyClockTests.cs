@@ -47,7 +47,7 @@ public sealed class SteadyClockTests
     public void The_clock_of_a_machine_counts_the_time_in_which_it_was_suspended()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux has such a clock.");
-        var bootedAt = DateTimeOffset.UtcNow.AddTicks(-BootClock.Ticks());
+        var bootedAt = TimeProvider.System.GetUtcNow().AddTicks(-BootClock.Ticks());
 
         // The two clocks differ only after a suspend, or in a time namespace that has an offset for one of them.
         Assert.InRange(SteadyClock.OfMachine().OffsetMs - bootedAt.ToUnixTimeMilliseconds(), -60_000, 60_000);
