@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
 # How long writes pause when a primary is lost, beside Valkey with Sentinel, etcd and Redis Cluster; see bench/README.md.
-# Usage: bench/failover.sh [ROUNDS] [standalone|sharded|peers|clients|steady|cluster]...
+# Usage: bench/failover.sh [ROUNDS] [standalone|sharded|peers|clients|once|steady|cluster]...
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
 table=bench/results/failover-$(date +%Y%m%d-%H%M%S).md
 export TREFOIL_BENCH_ROUNDS=20 TREFOIL_BENCH_OUT=$PWD/$table
 if [[ ${1:-} =~ ^[0-9]+$ ]]; then TREFOIL_BENCH_ROUNDS=$1 && shift; fi
-if (($# == 0)); then set -- standalone sharded peers clients steady cluster; fi
+if (($# == 0)); then set -- standalone sharded peers clients once steady cluster; fi
 filter=()
 for part in "$@"; do
     case $part in
         standalone | sharded | peers | clients | steady) filter+=(-method "*.PauseBench.${part^}*") ;;
+        once) filter+=(-method '*.UnbrokenBench.*') ;;
         cluster) filter+=(-method '*.FailoverBench.*') ;;
         *) echo "no part '$part'; see the usage in $0" >&2 && exit 2 ;;
     esac

@@ -41,6 +41,9 @@ public sealed class TopologyFollower : IAsyncDisposable
         _following = FollowAsync(time);
     }
 
+    /// <summary>Raised on any thread once <see cref="Seen"/> has a new topology, or other dead nodes.</summary>
+    internal event Action<SeenCluster>? Changed;
+
     /// <summary>The latest known state of the cluster.</summary>
     public SeenCluster Seen => _seen;
 
@@ -101,7 +104,8 @@ public sealed class TopologyFollower : IAsyncDisposable
             }
             else if (isThere)
             {
-                _seen = _seen.With(topology is null || topology.Version < known.Version ? known : topology, await DeadAsync(node, time));
+                var newest = topology is null || topology.Version < known.Version ? known : topology;
+                See(_seen.With(newest, await DeadAsync(node, time)));
                 _heard = time.GetTimestamp();
                 _isAnswered = true;
                 return;
@@ -110,6 +114,14 @@ public sealed class TopologyFollower : IAsyncDisposable
 
         _isAnswered = false;
         _seen = strange is not null && time.GetElapsedTime(_heard) >= Abandoned ? new SeenCluster(strange, []) : _seen;
+    }
+
+    private void See(SeenCluster seen)
+    {
+        if (!ReferenceEquals(Interlocked.Exchange(ref _seen, seen), seen))
+        {
+            Changed?.Invoke(seen);
+        }
     }
 
     /// <summary>Whether the node replied, and its topology if the version differs.</summary>

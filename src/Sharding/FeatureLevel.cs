@@ -94,6 +94,9 @@ internal static class FeatureLevel
     /// <summary>Further key members on the machines of small zones.</summary>
     public const int ZoneSurvival = 4;
 
+    /// <summary>Notes in the records of keys, and the preamble and checkpoints that resume unanswered commands.</summary>
+    public const int Receipts = 4;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 4;
 

@@ -125,6 +125,8 @@ public sealed class SimulationCounts
         public const string Dropped = "shards: logs that gave up what nobody acknowledged";
         public const string Relayed = "relay: clients accepted by another node";
         public const string Detoured = "relay: clients accepted through a third node";
+        public const string Resumed = "relay: clients with unanswered commands taken to the next primary";
+        public const string PipelinedReplies = "relay: replies of pipelines checked";
         public const string SessionsRebuilt = "relay: sessions rebuilt at the next primary";
         public const string HandedOver = "shards: handed over";
         public const string SlotsFrozen = "moves: freezes";

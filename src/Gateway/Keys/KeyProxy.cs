@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Client;
 using Trefoil.Http;
+using Trefoil.KeyValue.Relay;
 using Trefoil.Primitives;
 using Trefoil.Security;
 
@@ -48,6 +49,9 @@ public sealed class KeyProxy : IAsyncDisposable
         var options = new ClusterClientOptions { Deadline = Patience, IsDirect = true };
         (options, _gate) = (options with { Dialer = config.Tls?.Dialer }, TlsGate.ForResp(config.Tls));
         Logins = new(config, options, time) { Revoked = CloseSessionsOf };
+        Primary = new(this);
+        Dial = () => Descriptors.MayConnect() ? new TcpRelaySocket(time, config.Tls?.Dialer, connector: null) : null;
+        topology?.Changed += FollowPrimary;
         _accepting = AcceptAsync();
         _tending = TendAsync(time);
     }
@@ -71,6 +75,11 @@ public sealed class KeyProxy : IAsyncDisposable
     public bool IsReady => Volatile.Read(ref _isReady);
 
     internal NodeLogins Logins { get; }
+
+    internal PrimaryFollower Primary { get; }
+
+    /// <summary>Makes the sockets of relayed clients.</summary>
+    internal RelayDialer Dial { get; }
 
     /// <summary>Empty until a node has sent its topology. Until then the cluster is assumed to be sharded.</summary>
     internal SeenCluster Seen => _topology?.Seen ?? SeenCluster.Empty;
@@ -149,6 +158,14 @@ public sealed class KeyProxy : IAsyncDisposable
     internal Session? Find(long id) => id == (int)id ? _sessions.GetValueOrDefault((int)id) : null;
 
     internal void Count(long commands) => Interlocked.Add(ref _commands, commands);
+
+    private void FollowPrimary(SeenCluster seen)
+    {
+        foreach (var (_, session) in _sessions)
+        {
+            session.FollowPrimary(seen);
+        }
+    }
 
     private void CloseSessionsOf(NodeLogin login)
     {

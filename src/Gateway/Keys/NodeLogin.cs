@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.Client;
 using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Connections;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;
@@ -63,6 +64,13 @@ internal sealed class NodeLogin : IAsyncDisposable
     /// <summary>Called when a node refuses the credential.</summary>
     public Action<NodeLogin> Revoked { get; init; } = _ => { };
 
+    /// <summary>What logs a connection in; null for the anonymous login.</summary>
+    public Credentials? Credentials => (_options.User, _options.Password()) switch
+    {
+        ("", "") => null,
+        var (user, password) => new(user.Length > 0 ? user : User.DefaultName, Encoding.UTF8.GetBytes(password)),
+    };
+
     public IReadOnlyList<ClusterClient> Clusters => _clusters;
 
     /// <summary>Connections on which the nodes reply in this version of RESP.</summary>
@@ -75,28 +83,6 @@ internal sealed class NodeLogin : IAsyncDisposable
         {
             Guide = _guide,
         };
-
-    /// <summary>An ordinary client's connection with this credential; null and the reason if there is none.</summary>
-    public async Task<(RespSocket? Socket, string Failure)> DialAsync(
-        HostPort node, int protocol, string name, CancellationToken cancellation, bool isPatient = false)
-    {
-        var socket = new RespSocket(_time, _options.Dialer)
-        {
-            User = _options.User,
-            ConnectTimeout = _options.ConnectTimeout,
-        };
-        var timeout = isPatient ? Timeout.InfiniteTimeSpan : _options.ConnectTimeout;
-        var naming = new RespCommand("CLIENT"u8.ToArray(), "SETNAME"u8.ToArray(), Encoding.Latin1.GetBytes(name));
-        if (await socket.DialAsync(node, timeout, cancellation, _options.Password(), protocol)
-            && (name.Length == 0 || (await socket.SendAsync(naming, timeout, cancellation)
-                && await socket.ReceiveAsync(timeout, cancellation) is not null)))
-        {
-            return (socket, "");
-        }
-
-        socket.Dispose();
-        return (null, socket.Failure);
-    }
 
     /// <summary>Asks a node about the credential, and updates <see cref="Rights"/>. Concurrent callers share the answer.</summary>
     public Task<Verdict> CheckAsync()

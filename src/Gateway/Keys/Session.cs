@@ -12,7 +12,7 @@ namespace Trefoil.Gateway.Keys;
 /// <remarks>Its flow reads and posts commands, and the readers of the node connections write the replies. A command
 /// that cannot use a shared connection (<see cref="RoutingPolicy.Waiting"/>, WATCH, SUBSCRIBE) or that needs several
 /// nodes runs alone: after all earlier commands are answered and before any later one. For a standalone cluster the
-/// session only checks the login and then hands the connection to a <see cref="Tunnel"/>.</remarks>
+/// session only checks the login and then hands the connection to a <see cref="RelayedClient"/>.</remarks>
 internal sealed partial class Session : IDisposable
 {
     /// <summary>Time for a blocking command that need not wait to finish after the client's input ends.</summary>
@@ -29,7 +29,7 @@ internal sealed partial class Session : IDisposable
     private Routes _routes;
     private Subscription? _subscription;
     private ShardSubscriptions? _shards;
-    private volatile Tunnel? _tunnel;
+    private volatile RelayedClient? _relayed;
     private volatile SessionTracking? _tracking;
     private bool _isUntracked; // the command at hand has keys that its node is not to track
     private byte[]? _hello; // a HELLO whose credentials were checked, for the primary to answer
@@ -118,7 +118,7 @@ internal sealed partial class Session : IDisposable
                 await SettleAsync();
                 if (step == Step.Pass && !_replies.IsClosed)
                 {
-                    await PassAsync(stop);
+                    await PassAsync();
                     return;
                 }
 
@@ -136,7 +136,7 @@ internal sealed partial class Session : IDisposable
     public void Close()
     {
         _replies.Close();
-        _tunnel?.Dispose();
+        _relayed?.Close();
     }
 
     /// <summary>Called every second on another thread. Drops failed nodes whose connections stayed open.</summary>
@@ -153,15 +153,14 @@ internal sealed partial class Session : IDisposable
             links.Tend();
         }
 
-        if (_tunnel?.IsStale(seen) == true)
-        {
-            Close();
-        }
-        else if (hasChanged)
+        FollowPrimary(seen);
+        if (hasChanged)
         {
             Volatile.Read(ref _shards)?.Probe();
         }
     }
+
+    public void FollowPrimary(SeenCluster seen) => _relayed?.Follow(seen);
 
     public void Dispose()
     {
@@ -405,23 +404,16 @@ internal sealed partial class Session : IDisposable
         return true;
     }
 
-    /// <summary>Connects the client to the primary until either ends the connection.</summary>
-    private async Task PassAsync(CancellationToken stop)
+    /// <summary>Relays the client to the primary until either ends the connection.</summary>
+    private async Task PassAsync()
     {
-        var (tunnel, failure) = await Tunnel.OpenAsync(_proxy, Login, _own.Protocol, _name, stop);
-        if (tunnel is null)
-        {
-            // No later command may run: this one may have been a SELECT.
-            Error(failure);
-            _replies.Flush();
-            await SettleAsync();
-            return;
-        }
-
-        _tunnel = tunnel;
+        var session = new KeyValue.Relay.Session(
+            Login.Credentials, _own.Protocol, Database: 0, _name, Library: "", Version: "", NoEvict: false,
+            NoTouch: false, HearsHints: false);
+        using var relayed = _relayed = new RelayedClient(_proxy, _socket);
         Use(_proxy.Logins.Anonymous); // From here on the primary knows who the client is, and revokes its login.
         var first = _hello;
-        await tunnel.RunAsync(_socket, async () =>
+        var failure = await relayed.RunAsync(session.ToReplay(), async () =>
         {
             if (Interlocked.Exchange(ref first, null) is { } hello)
             {
@@ -437,6 +429,13 @@ internal sealed partial class Session : IDisposable
             _query.Take(bytes.Length);
             return bytes;
         });
+        if (failure is not null)
+        {
+            // No later command may run: this one may have been a SELECT.
+            Error(failure);
+            _replies.Flush();
+            await SettleAsync();
+        }
     }
 
     private Task<int> Receiving() =>

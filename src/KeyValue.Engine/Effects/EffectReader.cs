@@ -10,7 +10,7 @@ internal ref struct EffectReader
 
     public EffectReader(ReadOnlySpan<byte> record)
     {
-        _bytes = new ByteReader(record);
+        _bytes = new ByteReader(RecordNote.Strip(record));
         var slot = _bytes.UInt16();
         IsClearAll = slot == ushort.MaxValue && _bytes.Remaining == 0;
         Slot = slot;

@@ -8,14 +8,21 @@ namespace Trefoil.KeyValue.Effects;
 /// <code>record = [65532 u16][part] ...    part = [varint length][an ordinary record]</code>
 /// A table has at most one part. No part depends on another, so each is applied or skipped by its own table's LSN.
 /// </remarks>
-internal ref struct RecordParts(ReadOnlySpan<byte> record)
+internal ref struct RecordParts
 {
     /// <summary>Takes the place of the table number of other records.</summary>
     public const ushort Spanning = 65532;
 
-    private readonly bool _spans = Spans(record);
-    private ByteReader _rest = new(Spans(record) ? record[sizeof(ushort)..] : record);
+    private readonly bool _spans;
+    private ByteReader _rest;
     private bool _hasBegun;
+
+    public RecordParts(ReadOnlySpan<byte> record)
+    {
+        record = RecordNote.Strip(record);
+        _spans = Spans(record);
+        _rest = new(_spans ? record[sizeof(ushort)..] : record);
+    }
 
     /// <summary>A malformed part is empty, which is no valid record.</summary>
     public ReadOnlySpan<byte> Current { get; private set; }

@@ -259,8 +259,12 @@ internal sealed partial class KeyLog
     /// <inheritdoc cref="Backlog.SpareBytes"/>
     public void LetBacklogGrowTo(long bytes) => Pinning?.SpareBytes = bytes;
 
-    /// <inheritdoc cref="Backlog.Tick"/>
-    public void Tick(long nowMs) => _backlog?.Tick(nowMs);
+    /// <summary>Lets the backlog and the receipts age.</summary>
+    public void Tick(long nowMs)
+    {
+        _backlog?.Tick(nowMs);
+        Notes.Receipts.Tick(nowMs);
+    }
 
     /// <summary>Called when the snapshot has been delivered or is no longer needed.</summary>
     public void TransferEnds(ulong transfer) => _backlog?.Unpin(transfer);
@@ -303,6 +307,7 @@ internal sealed partial class KeyLog
         Volatile.Write(ref _history, history);
         _backlog?.Restart(lsn + 1);
         Timeline?.Restart(lsn);
+        Notes.Receipts.Forget(lsn);
         (_syncTo, _committed) = (0, lsn);
         Release();
         TellReleased();

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Effects;
 using Trefoil.Replication;
 using Trefoil.Storage;
 
@@ -17,6 +18,9 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     /// <summary>Above this many buffered bytes, the WAL thread writes without waiting for a commit.</summary>
     private const int EarlyWriteBytes = 4 << 20;
 
+    /// <summary>A larger record is not copied to add a note. The note precedes it, and has no replies.</summary>
+    private const int MaxNotedBytes = 16 << 20;
+
     private readonly object _gate = new();
     private ulong _nextLsn = wal?.NextLsn ?? nextLsn;
     private ulong _committed;
@@ -30,6 +34,8 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     private volatile bool _hasGrownOnDisk = true;
     private (ulong Lsn, long Size) _begun;
     private TaskCompletionSource _nextRelease = NewSource();
+
+    public LogNotes Notes { get; } = new((wal?.NextLsn ?? nextLsn) - 1);
 
     /// <summary>Whether records go to a file (<c>appendonly</c>).</summary>
     public bool IsWritten => wal is not null;
@@ -112,14 +118,28 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
             : Policy == SyncPolicy.Always || (SyncsAtOnce && Volatile.Read(ref _acked) != ulong.MaxValue)));
 
     /// <summary>Appends a finished record and returns its LSN. The caller holds the affected slots' locks.</summary>
-    public ulong Record(ReadOnlySpan<byte> record)
+    /// <remarks><paramref name="isLast"/> is false if further records of the same change follow.</remarks>
+    public ulong Record(ReadOnlySpan<byte> record, bool isLast = true)
     {
-        lock (_gate)
+        if (RecordNote.Author is not { } author)
         {
-            AwaitRoom();
-            Append(record);
-            return LastLsn;
+            return AppendOwn(record);
         }
+
+        var isCopied = record.Length <= MaxNotedBytes;
+        var noted = RecordNote.Begin(isCopied ? record : RecordNote.NoChange);
+        author.WriteNote(noted, isLast && isCopied);
+        var lsn = AppendOwn(noted.Written);
+        return isCopied ? lsn : AppendOwn(record);
+    }
+
+    /// <summary>Appends a note that changes no key, and returns its LSN. The caller holds a slot's lock, or all.</summary>
+    public ulong Note(NoteKind kind, ReadOnlySpan<byte> text)
+    {
+        var noted = RecordNote.Begin(RecordNote.NoChange);
+        noted.Byte((byte)kind);
+        noted.Raw(text);
+        return AppendOwn(noted.Written);
     }
 
     /// <summary>Ends a round of commands. Call it before sending the replies, which may then be sent up to
@@ -299,8 +319,23 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     private WalTask? BeginDrop() => _hasGrownOnDisk ? null
         : wal!.BeginDrop(Retention?.DropsBefore(wal, _trimTo + 1, _needs) ?? _trimTo + 1);
 
+    private ulong AppendOwn(ReadOnlySpan<byte> record)
+    {
+        lock (_gate)
+        {
+            AwaitRoom();
+            Append(record);
+            return LastLsn;
+        }
+    }
+
     private void Append(ReadOnlySpan<byte> record)
     {
+        if (RecordNote.IsOn(record))
+        {
+            Notes.Read(_nextLsn, RecordNote.Of(record));
+        }
+
         wal?.Append(record);
         _backlog?.Append(_nextLsn, record);
         Volatile.Write(ref _nextLsn, _nextLsn + 1);

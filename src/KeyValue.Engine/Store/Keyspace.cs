@@ -202,6 +202,7 @@ public sealed partial class Keyspace
     /// <summary>Applies a record. On failure, <paramref name="effect"/> is left at the failed effect.</summary>
     internal bool Apply(ulong lsn, ReadOnlySpan<byte> record, out EffectReader effect)
     {
+        record = RecordNote.Strip(record);
         effect = new EffectReader(record);
         if (RecordParts.Spans(record))
         {

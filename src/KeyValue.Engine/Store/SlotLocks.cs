@@ -109,7 +109,7 @@ internal sealed class SlotLocks(Keyspace keys)
 
             if (_changed.Count > 0 && (!IsAtomic || bytes + part.Length > keys.Log!.SplitBytes))
             {
-                Append();
+                Append(isLast: false);
                 bytes = 0;
             }
 
@@ -119,7 +119,7 @@ internal sealed class SlotLocks(Keyspace keys)
 
         if (_changed.Count > 0)
         {
-            Append();
+            Append(isLast: true);
         }
     }
 
@@ -132,9 +132,9 @@ internal sealed class SlotLocks(Keyspace keys)
         }
     }
 
-    private void Append()
+    private void Append(bool isLast)
     {
-        WrittenLsn = keys.Log!.Record(_changed is [var only] ? only.OpenRecord!.Written : Combine());
+        WrittenLsn = keys.Log!.Record(_changed is [var only] ? only.OpenRecord!.Written : Combine(), isLast);
         foreach (var table in _changed)
         {
             table.Recorded(WrittenLsn);

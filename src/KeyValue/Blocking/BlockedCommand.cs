@@ -13,6 +13,7 @@ internal class BlockedCommand(Connection client, BlockedCommands all, Action<Res
     private readonly TaskCompletionSource<Action<RespWriter>> _answer = new(client.Parking.Completions);
     private ITimer? _timer;
     private int _claimed;
+    private (long At, TimeSpan Waited) _began;
 
     public Connection Client => client;
 
@@ -21,7 +22,11 @@ internal class BlockedCommand(Connection client, BlockedCommands all, Action<Res
     protected BlockedCommands All => all;
 
     /// <summary>A copy of the command, to check it again when permissions change.</summary>
-    public QueuedCommand? Command { get; private set; }
+    public QueuedCommand Command { get; private set; } = null!;
+
+    public virtual bool IsRewritten => false;
+
+    public TimeSpan Waited => _began.Waited + Member.Time.GetElapsedTime(_began.At);
 
     /// <summary>True once it has been claimed: it is completed, or about to be.</summary>
     public bool IsOver => Volatile.Read(ref _claimed) != 0;
@@ -35,13 +40,15 @@ internal class BlockedCommand(Connection client, BlockedCommands all, Action<Res
     /// A timeout of <see cref="Timeout.InfiniteTimeSpan"/> never expires.</summary>
     public void Begin(TimeSpan timeout)
     {
-        Command = client.Context.Keep(client.Context.Command);
+        Command = Rewrite(client.Context.Keep(client.Context.Command));
+        _began = (Member.Time.GetTimestamp(), client.Waited);
         client.Blocked = this;
         all.Add(this);
         if (timeout != Timeout.InfiniteTimeSpan)
         {
+            var left = client.Waited < timeout ? timeout - client.Waited : TimeSpan.FromMilliseconds(1);
             _timer = Member.Time.CreateTimer(
-                static blocked => ((BlockedCommand)blocked!).End(), this, timeout, Timeout.InfiniteTimeSpan);
+                static blocked => ((BlockedCommand)blocked!).End(), this, left, Timeout.InfiniteTimeSpan);
             if (IsOver)
             {
                 _timer.Dispose();
@@ -78,8 +85,13 @@ internal class BlockedCommand(Connection client, BlockedCommands all, Action<Res
 
     public void Abandon() => End(_ => client.CloseAfterReply = true);
 
+    public void Interrupt() => End(_ => client.Interrupted = new(Command, Waited));
+
     /// <summary>The error to reply with if this node can no longer serve the wait; otherwise null.</summary>
     public virtual string? Redirection() => null;
+
+    /// <summary>Replaces arguments whose meaning depends on when the command began.</summary>
+    protected virtual QueuedCommand Rewrite(QueuedCommand command) => command;
 
     /// <summary>Removes the command from the queues that it waits in.</summary>
     protected virtual void Leave()

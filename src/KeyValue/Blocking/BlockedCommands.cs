@@ -26,12 +26,16 @@ internal sealed class BlockedCommands(BusyScripts busy, KeysInFlight inFlight)
     public void Remove(BlockedCommand blocked) => _waiting.TryRemove(blocked, out _);
 
     /// <summary>Called when this node becomes a replica. As in Redis, fails the waits that only a primary can satisfy.
-    /// <see cref="DropMoved"/> redirects the blocked pops.</summary>
+    /// <see cref="DropMoved"/> redirects the blocked pops. Those of a standalone cluster move instead.</summary>
     public void EndWaits()
     {
         foreach (var (blocked, _) in _waiting)
         {
-            if (blocked is not BlockedOnKeys)
+            if (blocked.Client.Route.IsAtPrimary)
+            {
+                blocked.Interrupt();
+            }
+            else if (blocked is not BlockedOnKeys)
             {
                 blocked.End(static reply => reply.Error("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"u8));
             }
@@ -48,7 +52,11 @@ internal sealed class BlockedCommands(BusyScripts busy, KeysInFlight inFlight)
                 continue;
             }
 
-            if (blocked.Client.Route.IsAtPrimary || blocked.Client.SeesReplica)
+            if (blocked.Client.Route.IsAtPrimary)
+            {
+                blocked.Interrupt();
+            }
+            else if (blocked.Client.SeesReplica)
             {
                 blocked.Abandon();
             }

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Resp;
@@ -97,11 +98,12 @@ internal static class ReadyKeys
             var entry = table.Look(key, nowMs);
             foreach (BlockedOnKeys blocked in table.WaitingFor(key))
             {
+                var hasLeft = blocked.Client.Journal is { } journal && journal.Term != term;
                 if (isReplica && !blocked.MayReadReplica)
                 {
                     isComplete = false;
                 }
-                else if (blocked.IsReady(key, entry) && blocked.TryClaim())
+                else if (!hasLeft && blocked.IsReady(key, entry) && blocked.TryClaim())
                 {
                     Serve(table, locks, blocked, key, nowMs, term);
                     blocked.Forget(table);
@@ -125,10 +127,15 @@ internal static class ReadyKeys
         var client = blocked.Client;
         using var garbage = Garbage.Defer();
         using var reply = new RespWriter { Protocol = client.Output.Protocol };
+        var journal = blocked.Writes ? client.Journal : null;
+        using var authorship = RecordNote.By(journal);
+        byte[] bytes;
         table.BeginRecord();
         try
         {
             blocked.Serve(table, locks, key, table.Find(key, nowMs), reply, nowMs);
+            bytes = reply.Written.ToArray();
+            journal?.Served(bytes);
         }
         finally
         {
@@ -136,7 +143,7 @@ internal static class ReadyKeys
             locks?.Commit();
         }
 
-        var (bytes, lsn) = (reply.Written.ToArray(), locks?.LastLsn ?? table.LastLsn);
+        var lsn = locks?.LastLsn ?? table.LastLsn;
         blocked.Complete(output =>
         {
             client.DependsOn(lsn, term);

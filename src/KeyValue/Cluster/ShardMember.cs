@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
+using Trefoil.Replication;
 using Trefoil.Security;
 using Trefoil.Sharding;
 
@@ -12,6 +13,7 @@ internal sealed class ShardMember : IDisposable
     private readonly Lock _viewLock = new();
     private readonly CancellationTokenSource _stopping = new();
     private volatile ClusterView _view;
+    private ulong _forcedEpoch;
 
     public ShardMember(Keyspace store, IClusterSource cluster, TimeProvider time, ServerSettings settings)
     {
@@ -93,6 +95,17 @@ internal sealed class ShardMember : IDisposable
     /// <summary>Whether the shard's last election was planned.</summary>
     public bool WasHandedOver { get; private set; }
 
+    /// <summary>The last epoch that may have begun without some acknowledged records; 0 if none is known.</summary>
+    public ulong LossyEpoch => Math.Max(_forcedEpoch, PossibleLoss.In(View.Topology)?.Epoch ?? 0);
+
+    /// <summary>The cluster is standalone, and has other members that read the notes in this one's records.</summary>
+    public bool HasHeirs => Store.Log is { KeepsBacklog: true } && View is { IsStandalone: true } view
+        && view.Supports(FeatureLevel.Receipts);
+
+    /// <summary>Changes whenever a replica may have missed earlier notes.</summary>
+    public Audience Audience =>
+        new(Gate.Term, View.Topology.ShardOf(Cluster.Self)?.ConfigVersion ?? 0, Replication.Status?.Syncs ?? default);
+
     /// <summary>The routing table of <see cref="IClusterSource.Topology"/>.</summary>
     public ClusterView View => ReferenceEquals(_view.Topology, Cluster.Topology) ? _view : Renew();
 
@@ -152,6 +165,7 @@ internal sealed class ShardMember : IDisposable
             if (view.Topology.ShardOf(view.Self) is { IsElecting: true } shard)
             {
                 WasHandedOver = !shard.Candidate.IsNone && !shard.IsForced;
+                _forcedEpoch = shard.IsForced ? shard.Epoch : _forcedEpoch;
             }
 
             var before = _view;
@@ -161,3 +175,6 @@ internal sealed class ShardMember : IDisposable
         }
     }
 }
+
+/// <summary>A primary's term, its replica set's version, and how often replicas have begun to follow it.</summary>
+internal readonly record struct Audience(int Term, ulong ConfigVersion, SyncCounts Syncs);

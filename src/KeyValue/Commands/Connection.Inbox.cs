@@ -85,9 +85,15 @@ public sealed partial class Connection
             tracker.SendOwed();
         }
 
-        if (_inbox.Bytes == 0 || Running is not null || Streaming is not null || _inbox.Take() is not { } messages)
+        if ((_inbox.Bytes == 0 && !Route.HasNews) || Running is not null || Streaming is not null)
         {
             return false;
+        }
+
+        var hasWritten = Route.HasNews && Route.WriteNews();
+        if (_inbox.Take() is not { } messages)
+        {
+            return hasWritten;
         }
 
         foreach (var message in messages)

@@ -35,11 +35,11 @@ public sealed partial class Connection
     }
 
     /// <summary>Adds an already broken watch, which is not registered in any table.</summary>
-    internal void AddBrokenWatch()
+    internal void AddBrokenWatch(byte[] key)
     {
         if (!HasBrokenWatch)
         {
-            (_watches ??= []).Add(new KeyWatch(0, []) { IsBroken = true });
+            (_watches ??= []).Add(new KeyWatch(0, key) { IsBroken = true });
         }
     }
 

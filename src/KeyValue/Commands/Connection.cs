@@ -65,6 +65,17 @@ public sealed partial class Connection
     /// </summary>
     internal int SilentCommands { get; set; }
 
+    /// <summary>Null unless its records get receipts.</summary>
+    internal IJournal? Journal { get; set; }
+
+    internal Repetition Repetition { get; set; }
+
+    /// <summary>How long the current command has been blocked at earlier primaries.</summary>
+    internal TimeSpan Waited { get; set; }
+
+    /// <summary>Set if a blocked command has ended without a reply. The connection must then move, or close.</summary>
+    internal InterruptedCommand? Interrupted { get; set; }
+
     internal bool GavePortPassword { get; private set; }
 
     internal string UserName => Caller?.Name ?? User.DefaultName;

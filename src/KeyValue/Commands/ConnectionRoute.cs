@@ -43,6 +43,12 @@ internal class ConnectionRoute
     /// <summary>The client expects a standalone Redis server, so it must never be redirected.</summary>
     public bool IsAtPrimary => _state is RouteState.Direct or RouteState.Incoming;
 
+    /// <summary>The relay at the other end is due to hear how far the log has come. Any thread may set it.</summary>
+    public bool HasNews { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>On the connection's flow, between replies. True if it has added to the output.</summary>
+    public virtual bool WriteNews() => HasNews = false;
+
     /// <summary>Refuses the connection unless it soon opens as peers and <c>trefoil cluster</c> do.</summary>
     public virtual void ReserveForOperators(Action refused) { }
 

@@ -18,8 +18,8 @@ internal sealed class Admission(ShardMember member)
     {
         var gate = member.Gate;
         term = gate.Term;
-        return gate.MayRun
-            || TryPassShut(context, IsGated(context.Slot, spec, member.View), spec.Has(CommandFlags.Write), ref term);
+        return !HasLeft(context, term) && (gate.MayRun
+            || TryPassShut(context, IsGated(context.Slot, spec, member.View), spec.Has(CommandFlags.Write), ref term));
     }
 
     /// <summary>The same check for the remaining commands of a transaction.</summary>
@@ -27,7 +27,19 @@ internal sealed class Admission(ShardMember member)
     {
         var gate = member.Gate;
         term = gate.Term;
-        return gate.MayRun || TryPassShut(context, IsGated(run), run.Writes, ref term);
+        return !HasLeft(context, term) && (gate.MayRun || TryPassShut(context, IsGated(run), run.Writes, ref term));
+    }
+
+    /// <summary>Parks a command whose relay may have taken it to another primary. Its route then ends.</summary>
+    private static bool HasLeft(CommandContext context, int term)
+    {
+        if (context.Client.Journal is not { } journal || journal.Term == term)
+        {
+            return false;
+        }
+
+        context.Parked = Task.CompletedTask;
+        return true;
     }
 
     private static bool IsGated(int slot, CommandSpec spec, ClusterView view) =>

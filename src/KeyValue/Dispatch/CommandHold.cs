@@ -20,6 +20,7 @@ internal readonly struct CommandHold : IDisposable
     public static void Finish(CommandContext context, int term)
     {
         var (locks, client) = (context.Locks!, context.Client);
+        client.Journal?.Complete();
         locks.Commit();
         client.WrittenLsn = Math.Max(client.WrittenLsn, locks.WrittenLsn);
         client.DependsOn(context.ReadsAllTables ? context.Store.LastLsn : locks.LastLsn, term);

@@ -2,6 +2,7 @@ using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Eviction;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Relay;
@@ -26,6 +27,7 @@ internal sealed class CommandLoop(
     private int _moves;
     private bool _parked;
     private bool _resumed;
+    private int _batchStart;
 
     /// <summary>Bytes needed to continue parsing, from the start of the incomplete command; 0 if unknown.</summary>
     public long Needed => _parser.Needed;
@@ -46,6 +48,8 @@ internal sealed class CommandLoop(
     /// <summary>Resuming only writes a reply or dispatches again, so it is allowed while a script is busy.</summary>
     public bool ResumesWithoutKeys => client.Running is null && (_parked
         || client.LastCommand?.Has(CommandFlags.AllowBusy | CommandFlags.Blocking) == true);
+
+    private bool MustClose => client.CloseAfterReply || client.Repetition == Repetition.Refused;
 
     /// <summary>Runs the complete commands in buffer[start..end) and advances <paramref name="start"/>.</summary>
     /// <remarks>Returns <see cref="LoopState.Full"/> after <paramref name="slice"/> bytes, for fairness.</remarks>
@@ -78,13 +82,28 @@ internal sealed class CommandLoop(
             route.Backlog = count == 0 ? null : backlog;
         }
 
-        var first = start;
-        var state = RunHere(buffer, ref start, end, slice);
-        route.Ran(start - first, state is LoopState.Hungry or LoopState.Full || _parked);
-        return state;
+        return RunHere(buffer, ref start, end, slice);
     }
 
     private LoopState RunHere(byte[] buffer, ref int start, int end, int slice)
+    {
+        if (route.Arrival is not { } arrival)
+        {
+            return RunCounted(buffer, ref start, end, slice);
+        }
+
+        if (arrival.Skip(ref start, end) is { } skipping)
+        {
+            return skipping;
+        }
+
+        _batchStart = start;
+        var state = RunCounted(buffer, ref start, end, slice);
+        arrival.Ran(start - _batchStart, state, _parked);
+        return client.Repetition == Repetition.Refused ? LoopState.Abort : state;
+    }
+
+    private LoopState RunCounted(byte[] buffer, ref int start, int end, int slice)
     {
         if (monitors.Any)
         {
@@ -187,8 +206,11 @@ internal sealed class CommandLoop(
             // Earlier output may have been sent meanwhile.
             var mark = client.Output.Length;
             client.Context.AnswerDeferred();
-            statistics.AnsweredLater(client.Context, mark);
-            AfterReply(mark);
+            if (client.Interrupted is null)
+            {
+                statistics.AnsweredLater(client.Context, mark);
+                AfterReply(mark);
+            }
         }
     }
 
@@ -198,7 +220,11 @@ internal sealed class CommandLoop(
         var mark = client.Output.Length;
         context.Timer.Start();
         context.AnswerDeferred();
-        dispatcher.Transactions.Continue(context);
+        using (RecordNote.By(client.Journal))
+        {
+            dispatcher.Transactions.Continue(context);
+        }
+
         if (context.Deferred is { } work)
         {
             Silence(mark);
@@ -207,7 +233,7 @@ internal sealed class CommandLoop(
 
         AfterReply(mark);
         client.TakeMail();
-        return client.CloseAfterReply ? LoopState.Closing : LoopState.Hungry;
+        return MustClose ? LoopState.Closing : LoopState.Hungry;
     }
 
     /// <summary>Sends one chunk at a time, each after the previous one has been sent.</summary>
@@ -247,6 +273,7 @@ internal sealed class CommandLoop(
             }
 
             context.Take(buffer, start, batch.Ranges, command);
+            route.Arrival?.Begin(start - _batchStart, start - _batchStart + command.Length);
             var state = Execute(context, command.Spec, command.SharesClock);
             start += _parked ? 0 : command.Length;
             if (state != LoopState.Hungry)
@@ -280,6 +307,7 @@ internal sealed class CommandLoop(
             var line = _parser.Line;
             context.Arguments(line ?? buffer, line is null ? start : 0, _parser.Ranges, _parser.Count);
             context.Timer.Start();
+            route.Arrival?.Begin(start - _batchStart, start - _batchStart + consumed);
             state = Execute(context, context.Commands.Find(context[0]), sharesClock: false);
         }
 
@@ -321,16 +349,17 @@ internal sealed class CommandLoop(
             return Wait(work);
         }
 
+        var endsSilence = client.SilentCommands == 1; // What follows may have run before, and is then skipped.
         context.AnswerDeferred();
         AfterReply(mark);
         client.TakeMail();
         _parser.Unauthenticated &= !client.Authenticated;
-        if (client.CloseAfterReply)
+        if (MustClose)
         {
             return LoopState.Closing;
         }
 
-        if (client.Streaming is not null)
+        if (client.Streaming is not null || endsSilence)
         {
             return LoopState.Full;
         }
@@ -361,6 +390,7 @@ internal sealed class CommandLoop(
     private void AfterReply(int mark)
     {
         ((Tracker?)client.Tracker)?.EndCommand(client.Transaction is not null);
+        route.Arrival?.Answered(wasSilent: client.SilentCommands > 0);
         if (client.SilentCommands > 0)
         {
             client.SilentCommands--;

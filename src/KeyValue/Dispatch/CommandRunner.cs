@@ -212,6 +212,7 @@ internal sealed class CommandRunner(
         try
         {
             Invoke(context, spec);
+            context.Client.Journal?.Complete();
         }
         finally
         {

@@ -5,6 +5,7 @@ using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Eviction;
 using Trefoil.KeyValue.Tracking;
 
@@ -35,7 +36,8 @@ internal sealed class Dispatcher(
         var mark = context.Reply.Length;
         var view = member.View;
         var spec = named is { SubcommandIndex: null } ? named : CommandChecks.Find(context, named);
-        if (busy.Any && spec is not null && TryRunBesideScript(context, spec, mark))
+        if (spec is not null
+            && (Repetitions.Refuse(context.Client, spec) || (busy.Any && TryRunBesideScript(context, spec, mark))))
         {
             return;
         }
@@ -72,9 +74,9 @@ internal sealed class Dispatcher(
 
         // EXEC leaves the arguments of its last command in the context.
         var name = monitors.Any && spec.Name == "exec" ? context[0].ToArray() : [];
-        var ran = context.SpansSlots || spec.Reach > (view.IsStandalone ? CommandReach.Keys : CommandReach.Databases)
-            ? _runner.RunAcross(context, spec, view)
-            : context.Slot < 0 ? _runner.RunKeyless(context, spec) : _runner.RunInSlot(context, spec, view);
+        var ran = context.Client.Journal is { } journal && (spec.IsReplicated || spec.Name == "exec")
+            ? RunWithReceipts(context, spec, view, journal)
+            : RunAdmitted(context, spec, view);
         if (context.Parked is not null)
         {
             return; // It comes again, as if it had not been here: ASKING still holds.
@@ -92,6 +94,18 @@ internal sealed class Dispatcher(
         }
 
         EndAsking(context, spec);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool RunAdmitted(CommandContext context, CommandSpec spec, ClusterView view) =>
+        context.SpansSlots || spec.Reach > (view.IsStandalone ? CommandReach.Keys : CommandReach.Databases)
+            ? _runner.RunAcross(context, spec, view)
+            : context.Slot < 0 ? _runner.RunKeyless(context, spec) : _runner.RunInSlot(context, spec, view);
+
+    private bool RunWithReceipts(CommandContext context, CommandSpec spec, ClusterView view, IJournal journal)
+    {
+        using var authorship = RecordNote.By(journal);
+        return RunAdmitted(context, spec, view);
     }
 
     /// <summary>The checks, in Valkey's order. The first that fails writes its error, or parks the command.</summary>
@@ -202,6 +216,13 @@ internal sealed class Dispatcher(
         if (CommandChecks.RefuseWrite(inner, spec) || !_nested.JoinNested(inner, spec, outer))
         {
             return false;
+        }
+
+        if (Repetitions.Refuse(outer.Client, spec))
+        {
+            // The script cannot stop halfway, so only this command is left out.
+            inner.Reply.Integer(0);
+            return true;
         }
 
         inner.Timer.Start();

@@ -18,7 +18,7 @@ internal sealed class TransactionCommands(TransactionRunner runner)
     /// <summary>Keys cannot be read while a script is busy, so they count as changed and EXEC returns nil.</summary>
     public static void WatchWhileBusy(CommandContext context)
     {
-        context.Client.AddBrokenWatch();
+        context.Client.AddBrokenWatch(context[1].ToArray());
         context.Reply.Ok();
     }
 
@@ -44,6 +44,13 @@ internal sealed class TransactionCommands(TransactionRunner runner)
     /// <summary>Runs under the slot's lock, so that no change occurs between the lookup and the watch.</summary>
     private static void Watch(CommandContext context)
     {
+        if (context.Client.SilentCommands > 0)
+        {
+            // The watch was set at an earlier primary, so a change may have gone unseen.
+            WatchWhileBusy(context);
+            return;
+        }
+
         for (var i = 1; i < context.Count; i++)
         {
             var table = context.Table(i);

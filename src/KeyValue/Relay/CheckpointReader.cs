@@ -5,18 +5,31 @@ namespace Trefoil.KeyValue.Relay;
 /// <summary>Separates a primary's checkpoints from its replies, however the stream is cut into reads.</summary>
 /// <param name="token">Marks the checkpoints.</param>
 /// <param name="silent">The number of commands at the start of the input that get no reply.</param>
-internal sealed class CheckpointReader(byte[] token, int silent = 0)
+/// <param name="isLong">The link has receipts, and so the longer header.</param>
+internal sealed class CheckpointReader(byte[] token, int silent = 0, bool isLong = false)
 {
     private readonly ArrayBufferWriter<byte> _partial = new();
+    private readonly int _headerBytes = isLong ? Checkpoint.LongHeaderBytes : Checkpoint.HeaderBytes;
     private byte[] _script = [];
 
-    /// <summary>The number of input bytes whose replies have all arrived.</summary>
-    public long Answered { get; private set; }
+    /// <summary>The number of checkpoints so far, without those that only raise the LSN.</summary>
+    public long Count { get; private set; }
 
-    /// <summary>The last checkpoint; null if replies have followed it.</summary>
-    public Checkpoint? Last { get; private set; } = new(CheckpointKind.Movable, 0, silent, 0);
+    public Checkpoint Newest { get; private set; } = new(CheckpointKind.Movable, 0, silent, 0);
 
-    /// <summary>The commands that rebuild the session as of <see cref="Last"/>.</summary>
+    /// <summary>The newest checkpoint; null if replies have followed it.</summary>
+    public Checkpoint? Last => Delivered == Replied ? Newest : null;
+
+    /// <summary>The number of reply bytes before the newest checkpoint.</summary>
+    public long Replied { get; private set; }
+
+    /// <summary>The number of reply bytes in all.</summary>
+    public long Delivered { get; private set; }
+
+    /// <summary>The highest LSN that the primary has named.</summary>
+    public ulong Lsn { get; private set; }
+
+    /// <summary>The commands that rebuild the session as of <see cref="Newest"/>.</summary>
     public ReadOnlySpan<byte> Script => _script;
 
     /// <summary>Returns the replies among these bytes. What may begin a checkpoint is kept for the next call.</summary>
@@ -37,7 +50,7 @@ internal sealed class CheckpointReader(byte[] token, int silent = 0)
             if (count > 0)
             {
                 replies = replies.Length == 0 ? bytes[..count].ToArray() : [.. replies, .. bytes[..count]];
-                Last = null;
+                Delivered += count;
                 bytes = bytes[count..];
             }
 
@@ -60,19 +73,20 @@ internal sealed class CheckpointReader(byte[] token, int silent = 0)
 
     private bool TryRead(ref ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < Checkpoint.HeaderBytes)
+        if (bytes.Length < _headerBytes)
         {
             return false;
         }
 
-        var next = Checkpoint.Read(bytes);
-        if (next is not { Kind: <= CheckpointKind.Final, Silent: >= 0, ScriptBytes: >= -1 }
-            || next.Answered < Answered)
+        var next = Checkpoint.Read(bytes[.._headerBytes]);
+        var isRefresh = next.Kind == CheckpointKind.Refresh;
+        if (next is not { Kind: <= CheckpointKind.Refresh, Silent: >= 0, ScriptBytes: >= -1 }
+            || (next.Answered < Newest.Answered && !isRefresh))
         {
             throw new InvalidDataException("The primary sent a malformed checkpoint.");
         }
 
-        var rest = bytes[Checkpoint.HeaderBytes..];
+        var rest = bytes[_headerBytes..];
         if (rest.Length < next.ScriptBytes)
         {
             return false;
@@ -80,8 +94,13 @@ internal sealed class CheckpointReader(byte[] token, int silent = 0)
 
         _script = next.ScriptBytes < 0 ? _script : rest[..next.ScriptBytes].ToArray();
         bytes = rest[Math.Max(0, next.ScriptBytes)..];
-        Last = next;
-        Answered = next.Answered;
+        Lsn = Math.Max(Lsn, next.Lsn);
+        if (!isRefresh)
+        {
+            (Newest, Replied) = (next, Delivered);
+            Count++;
+        }
+
         return true;
     }
 

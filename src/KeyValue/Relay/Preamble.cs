@@ -18,7 +18,7 @@ internal sealed record Preamble(
     NodeId Receiver, string Proof, string Client, string Dialed, bool IsDetour, KeepRequest? Keep = null)
 {
     public const string Name = "TREFOIL.RELAY";
-    public const int MaxBytes = 384;
+    public const int MaxBytes = 512;
 
     /// <summary>The only reply after which the sender retries.</summary>
     public const string NotPrimary = "TRYAGAIN this node is not serving as the primary";
@@ -26,7 +26,7 @@ internal sealed record Preamble(
     /// <summary>The receiver is the primary that closed this client's last link, so the client is closed too.</summary>
     public const string Closed = "CLOSED the primary has closed this connection";
 
-    private const string NoProof = "-";
+    public const string NoProof = "-";
     private const string Detour = "DETOUR";
     private const string KeepWord = "KEEP";
 
@@ -37,10 +37,9 @@ internal sealed record Preamble(
     public static Preamble? Parse(ReadOnlySpan<byte> line)
     {
         var words = Encoding.Latin1.GetString(line.TrimEnd("\r\n"u8)).Split(' ');
-        var keep = words is [.., KeepWord, var token, var silent, var after]
-            ? KeepRequest.Parse(token, silent, after)
-            : null;
-        return words[..^(keep is null ? 0 : 4)]
+        var keepAt = Array.LastIndexOf(words, KeepWord);
+        var keep = keepAt < 0 ? null : KeepRequest.Parse(words.AsSpan(keepAt + 1));
+        return (keep is null ? words : words[..keepAt])
                 is [_, var id, var proof, var client, var dialed, .. ([] or [Detour]) and var rest]
             && NodeId.TryParse(id, out var receiver)
             && IPEndPoint.TryParse(client, out var from) && IPEndPoint.TryParse(dialed, out var to)
@@ -61,18 +60,21 @@ internal sealed record Preamble(
         : !guard.NeedsLogin && guard.Access.Users.Stored.Count == 0;
 }
 
-/// <summary>The part of a preamble that lets a connection outlive its primary.</summary>
-/// <param name="Token">Marks the checkpoints.</param>
-/// <param name="Silent">The number of commands at the start that rebuild a session, and get no reply.</param>
-/// <param name="After">An epoch whose primary ended the last link without a reason; 0 if there is none.</param>
-internal sealed record KeepRequest(byte[] Token, int Silent, ulong After)
+/// <summary>A primary's reply to a preamble that asks for checkpoints.</summary>
+/// <param name="Epoch">The primary's epoch; 0 if it was not asked for checkpoints, and so did not say.</param>
+/// <param name="Lsn">The link's records get receipts, and have a higher LSN; 0 if they get none.</param>
+internal readonly record struct Acceptance(ulong Epoch, ulong Lsn)
 {
-    public string Text => string.Create(CultureInfo.InvariantCulture, $"{Convert.ToHexString(Token)} {Silent} {After}");
+    public string Text => Lsn == 0
+        ? string.Create(CultureInfo.InvariantCulture, $"OK {Epoch}")
+        : string.Create(CultureInfo.InvariantCulture, $"OK {Epoch} {Lsn}");
 
-    public static KeepRequest? Parse(string token, string silent, string after) =>
-        token.Length == 2 * Checkpoint.TokenBytes && token.All(char.IsAsciiHexDigit)
-        && int.TryParse(silent, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-        && ulong.TryParse(after, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
-            ? new(Convert.FromHexString(token), count, epoch)
-            : null;
+    public static Acceptance Parse(string text)
+    {
+        var words = text.Split(' ');
+        return new(NumberAt(1), NumberAt(2));
+
+        ulong NumberAt(int index) =>
+            ulong.TryParse(words.ElementAtOrDefault(index), CultureInfo.InvariantCulture, out var number) ? number : 0;
+    }
 }

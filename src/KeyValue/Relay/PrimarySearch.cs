@@ -8,19 +8,12 @@ namespace Trefoil.KeyValue.Relay;
 /// <param name="Hop">The node at its other end.</param>
 /// <param name="Socket">It is positioned after the reply.</param>
 /// <param name="Acceptance">The reply to the preamble.</param>
-internal sealed record FoundPrimary(Hop Hop, IRelaySocket Socket, string Acceptance)
-{
-    /// <summary>The primary's epoch; 0 if it was not asked for checkpoints, and so did not say.</summary>
-    public ulong Epoch =>
-        Acceptance.Split(' ') is [_, var text] && ulong.TryParse(text, CultureInfo.InvariantCulture, out var epoch)
-            ? epoch
-            : 0;
-}
+internal sealed record FoundPrimary(Hop Hop, IRelaySocket Socket, string Acceptance);
 
 /// <summary>Waits for a primary for a new or moving connection. It sends no client bytes, so it can retry.</summary>
 /// <remarks><paramref name="closed"/> cancels the search and closes the socket that it found.</remarks>
 internal sealed class PrimarySearch(
-    PrimaryWatch watch, TimeProvider time, RelayDialer dialer, Func<Hop, Preamble> preambleFor, CancellationToken closed)
+    IPrimaryView watch, TimeProvider time, RelayDialer dialer, Func<Hop, Preamble> preambleFor, CancellationToken closed)
 {
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(300);
 
@@ -28,6 +21,7 @@ internal sealed class PrimarySearch(
     private static readonly TimeSpan ShortPatience = TimeSpan.FromSeconds(2);
 
     private readonly RelayPaths _paths = watch.Paths;
+    private readonly TaskCompletionSource _turn = new();
     private long _began = time.GetTimestamp(); // moves on while a live node has the connection
     private string? _failure;
 
@@ -46,10 +40,31 @@ internal sealed class PrimarySearch(
     private bool HasEnded => Found is not null || Refusal is not null;
 
     /// <summary>Ends with a connection, a refusal, or neither if this node may now serve the client itself.</summary>
-    public async Task RunAsync()
+    /// <remarks><paramref name="isUrgent"/> is false for a client that waits for no reply.</remarks>
+    public async Task RunAsync(bool isUrgent = true)
     {
-        await Task.Yield(); // off the I/O thread
-        for (var turn = _paths.Turn; watch.Changed is var changed && watch.IsStandalone && !watch.IsServing; turn++)
+        var searches = watch.Searches;
+        searches.Join(_turn, isUrgent);
+        await _turn.Task;
+        try
+        {
+            await Task.Yield(); // off the I/O thread, and off the search that has made room
+            _began = Math.Max(_began, searches.FoundAt);
+            await SearchAsync();
+            searches.FoundAt = Found is null ? searches.FoundAt : time.GetTimestamp();
+        }
+        finally
+        {
+            searches.Leave();
+        }
+    }
+
+    /// <summary>The client of a search that was not urgent has sent a command.</summary>
+    public void Hurry() => watch.Searches.Hurry(_turn);
+
+    private async Task SearchAsync()
+    {
+        for (var turn = _paths.Turn; watch.Changed is var changed && watch.MustRelay; turn++)
         {
             await TryDirectAsync();
             if (!HasEnded && !IsForNode && _paths.Detour(turn) is { } detour)

@@ -9,10 +9,13 @@ namespace Trefoil.KeyValue.Relay;
 /// Tracks where ordinary connections belong, and moves or closes those routed elsewhere. Thread-safe.
 /// </summary>
 internal sealed class PrimaryWatch(
-    IClusterSource cluster, Func<ClusterView> currentView, ServingGate gate, ClientRegistry clients, TimeProvider time)
+    ShardMember member, IClusterSource cluster, ServingGate gate, ClientRegistry clients, TimeProvider time) : IPrimaryView
 {
     /// <summary>How long a connection that must close may wait for its pending replies.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+
+    /// <summary>Each relayed connection is refreshed once in so many ticks, and sooner when a replica has joined.</summary>
+    private const int RefreshTicks = 100, HurriedRefreshTicks = 5;
 
     /// <summary>A primary without a lease for this long may have been replaced without knowing it.</summary>
     private static readonly TimeSpan CutOffAfter = TimeSpan.FromSeconds(5);
@@ -24,18 +27,23 @@ internal sealed class PrimaryWatch(
     private (ClusterView? View, int Term, bool IsCutOff) _seen;
     private long _changedAt;
     private long? _shutAt;
+    private Audience _audience;
+    private int _hurriedTicks;
+    private long _ticks;
 
     /// <summary>This node will found or join a cluster, which is assumed to be standalone until known.</summary>
     public bool ExpectsStandalone { get; set; }
 
-    public RelayPaths Paths { get; } = new(cluster, currentView);
+    public RelayPaths Paths { get; } = new(() => cluster.Self, () => member.View.Topology, cluster.HealthOf);
+
+    public SearchQueue Searches { get; } = new();
 
     public NodeId Self => cluster.Self;
 
-    public ClusterView View => currentView();
+    public ClusterView View => member.View;
 
     /// <summary>Whether the shard's last election was planned.</summary>
-    public required Func<bool> WasHandedOver { get; init; }
+    public bool WasHandedOver => member.WasHandedOver;
 
     /// <summary>False for a server without a listener, which relays nothing.</summary>
     public bool HasPort { get; set; }
@@ -52,6 +60,11 @@ internal sealed class PrimaryWatch(
 
     /// <summary>This node is the primary of a standalone cluster, and runs commands.</summary>
     public bool IsServing => gate.MayRun && Paths.Primary?.Id == cluster.Self;
+
+    public bool MustRelay => IsStandalone && !IsServing;
+
+    /// <summary>Whether all nodes can resume commands that are in flight, blocked, or behind a watch.</summary>
+    public bool ResumesCommands => View.Supports(FeatureLevel.Receipts);
 
     /// <summary>Signals when to check again. Read it before checking. All waiters share one timer.</summary>
     /// <remarks>A closed gate also signals every topology change.</remarks>
@@ -88,6 +101,13 @@ internal sealed class PrimaryWatch(
             var hearsOfSuccessor = !view.Topology.IsRemoved() && !(_isCutOff && view.Owns(0));
             return view.IsStandalone && view.Supports(FeatureLevel.KeptConnections) && hearsOfSuccessor;
         }
+    }
+
+    /// <summary>On the serving primary, for a connection that arrives in this term of the gate.</summary>
+    public Arrival.Terms TermsFor(int term, bool isRelayed)
+    {
+        var keepsRecords = View.Topology.ShardOf(Self) is { Mode: not ReplicationMode.Asynchronous };
+        return new(term, gate.Epoch, WritesReceipts: member.HasHeirs && keepsRecords, member.LossyEpoch, isRelayed);
     }
 
     /// <summary>Before a former primary stops: waits briefly until the relays have taken their clients back.</summary>
@@ -128,6 +148,32 @@ internal sealed class PrimaryWatch(
             }
 
             _changedAt = isLast ? 0 : _changedAt;
+        }
+
+        if (member.HasHeirs && IsServing)
+        {
+            RefreshRelays();
+        }
+    }
+
+    /// <summary>A quiet link's LSN would fall behind what the replicas remember, and its next command be in doubt.</summary>
+    private void RefreshRelays()
+    {
+        if (member.Audience is var audience && audience != _audience)
+        {
+            (_audience, _hurriedTicks) = (audience, HurriedRefreshTicks);
+        }
+
+        var period = _hurriedTicks > 0 ? HurriedRefreshTicks : RefreshTicks;
+        _hurriedTicks = Math.Max(0, _hurriedTicks - 1);
+        _ticks++;
+        foreach (var client in clients.All)
+        {
+            if (client.Id % period == _ticks % period && client.Journal?.Lsn < member.Store.ReleasedLsn)
+            {
+                client.Route.HasNews = true;
+                client.Wake();
+            }
         }
     }
 }

@@ -25,30 +25,42 @@ internal abstract record LinkEnd
     /// <summary>An outcome is unknown, or state would be lost. Closing is always safe.</summary>
     public sealed record Close : LinkEnd;
 
-    /// <summary>The next primary rebuilds the session. One of epoch <paramref name="After"/> or less must refuse.</summary>
-    public sealed record Keep(Replay Session, ulong After) : LinkEnd;
-
-    /// <summary>The next primary rebuilds the session, and then runs the unanswered input.</summary>
-    public sealed record Resend(Replay Input) : LinkEnd;
+    /// <summary>The next primary gets this request, and then this input: the session and what is unanswered.</summary>
+    /// <param name="From">The state in which the link ended.</param>
+    /// <param name="Keep">For the preamble.</param>
+    /// <param name="Input">It comes before anything that the client sends later.</param>
+    public sealed record Move(LinkState From, KeepRequest Keep, byte[] Input) : LinkEnd
+    {
+        /// <summary>A client whose input has ended may be gone, and must not begin to wait for an element again.</summary>
+        public bool IsAllowed(bool hasInputEnded) => !hasInputEnded || From == LinkState.HandedBack;
+    }
 }
 
-/// <summary>Follows the bytes of one link, and decides at its end whether the client is kept, replayed or closed.</summary>
+/// <summary>Follows the bytes of one link, and decides at its end whether the client moves or is closed.</summary>
 /// <remarks>Pure, and not thread-safe.</remarks>
 /// <param name="keep">What the primary was asked for; null if it sends no checkpoints.</param>
-/// <param name="epoch">The primary's epoch.</param>
-internal sealed class RelayLedger(KeepRequest? keep, ulong epoch)
+/// <param name="accepted">The primary's answer.</param>
+/// <param name="time">Dates the checkpoints of blocked commands.</param>
+internal sealed class RelayLedger(KeepRequest? keep, Acceptance accepted, TimeProvider time)
 {
-    private readonly CheckpointReader? _checkpoints = keep is null ? null : new(keep.Token, keep.Silent);
+    private readonly CheckpointReader? _checkpoints =
+        keep is null ? null : new(keep.Token, keep.Silent, isLong: keep.Once is not null);
+
     private readonly SentInput _sent = new();
+    private long? _blockedAt = keep?.BlockedAt;
 
     public LinkState State => _checkpoints switch
     {
         null => LinkState.Untracked,
         { Last.Kind: CheckpointKind.Final } => LinkState.HandedBack,
         { Last.Kind: CheckpointKind.Pinned } => LinkState.Pinned,
-        { Last: { } last } when last.Answered == _sent.Length => LinkState.Idle,
+        { Last: { Kind: CheckpointKind.Movable } last } when last.Answered == _sent.Length && !IsStillResuming =>
+            LinkState.Idle,
         _ => LinkState.InFlight,
     };
+
+    /// <summary>The primary has not said yet what became of the input of the link before.</summary>
+    private bool IsStillResuming => keep!.Resumes && _checkpoints!.Count == 0;
 
     /// <summary>Records input before it is sent. The array must not change afterwards.</summary>
     public void Sending(byte[] input)
@@ -68,20 +80,60 @@ internal sealed class RelayLedger(KeepRequest? keep, ulong epoch)
             return bytes.ToArray();
         }
 
-        var replies = bytes.IsEmpty ? _checkpoints.Finish() : _checkpoints.Take(bytes);
-        _sent.DropBefore(_checkpoints.Answered);
+        if (bytes.IsEmpty)
+        {
+            // If another primary may continue the reply, the client must not get what could be part of a token.
+            return Resuming() is null ? _checkpoints.Finish() : [];
+        }
+
+        var count = _checkpoints.Count;
+        var replies = _checkpoints.Take(bytes);
+        if (_checkpoints.Count > count)
+        {
+            var waitedMs = _checkpoints.Newest.WaitedMs;
+            _blockedAt = waitedMs == 0 ? null : time.GetTimestamp() - (waitedMs * (time.TimestampFrequency / 1000));
+            _sent.DropBefore(_checkpoints.Newest.Answered);
+        }
+
         return replies;
     }
 
     /// <summary>Decides after the last bytes. <paramref name="wasStopped"/> says that this node ended the link.</summary>
-    public LinkEnd Decide(bool wasStopped) => State switch
+    public LinkEnd Decide(bool wasStopped)
     {
         // A crash and CLIENT KILL look the same from here. Only after a crash does the next primary have a later epoch.
-        LinkState.Idle => new LinkEnd.Keep(SessionAnd([]), After: wasStopped ? 0 : epoch),
-        LinkState.HandedBack when _sent.From(_checkpoints!.Answered) is { } unanswered =>
-            new LinkEnd.Resend(SessionAnd(unanswered)),
-        _ => new LinkEnd.Close(),
-    };
+        var next = State switch
+        {
+            LinkState.Idle => Fresh(after: wasStopped ? 0 : accepted.Epoch),
+            LinkState.HandedBack => Fresh(after: 0),
+            LinkState.InFlight => Resuming(),
+            _ => null,
+        };
+        return next is not null && _sent.From(_checkpoints!.Newest.Answered) is { } unanswered
+            ? new LinkEnd.Move(State, next with { BlockedAt = _blockedAt }, [.. _checkpoints.Script, .. unanswered])
+            : new LinkEnd.Close();
+    }
 
-    private Replay SessionAnd(byte[] input) => new([.. _checkpoints!.Script, .. input], _checkpoints.Last!.Value.Silent);
+    private KeepRequest Fresh(ulong after) =>
+        KeepRequest.New(hasReceipts: keep!.Once is not null, _checkpoints!.Newest.Silent, after);
+
+    /// <summary>Asks a later primary for the connection's receipts; null if they cannot tell what has run.</summary>
+    private KeepRequest? Resuming()
+    {
+        var (checkpoints, newest) = (_checkpoints!, _checkpoints!.Newest);
+        if (keep!.Once is not { } start || newest.Kind == CheckpointKind.Pinned)
+        {
+            return null;
+        }
+
+        var hasCheckpoint = checkpoints.Count > 0;
+        var lsn = hasCheckpoint ? checkpoints.Lsn : keep.Resumes ? start.Lsn : Math.Max(accepted.Lsn, checkpoints.Lsn);
+        var isCovered = lsn > 0 && accepted.Lsn > 0;
+        var progress = new Progress(
+            Origin: start.Origin + newest.Answered - checkpoints.Script.Length,
+            Replied: hasCheckpoint ? start.Delivered + checkpoints.Replied : start.Replied,
+            Delivered: start.Delivered + checkpoints.Delivered, lsn,
+            Doubtful: Math.Max(start.Doubtful, start.Origin + _sent.Length));
+        return isCovered ? new KeepRequest(keep.Token, newest.Silent, accepted.Epoch) { Once = progress } : null;
+    }
 }

@@ -3,6 +3,16 @@ using System.Net.Sockets;
 
 namespace Trefoil.KeyValue.Relay;
 
+/// <summary>The client's side of a <see cref="RelayLink"/>. Any thread.</summary>
+internal interface IRelayedClient
+{
+    /// <summary>The number of reply bytes that are not sent yet.</summary>
+    long Pending { get; }
+
+    /// <summary>Queues replies. Sending them is reported to <see cref="RelayLink.Sent"/>.</summary>
+    void Post(byte[] replies);
+}
+
 /// <summary>Relays one client's bytes to the primary and back without parsing them.</summary>
 /// <remarks>The client's event loop sends one chunk at a time and waits while the socket is full. A task receives into
 /// the client's inbox and waits while <see cref="WindowBytes"/> are unsent. So backpressure works as in TCP. With epoll
@@ -16,7 +26,7 @@ internal sealed class RelayLink
     /// <summary>The buffer size of an idle connection.</summary>
     private const int SmallBytes = 4096;
 
-    private readonly Connection _client;
+    private readonly IRelayedClient _client;
     private readonly IRelaySocket _socket;
     private readonly CancellationTokenSource _closed;
     private readonly Lock _ledgerLock = new();
@@ -29,12 +39,13 @@ internal sealed class RelayLink
     /// <remarks>
     /// With <paramref name="keep"/> it follows the primary's checkpoints, so that the client can move.
     /// </remarks>
-    public RelayLink(Connection client, FoundPrimary primary, CancellationTokenSource closed, KeepRequest? keep)
+    public RelayLink(
+        IRelayedClient client, FoundPrimary primary, CancellationTokenSource closed, KeepRequest? keep, TimeProvider time)
     {
         _client = client;
         _socket = primary.Socket;
         _closed = closed;
-        _ledger = new RelayLedger(keep, primary.Epoch);
+        _ledger = new RelayLedger(keep, Acceptance.Parse(primary.Acceptance), time);
         _unsent = (int)client.Pending;
         Hop = primary.Hop;
     }
@@ -50,11 +61,7 @@ internal sealed class RelayLink
     /// <summary>Ends the link. Any thread.</summary>
     public void Stop() => _closed.Cancel();
 
-    public void Start()
-    {
-        Ended = ReceiveAsync();
-        Ended.GetAwaiter().UnsafeOnCompleted(_client.Wake);
-    }
+    public void Start() => Ended = ReceiveAsync();
 
     /// <summary>Copies the bytes before returning. Drops them on failure, which the receive task reports.</summary>
     public Task SendAsync(ReadOnlySpan<byte> bytes)

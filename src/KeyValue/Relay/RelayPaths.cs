@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Relay;
 internal sealed record Hop(NodeRecord Node, bool IsDetour);
 
 /// <summary>The paths from this node to the primary, given broken links and a hung disk. Thread-safe.</summary>
-internal sealed class RelayPaths(IClusterSource cluster, Func<ClusterView> view)
+internal sealed class RelayPaths(Func<NodeId> self, Func<Topology> current, Func<NodeId, NodeHealth> healthOf)
 {
     /// <summary>Whether this node's disk hangs. It then cannot store a new topology, and keeps an old one.</summary>
     public Func<bool> DiskHangs { get; set; } = static () => false;
@@ -24,7 +24,8 @@ internal sealed class RelayPaths(IClusterSource cluster, Func<ClusterView> view)
     {
         get
         {
-            if (view() is not { IsStandalone: true, Topology: var topology } || topology.OwnerOf(0) is not { } owner)
+            var topology = current();
+            if (!topology.IsStandalone() || topology.OwnerOf(0) is not { } owner)
             {
                 return null;
             }
@@ -36,7 +37,7 @@ internal sealed class RelayPaths(IClusterSource cluster, Func<ClusterView> view)
 
     /// <summary>Null if no other node is known as the primary, or the link to it is broken.</summary>
     public Hop? Direct =>
-        Primary is { } primary && primary.Id != cluster.Self && !IsCutOff(primary) ? new(primary, IsDetour: false) : null;
+        Primary is { } primary && primary.Id != self() && !IsCutOff(primary) ? new(primary, IsDetour: false) : null;
 
     /// <summary>The primary, if the link to it is broken.</summary>
     public NodeRecord? CutOffPrimary => Primary is { } primary && IsCutOff(primary) ? primary : null;
@@ -48,7 +49,7 @@ internal sealed class RelayPaths(IClusterSource cluster, Func<ClusterView> view)
     {
         get
         {
-            var nodes = view().Topology.Machines;
+            var nodes = current().Machines;
             var cutOff = nodes.Count(IsCutOff);
             return cutOff > 0 && cutOff >= nodes.Count(node => !IsCutOff(node) && !IsDead(node.Id));
         }
@@ -67,13 +68,13 @@ internal sealed class RelayPaths(IClusterSource cluster, Func<ClusterView> view)
     /// <summary>Picks an intermediate node round-robin; null if none is needed, allowed or reachable.</summary>
     public Hop? Detour(uint turn)
     {
-        var topology = view().Topology;
+        var topology = current();
         if (!NeedsDetour || FeatureLevel.Of(topology) < FeatureLevel.RelayDetours)
         {
             return null;
         }
 
-        var thirds = topology.Machines.Where(node => node.Id != cluster.Self && !topology.Owns(node.Id, 0))
+        var thirds = topology.Machines.Where(node => node.Id != self() && !topology.Owns(node.Id, 0))
             .Select(node => new Hop(node, IsDetour: true)).Where(hop => !IsBroken(hop)).ToList();
         return thirds.Count == 0 ? null : thirds[(int)(turn % thirds.Count)];
     }
@@ -81,29 +82,29 @@ internal sealed class RelayPaths(IClusterSource cluster, Func<ClusterView> view)
     /// <summary>Whether connections over a hop must close. An intermediate node closes them on failover.</summary>
     public bool IsBroken(Hop hop)
     {
-        var isGone = hop.IsDetour ? IsDead(hop.Node.Id) || view().Topology.IsRemoved() : IsLost(hop.Node);
+        var isGone = hop.IsDetour ? IsDead(hop.Node.Id) || current().IsRemoved() : IsLost(hop.Node);
         return isGone || IsCutOff(hop.Node);
     }
 
     /// <summary>Whether a replaced primary is in sync with its successor, and so will end its links itself.</summary>
     public bool IsHandingOver(Hop hop)
     {
-        var (topology, id) = (view().Topology, hop.Node.Id);
+        var (topology, id) = (current(), hop.Node.Id);
         var isInSyncReplica = !topology.Owns(id, 0) && topology.ShardOf(id)?.ReplicaSet.Contains(id) == true;
         return isInSyncReplica && !hop.IsDetour && !IsCutOff(hop.Node);
     }
 
-    public bool IsAlive(NodeRecord node) => cluster.HealthOf(node.Id).State == NodeLiveness.Alive;
+    public bool IsAlive(NodeRecord node) => healthOf(node.Id).State == NodeLiveness.Alive;
 
-    public bool IsDead(NodeId node) => cluster.HealthOf(node).State == NodeLiveness.Dead;
+    public bool IsDead(NodeId node) => healthOf(node).State == NodeLiveness.Dead;
 
     /// <summary>Whether this primary was replaced or is dead, or this node was removed.</summary>
     private bool IsLost(NodeRecord primary)
     {
-        var topology = view().Topology;
+        var topology = current();
         var wasReplaced = topology.OwnerOf(0)?.Id != primary.Id;
-        return wasReplaced || topology.IsRemoved() || (primary.Id != cluster.Self && IsDead(primary.Id));
+        return wasReplaced || topology.IsRemoved() || (primary.Id != self() && IsDead(primary.Id));
     }
 
-    private bool IsCutOff(NodeRecord node) => cluster.HealthOf(node.Id).IsCutOff;
+    private bool IsCutOff(NodeRecord node) => healthOf(node.Id).IsCutOff;
 }

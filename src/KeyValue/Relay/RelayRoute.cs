@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Relay;
 #pragma warning disable CA1001 // A token source without a timer holds nothing, and other threads may still cancel it.
 internal sealed class RelayRoute(
     Connection client, Guard guard, PrimaryWatch watch, ServingGate gate, RelayDialer dialer, TimeProvider time)
-    : ConnectionRoute
+    : ConnectionRoute, IRelayedClient
 #pragma warning restore CA1001
 {
     /// <summary>How long a preamble waits on a node that may be about to learn that it is the primary.</summary>
@@ -18,7 +18,7 @@ internal sealed class RelayRoute(
     private CancellationTokenSource? _closed;
     private PrimarySearch? _search;
     private volatile RelayLink? _link;
-    private CheckpointWriter? _checkpoints;
+    private Task? _idleSearch; // runs while the client waits for no reply
     private KeepRequest? _keep;
     private bool _isReleased;
     private long? _preambleAt;
@@ -27,7 +27,11 @@ internal sealed class RelayRoute(
     private int _term;
 
     /// <summary>Whether the route must run when woken, even without new input.</summary>
-    public bool WantsTurn => _spare?.IsLate ?? _link?.Ended.IsCompleted ?? (!_isReleased && IsMisplaced);
+    public bool WantsTurn =>
+        _spare?.IsLate ?? _idleSearch?.IsCompleted ?? _link?.Ended.IsCompleted ?? (!_isReleased && IsMisplaced);
+
+    /// <summary>Null unless the commands run here, and the connection was relayed or has moved.</summary>
+    public Arrival? Arrival { get; private set; }
 
     /// <summary>Input from before the last move; null once it is used up.</summary>
     public Backlog? Backlog { get; set; }
@@ -37,6 +41,8 @@ internal sealed class RelayRoute(
 
     /// <summary>What <see cref="LoopState.Deferred"/> waits for.</summary>
     public Task Work { get; private set; } = Task.CompletedTask;
+
+    long IRelayedClient.Pending => client.Pending;
 
     /// <summary>This node is the third node of another node's detour.</summary>
     private bool IsDetour => _detourBytes > 0;
@@ -53,13 +59,11 @@ internal sealed class RelayRoute(
     public LoopState? Run(byte[] buffer, ref int start, int end) => State switch
     {
         RouteState.New => Open(buffer, ref start, end),
+        RouteState.Waiting when _idleSearch is { IsCompleted: false } search => AwaitSearch(search, start < end),
         RouteState.Waiting => EndSearch(buffer, ref start, end),
         RouteState.Outgoing => Forward(_link!, buffer, ref start, end),
-        _ => (_isReleased || IsMisplaced) && client.Running is null ? Leave(ref start, end) : null,
+        _ => _isReleased || IsMisplaced || client.Interrupted is not null ? Leave(ref start, end) : null,
     };
-
-    /// <summary>Reports input that has run here, and whether all of it has its replies.</summary>
-    public void Ran(int bytes, bool isAnswered) => _checkpoints?.Ran(bytes, isAnswered);
 
     /// <summary>Marks the end of input. True if replies may still come, so the connection must stay open.</summary>
     public bool OutlivesInput()
@@ -68,6 +72,14 @@ internal sealed class RelayRoute(
         _link?.EndInput();
         return _link is not null;
     }
+
+    public override bool WriteNews()
+    {
+        HasNews = false;
+        return !_isReleased && Arrival?.Refresh() == true;
+    }
+
+    void IRelayedClient.Post(byte[] replies) => client.Post(replies);
 
     public override void Sent(int bytes) => _link?.Sent(bytes);
 
@@ -118,7 +130,7 @@ internal sealed class RelayRoute(
             return;
         }
 
-        client.Blocked?.Abandon();
+        client.Blocked?.Interrupt();
         client.Wake();
     }
 
@@ -167,18 +179,24 @@ internal sealed class RelayRoute(
     /// <summary>This node no longer serves the connection. What it has not consumed has not run.</summary>
     private LoopState? Leave(ref int start, int end)
     {
+        if (client.Running is not null)
+        {
+            // A transaction that has begun here ends here, unless its relay may have asked another primary about it.
+            return client.Journal is null ? null : LoopState.Abort;
+        }
+
         if (!_isReleased)
         {
-            var session = watch.KeepsConnections ? Session.Of(client, guard) : null;
+            var session = watch.KeepsConnections ? Session.Of(client, guard, watch.ResumesCommands) : null;
             var departure = new Departure(
-                State, MayKeep: session is not null, watch.WasHandedOver(), HasCheckpoints: _checkpoints is not null);
+                State, MayKeep: session is not null && Arrival is not { MayLeave: false }, watch.WasHandedOver,
+                HasCheckpoints: Arrival is { HasCheckpoints: true });
             switch (departure.Kind)
             {
                 case DepartureKind.Move:
-                    var script = session!.Value.ToReplay(client.Transaction);
-                    return Move(script with { Silent = script.Silent + client.SilentCommands }, after: 0);
+                    return MoveOwn(session!.Value);
                 case DepartureKind.HandBack:
-                    _checkpoints!.Release(session!.Value);
+                    Arrival!.Release(session!.Value);
                     _isReleased = true;
                     break;
                 default:
@@ -191,18 +209,38 @@ internal sealed class RelayRoute(
         return LoopState.Hungry;
     }
 
-    /// <summary>Begins again as a new connection whose first input is the replay.</summary>
-    private LoopState? Move(Replay replay, ulong after)
+    /// <summary>Moves a client whose commands ran on this node.</summary>
+    private LoopState? MoveOwn(Session session)
     {
-        (_link, _closed) = (null, null);
-        client.Reset(authenticated: !guard.NeedsLogin);
-        Backlog = new([.. replay.Input, .. Backlog is null ? [] : Backlog.Rest]);
-        _keep = new(Checkpoint.NewToken(), replay.Silent, after);
-        Moves++;
-        return Place();
+        var interrupted = client.Interrupted;
+        var script = session.ToReplay(client.Transaction, interrupted?.Command);
+        var keep = KeepRequest.New(watch.ResumesCommands, script.Silent + client.SilentCommands) with
+        {
+            BlockedAt = time.GetTimestamp() - (long?)(interrupted?.Waited.TotalSeconds * time.TimestampFrequency),
+        };
+        if (Arrival is { DoubtfulBytes: > 0 and var doubtful })
+        {
+            var progress = new Progress(0, 0, 0, client.Context.Store.ReleasedLsn, script.Input.Length + doubtful);
+            keep = keep with { After = gate.Epoch, Once = progress };
+        }
+
+        client.Sent(0); // A command that blocked has left no reply, so nothing depends on its term.
+        return Move(keep, script.Input, isIdle: false);
     }
 
-    private LoopState? Place()
+    /// <summary>Begins again as a new connection with this first input.</summary>
+    private LoopState? Move(KeepRequest keep, byte[] input, bool isIdle)
+    {
+        (_link, _closed, Arrival, client.Interrupted) = (null, null, null, null);
+        (client.Repetition, client.Waited) = (Repetition.None, default);
+        client.Reset(authenticated: !guard.NeedsLogin);
+        Backlog = new([.. input, .. Backlog is null ? [] : Backlog.Rest]);
+        _keep = keep;
+        Moves++;
+        return Place(isIdle);
+    }
+
+    private LoopState? Place(bool isIdle = false)
     {
         _term = gate.Term; // before the gate is asked
         if (!watch.IsStandalone && Moves > 0)
@@ -210,34 +248,58 @@ internal sealed class RelayRoute(
             return LoopState.Closing;
         }
 
-        if (!watch.IsStandalone || watch.IsServing)
+        if (!watch.MustRelay)
         {
             State = watch.IsStandalone ? RouteState.Direct : RouteState.Cluster;
-            client.SilentCommands = _keep?.Silent ?? 0;
-            return null;
+            return Moves == 0 || TryArrive(_keep!.Now(time), isRelayed: false) ? null : LoopState.Closing;
         }
 
-        _keep ??= watch.KeepsConnections ? new(Checkpoint.NewToken(), Silent: 0, After: 0) : null;
-        return Search();
+        _keep ??= watch.KeepsConnections ? KeepRequest.New(watch.ResumesCommands) : null;
+        return Search(isIdle);
     }
 
-    private LoopState Search()
+    private bool TryArrive(KeepRequest keep, bool isRelayed)
+    {
+        Arrival = Arrival.Admit(client, guard, keep, watch.TermsFor(_term, isRelayed));
+        return Arrival is not null;
+    }
+
+    private LoopState Search(bool isIdle = false)
     {
         _closed ??= new();
         _search = new PrimarySearch(watch, time, dialer, PreambleFor, _closed.Token) { IsForNode = IsDetour };
         State = RouteState.Waiting;
-        return Wait(_search.RunAsync());
+        if (!isIdle)
+        {
+            return Wait(_search.RunAsync());
+        }
+
+        _idleSearch = _search.RunAsync(isUrgent: false);
+        _idleSearch.GetAwaiter().UnsafeOnCompleted(client.Wake);
+        return LoopState.Hungry;
+    }
+
+    private LoopState AwaitSearch(Task search, bool hasInput)
+    {
+        if (!hasInput)
+        {
+            return LoopState.Hungry;
+        }
+
+        _search!.Hurry();
+        return Wait(search);
     }
 
     private Preamble PreambleFor(Hop hop) =>
-        Preamble.For(guard.Access, hop, client.Address, client.LocalAddress) with { Keep = _keep };
+        Preamble.For(guard.Access, hop, client.Address, client.LocalAddress) with { Keep = _keep?.Now(time) };
 
     private LoopState? EndSearch(byte[] buffer, ref int start, int end)
     {
+        _idleSearch = null;
         if (_search!.Refusal is { } refusal)
         {
-            // A client that has moved may have asked nothing.
-            var isSilent = Moves > 0 && (refusal == Preamble.Closed || start == end);
+            // A client that has moved may have asked nothing, and an error must not deny a command that may have run.
+            var isSilent = Moves > 0 && (refusal == Preamble.Closed || start == end || _keep!.Resumes);
             start = end;
             return isSilent ? LoopState.Closing : Refuse(refusal);
         }
@@ -260,8 +322,9 @@ internal sealed class RelayRoute(
         client.Authenticated = false;
 
         // On a detour the first relay reads the checkpoints.
-        var link = new RelayLink(client, primary, _closed!, IsDetour ? null : _keep);
+        var link = new RelayLink(this, primary, _closed!, IsDetour ? null : _keep, time);
         link.Start();
+        link.Ended.GetAwaiter().UnsafeOnCompleted(client.Wake);
         (_link, _search) = (link, null);
         State = RouteState.Outgoing;
         return Forward(link, buffer, ref start, end);
@@ -274,7 +337,7 @@ internal sealed class RelayRoute(
         client.TakeMail();
         if (hasEnded)
         {
-            return EndLink(link);
+            return EndLink(link, hasInput: start < end);
         }
 
         if (Backlog is { } backlog && Send(link, backlog.Bytes, ref backlog.Start, backlog.Bytes.Length) is { } wait)
@@ -296,19 +359,16 @@ internal sealed class RelayRoute(
         return _inputEnded ? Wait(link.Ended) : LoopState.Hungry;
     }
 
-    private LoopState? EndLink(RelayLink link)
+    private LoopState? EndLink(RelayLink link, bool hasInput)
     {
         if (client.IsClosing || !watch.KeepsConnections)
         {
             return LoopState.Closing;
         }
 
-        return link.Decide() switch
-        {
-            LinkEnd.Keep keep => Move(keep.Session, keep.After),
-            LinkEnd.Resend resend => Move(resend.Input, after: 0),
-            _ => LoopState.Closing,
-        };
+        return link.Decide() is LinkEnd.Move move && move.IsAllowed(_inputEnded)
+            ? Move(move.Keep, move.Input, isIdle: move.From == LinkState.Idle && !hasInput && Backlog is null)
+            : LoopState.Closing;
     }
 
     /// <summary>Null once everything is sent.</summary>
@@ -378,19 +438,13 @@ internal sealed class RelayRoute(
     /// <summary>Accepts a relayed client on the serving primary.</summary>
     private LoopState? Serve(KeepRequest? keep)
     {
-        if (keep is not null)
+        if (keep is not null && !TryArrive(keep, isRelayed: true))
         {
-            var wasClosedInThisEpoch = keep.After > 0 && keep.After >= gate.Epoch;
-            if (wasClosedInThisEpoch)
-            {
-                return Refuse(Preamble.Closed);
-            }
-
-            _checkpoints = new(client, guard, keep.Token);
-            client.SilentCommands = keep.Silent;
+            return Refuse(Preamble.Closed);
         }
 
-        client.Output.Simple(keep is null ? "OK" : $"OK {gate.Epoch}");
+        client.Output.Simple(Arrival is null ? "OK" : new Acceptance(gate.Epoch, Arrival.Lsn).Text);
+        Arrival?.Accepted();
         State = RouteState.Incoming;
         return null;
     }

@@ -44,19 +44,31 @@ internal sealed class ScriptCache
         Convert.TryToHexStringLower(hash, into, out _);
     }
 
-    public CachedScript? Find(ReadOnlySpan<byte> sha)
+    /// <summary>Also compiles a script that an earlier primary had. Null, with nothing written, if it is unknown.</summary>
+    public CachedScript? Find(CommandContext context, ScriptHost host, ReadOnlySpan<byte> sha)
     {
         Span<byte> lower = stackalloc byte[ShaLength];
-        return sha.Length == ShaLength && System.Text.Ascii.ToLower(sha, lower, out var length) == default
-            && _bySha.TryGetValue(lower[..length], out var script) ? script : null;
+        if (sha.Length != ShaLength || System.Text.Ascii.ToLower(sha, lower, out _) != default)
+        {
+            return null;
+        }
+
+        if (!_bySha.TryGetValue(lower, out var script) && host.Shared.Find(lower) is { } noted)
+        {
+            var mark = context.Reply.Length;
+            script = Add(context, host, noted.Source, noted.IsLoaded);
+            context.Reply.Truncate(mark);
+        }
+
+        return script;
     }
 
-    /// <summary>The script in an argument, compiled if it is new; null with the error written.</summary>
-    public CachedScript? Add(CommandContext context, ScriptHost host, int index, bool isPermanent)
+    /// <summary>The script with this source, compiled if it is new; null with the error written.</summary>
+    public CachedScript? Add(CommandContext context, ScriptHost host, ReadOnlySpan<byte> source, bool isPermanent)
     {
-        if (!_bySource.TryGetValue(context[index], out var script)
+        if (!_bySource.TryGetValue(source, out var script)
             && (Engine ??= ScriptEngine.TryCreate(context, host, isForFunctions: false)) is { } engine
-            && (script = Compile(context, engine, context[index], host.MemoryLimit)) is not null)
+            && (script = Compile(context, engine, source, host.MemoryLimit)) is not null)
         {
             _bySha.Dictionary[script.Sha] = _bySource.Dictionary[script.Source] = script;
             SourceBytes += script.Source.Length;

@@ -26,7 +26,7 @@ internal sealed class ScriptCommands(BusyScripts busy, ScriptHost scripts)
     private void Eval(CommandContext context)
     {
         if (ScriptRun.TryCountKeys(context, out var keys)
-            && scripts.Cache.Add(context, scripts, 1, isPermanent: false) is { } script)
+            && scripts.Cache.Add(context, scripts, context[1], isPermanent: false) is { } script)
         {
             Run(context, script, keys);
         }
@@ -40,7 +40,7 @@ internal sealed class ScriptCommands(BusyScripts busy, ScriptHost scripts)
             return;
         }
 
-        if (scripts.Cache.Find(context[1]) is { } script)
+        if (scripts.Cache.Find(context, scripts, context[1]) is { } script)
         {
             Run(context, script, keys);
         }
@@ -54,14 +54,22 @@ internal sealed class ScriptCommands(BusyScripts busy, ScriptHost scripts)
     {
         var cache = scripts.Cache;
         cache.Touch(script);
+        scripts.Shared.Share(context.Client, script);
         cache.Engine!.Run(context, script.Function, script.Flags, keys);
     }
 
     private void Load(CommandContext context)
     {
         using var hold = context.Store.Locks.Enter();
-        if (scripts.Cache.Add(context, scripts, 2, isPermanent: true) is { } script)
+        if (context.Client.Route.IsAtPrimary && context.Member.HasHeirs && context.IsAlone())
         {
+            // A script that is loaded during a hand-over would stay behind.
+            context.Parked = context.Member.Gate.Obstacle(context.Client.Parking, context.Member.Time, out _);
+        }
+
+        if (context.Parked is null && scripts.Cache.Add(context, scripts, context[2], isPermanent: true) is { } script)
+        {
+            scripts.Shared.Share(context.Client, script);
             context.Reply.Bulk(script.Sha);
         }
     }
@@ -72,14 +80,14 @@ internal sealed class ScriptCommands(BusyScripts busy, ScriptHost scripts)
         context.Reply.Array(context.Count - 2);
         for (var i = 2; i < context.Count; i++)
         {
-            context.Reply.Integer(scripts.Cache.Find(context[i]) is null ? 0 : 1);
+            context.Reply.Integer(scripts.Cache.Find(context, scripts, context[i]) is null ? 0 : 1);
         }
     }
 
     private void Show(CommandContext context)
     {
         using var hold = context.Store.Locks.Enter();
-        if (scripts.Cache.Find(context[2]) is { } script)
+        if (scripts.Cache.Find(context, scripts, context[2]) is { } script)
         {
             context.Reply.Bulk(script.Source);
         }
@@ -95,6 +103,7 @@ internal sealed class ScriptCommands(BusyScripts busy, ScriptHost scripts)
         if (context.Count == 2 || (context.Count == 3 && (context.Is(2, "SYNC"u8) || context.Is(2, "ASYNC"u8))))
         {
             scripts.Cache.Flush();
+            scripts.Shared.Flush(context.Client);
             context.Reply.Ok();
         }
         else

@@ -10,6 +10,8 @@ internal sealed class ScriptHost(ShardMember member, Func<ScriptHost, ScriptRun>
 
     public ScriptCache Cache { get; } = new();
 
+    public SharedScripts Shared { get; } = new(member);
+
     public ScriptLog Log { get; } = new(member.Time);
 
     /// <summary>Bytes that one interpreter, one reply and the cached sources may each take.</summary>

@@ -326,6 +326,7 @@ public sealed class KeyValueServer : IDisposable
             ReadyKeys.ServeWoken(Member);
         }
 
+        Scripts.Shared.Tick();
         Publishes.Tick();
         Member.Published.Tick(now);
         if (Member.Group.Count != _members)
@@ -354,8 +355,7 @@ public sealed class KeyValueServer : IDisposable
         Faulted?.Invoke(fault);
     }
 
-    private PrimaryWatch WatchPrimary() =>
-        new(Cluster, () => Member.View, Gate, Clients, Time) { WasHandedOver = () => Member.WasHandedOver };
+    private PrimaryWatch WatchPrimary() => new(Member, Cluster, Gate, Clients, Time);
 
     private Connection Connect(string address, string localAddress, Action abort) =>
         new(address, localAddress, abort, Member, Clients, Statistics, Busy)

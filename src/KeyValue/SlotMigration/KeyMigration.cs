@@ -252,6 +252,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
         ulong lsn, ReadOnlySpan<byte> record, IReadOnlyList<SlotRange> ranges, Func<int, ulong> copiedTo,
         SlotExport? export, ByteWriter target)
     {
+        record = RecordNote.Strip(record);
         var slot = BinaryPrimitives.ReadUInt16LittleEndian(record);
         if (slot == AllSlots && record.Length == RecordHeader)
         {

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
@@ -153,7 +154,7 @@ internal sealed class KeyFeed : IDisposable
         {
             AddChanges(lsn);
             mark = lsn <= mark.Lsn ? mark : _timeline.TimeOf(lsn);
-            record.Record(mark.Ms, bytes);
+            record.Record(mark.Ms, RecordNote.Strip(bytes));
         }
 
         void AddChanges(ulong before)

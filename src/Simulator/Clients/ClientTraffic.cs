@@ -40,6 +40,10 @@ internal sealed class ClientTraffic
         Workloads = world.Churns ? [new ChurnWorkload(this)]
             : world.Atomicity is { } oracle ? [new SpanningWorkload(world, oracle), Registers]
             : [Registers, new PairWorkload(this), new CollectionWorkload(this), new ExpiryWorkload(this)];
+        if (world.Options.Scenario?.Lifecycle == ClusterLifecycle.Relay)
+        {
+            Workloads = [.. Workloads, new PipelineWorkload(this)];
+        }
     }
 
     /// <summary>All client workloads. Other data models add theirs here.</summary>

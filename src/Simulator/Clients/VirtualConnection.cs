@@ -69,7 +69,10 @@ internal sealed class VirtualConnection
             (delay, action) => world.Queue.At(world.Now + delay, action));
 
     /// <summary>Queues a command, name first. The callback gets null if the connection closes first.</summary>
-    public void Call(IReadOnlyList<string> arguments, Action<RespReply?> answered)
+    public void Call(IReadOnlyList<string> arguments, Action<RespReply?> answered) => Pipeline([arguments], answered);
+
+    /// <summary>Queues commands that arrive together. The callback gets each one's reply.</summary>
+    public void Pipeline(IReadOnlyList<IReadOnlyList<string>> commands, Action<RespReply?> answered)
     {
         if (!IsOpen)
         {
@@ -77,8 +80,12 @@ internal sealed class VirtualConnection
             return;
         }
 
-        _waiting.Enqueue(answered);
-        Send(Encode(arguments));
+        foreach (var _ in commands)
+        {
+            _waiting.Enqueue(answered);
+        }
+
+        Send([.. commands.SelectMany(Encode)]);
     }
 
     /// <summary>Queues raw bytes. Their replies go to <see cref="Unasked"/>.</summary>

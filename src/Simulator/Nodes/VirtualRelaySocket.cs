@@ -12,6 +12,7 @@ internal sealed class VirtualRelaySocket(SimulatedMember from) : IRelaySocket
 {
     private readonly Simulation _world = from.Node.World;
     private readonly Queue<ReadOnlyMemory<byte>> _arrived = new();
+    private readonly PreambleReply _reply = new();
     private ReadOnlyMemory<byte> _unread;
     private VirtualConnection? _connection;
     private TaskCompletionSource<bool>? _readable;
@@ -31,13 +32,7 @@ internal sealed class VirtualRelaySocket(SimulatedMember from) : IRelaySocket
 
         Connect(to.Members.At(address.Port), preamble);
         _isAsking = true;
-        var (replies, buffer) = (new RespReplyReader(), new byte[Preamble.MaxBytes]);
-        RespReply? reply;
-        while (!replies.TryRead(out reply) && await ReadAsync(buffer) is > 0 and var count)
-        {
-            replies.Feed(buffer.AsSpan(0, count));
-        }
-
+        var reply = await _reply.ReadAsync(ReadAsync);
         _isAsking = false;
         Count(Preamble.Parse(preamble)!, isAccepted: reply is { IsError: false });
         return reply;
@@ -53,6 +48,11 @@ internal sealed class VirtualRelaySocket(SimulatedMember from) : IRelaySocket
 
     public async ValueTask<int> ReadAsync(Memory<byte> buffer)
     {
+        if (_reply.TakeRest(buffer) is > 0 and var early)
+        {
+            return early;
+        }
+
         while (_unread.IsEmpty && !_arrived.TryDequeue(out _unread) && !_hasEnded)
         {
             _readable = new();
@@ -121,6 +121,7 @@ internal sealed class VirtualRelaySocket(SimulatedMember from) : IRelaySocket
         _world.Note("relay", from.Index, -1, 0, $"{preamble.Client} is relayed to {Narrator.Short(preamble.Receiver)}");
         _world.Counts.Add(SimulationCounts.Progress.Relayed);
         _world.Counts.Add(SimulationCounts.Progress.Detoured, preamble.IsDetour ? 1 : 0);
+        _world.Counts.Add(SimulationCounts.Progress.Resumed, preamble.Keep is { Resumes: true } ? 1 : 0);
         _world.Counts.Add(SimulationCounts.Progress.SessionsRebuilt, preamble.Keep is { Silent: > 0 } ? 1 : 0);
     }
 }

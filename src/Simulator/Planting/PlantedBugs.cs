@@ -158,6 +158,18 @@ public static class PlantedBugs
             Plant = _ => new RelayBugs.ResendsUnknown(),
             Scenario = "relay",
         },
+        new("run-twice", "a new primary has lost its receipts, and runs an unanswered command again",
+            "log of a replica, in scenario `relay`", "`PipelineWorkload`, `Collection`", 60, 1)
+        {
+            Plant = _ => new RelayBugs.RunsTwice(),
+            Scenario = "relay",
+        },
+        new("read-after-later-write", "a new primary repeats a read of a pipeline whose later write has survived",
+            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 1)
+        {
+            Plant = _ => new RelayBugs.RepeatsReads(),
+            Scenario = "relay",
+        },
         new("rewind-too-far", "a diverged replica also drops a record that it shares with its primary",
             "messages of replication, in scenario `partitions`",
             "`ShardOracle`: no acknowledged record is rewound", 40, 10)

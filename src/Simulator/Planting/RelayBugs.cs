@@ -1,4 +1,9 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Relay;
+using Trefoil.KeyValue.Values;
 using Trefoil.Simulator.Nodes;
 using Trefoil.Wire.Resp;
 
@@ -12,12 +17,12 @@ internal static class RelayBugs
     {
         public override Func<byte[], byte[]> Relayed(SimulatedNode node, byte[] preamble)
         {
-            if (Preamble.Parse(preamble)?.Keep is not { Token: var token })
+            if (Preamble.Parse(preamble)?.Keep is not { Token: var token } keep)
             {
                 return base.Relayed(node, preamble);
             }
 
-            var checkpoints = new CheckpointReader(token);
+            var checkpoints = new CheckpointReader(token, isLong: keep.Once is not null);
             return bytes =>
             {
                 checkpoints.Take(bytes);
@@ -27,9 +32,41 @@ internal static class RelayBugs
                 }
 
                 using var forged = new RespWriter();
-                (last with { Kind = CheckpointKind.Final, ScriptBytes = -1 }).Write(forged, token);
+                (last with { Kind = CheckpointKind.Final, ScriptBytes = -1 }).Write(forged, token, isLong: keep.Once is not null);
                 return forged.Written.ToArray();
             };
+        }
+    }
+
+    /// <summary>A replica forgets its receipts, and takes "no receipt" for "has not run".</summary>
+    internal sealed class RunsTwice : KeyBugs.CopyBug
+    {
+        protected override void Taken(SimulatedNode node, byte[] record) =>
+            node.Keys.Storage.Log.Notes.Receipts.Forget(0);
+    }
+
+    /// <summary>A replica keeps only the replies of writes, and answers the reads before them from its keys.</summary>
+    internal sealed class RepeatsReads : KeyBugs.CopyBug
+    {
+        private static readonly Regex Counter = new(@"(?<=\$7\r\n)\d{7}", RegexOptions.None, Regex.InfiniteMatchTimeout);
+
+        protected override void Taken(SimulatedNode node, byte[] record)
+        {
+            var effect = new EffectReader(record);
+            if (!RecordNote.IsOn(record) || !effect.Next() || effect.Kind != EffectKind.SetInteger)
+            {
+                return;
+            }
+
+            var entry = node.Keys.Store.Table(effect.Slot).Look(effect.Key, 0);
+            var value = entry.Exists ? Encoding.Latin1.GetString(entry.Text(new byte[IntegerText.MaxLength])) : "";
+            var receipt = Receipt.Read(RecordNote.Of(record));
+            var replies = Counter.Replace(Encoding.Latin1.GetString(receipt.Replies), value);
+            if (replies.Length == receipt.Replies.Length)
+            {
+                var log = node.Keys.Storage.Log;
+                log.Notes.Receipts.Add(log.LastLsn, receipt with { Replies = Encoding.Latin1.GetBytes(replies) });
+            }
         }
     }
 }

@@ -77,7 +77,7 @@ public sealed class StandaloneGatewayTests
     [InlineData("-KILL")]
     [InlineData("-STOP")]
     [Trait(Soak.Trait, Soak.Only)]
-    public async Task Clients_of_a_failed_primary_are_disconnected_and_then_reach_the_next(string signal)
+    public async Task Clients_of_a_failed_primary_go_on_at_the_next(string signal)
     {
         await using var cluster = await StandaloneCluster.StartAsync();
         using var gateway = await GatewayProcess.StartAsync(cluster.Nodes.All.Select(node => node.Port));
@@ -86,9 +86,9 @@ public sealed class StandaloneGatewayTests
 
         await (await cluster.PrimaryAsync()).SignalAsync(signal);
 
-        Assert.StartsWith("CONNECTIONLOST", await before.NextAsync());
+        Assert.Equal("2", await before.CallAsync("INCR a"));
         await using var after = await Listener.ConnectAsync(gateway.Port);
-        Assert.Equal("2", await after.CallAsync("INCR a"));
+        Assert.Equal("3", await after.CallAsync("INCR a"));
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class StandaloneGatewayTests
             Assert.Equal("OK", await admin.CallAsync("CONFIG SET notify-keyspace-events K$"));
             await HearsAsync(ports);
             await primary.SignalAsync("-KILL");
-            Assert.StartsWith("CONNECTIONLOST", await admin.NextAsync());
+            Assert.Equal("OK", await admin.CallAsync("SET after failover"));
         }
 
         await HearsAsync([.. ports.Where(port => port != primary.Port)]);

@@ -21,7 +21,7 @@ public sealed class RelaySimulationTests
         string[] expected =
         [
             Progress.Relayed, Progress.Detoured, Progress.SessionsRebuilt, Progress.HandedOver, Progress.HistoriesJudged,
-            Progress.CollectionsJudged,
+            Progress.CollectionsJudged, Progress.Resumed, Progress.PipelinedReplies,
         ];
         Assert.All(expected, name => Assert.True(counts[name] > 0, $"never happened: {name}"));
     }

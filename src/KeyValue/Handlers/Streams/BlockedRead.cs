@@ -1,8 +1,10 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
+using Trefoil.Wire.Rdb;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Streams;
@@ -11,7 +13,11 @@ namespace Trefoil.KeyValue.Handlers.Streams;
 internal sealed class BlockedRead(Connection client, BlockedCommands all, StreamRead read)
     : BlockedOnKeys(client, all, read.Keys)
 {
+    private bool _isRewritten;
+
     public override bool Writes => read.IsInGroup;
+
+    public override bool IsRewritten => _isRewritten;
 
     public override bool EndsOnDeletion => Writes;
 
@@ -50,5 +56,24 @@ internal sealed class BlockedRead(Connection client, BlockedCommands all, Stream
         {
             reply.NullArray();
         }
+    }
+
+    /// <summary>Replaces each <c>$</c> with the ID that it stood for.</summary>
+    protected override QueuedCommand Rewrite(QueuedCommand command)
+    {
+        var (arguments, ranges) = (new List<byte>(command.Arguments), command.Ranges.ToArray());
+        Span<byte> text = stackalloc byte[StreamId.MaxLength];
+        for (var i = 0; i < Keys.Count; i++)
+        {
+            ref var range = ref ranges[ranges.Length - Keys.Count + i];
+            if (command.Arguments.AsSpan(range.Start, range.Length) is [(byte)'$'])
+            {
+                range = new(arguments.Count, read.PositionOf(i)!.Value.Format(text));
+                arguments.AddRange(text[..range.Length]);
+                _isRewritten = true;
+            }
+        }
+
+        return command with { Arguments = [.. arguments], Ranges = ranges };
     }
 }

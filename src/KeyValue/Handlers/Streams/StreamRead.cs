@@ -16,6 +16,8 @@ internal sealed class StreamRead(ReadOptions options, byte[][] keys, StreamId?[]
 
     public bool IsInGroup => options.Group is not null;
 
+    public StreamId? PositionOf(int index) => after[index];
+
     /// <summary>The error that one of its keys causes; null if none.</summary>
     public byte[]? Problem(byte[] key, KeyEntry entry) =>
         entry is { Exists: true, Stream: null } ? DataErrors.WrongType.ToArray()

@@ -216,7 +216,7 @@ public sealed class PauseBench
     /// Waits 1 to 5 s, until the machine is half idle. A restarted node compiles for a moment, which must not count
     /// against the next fault.
     /// </summary>
-    private static async Task CalmAsync()
+    internal static async Task CalmAsync()
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         var enough = Environment.ProcessorCount * timer.Period.TotalSeconds / 2;

@@ -43,7 +43,10 @@ internal sealed class ValkeyContender(int? downAfterMs) : PeerProcesses, IConten
 
     public Task HandOverAsync(int primary) => EagerWriter.AskAsync(_ports[3], "SENTINEL", "FAILOVER", "mymaster");
 
-    private async Task<int> LocateAsync() =>
+    public int PortOf(int node) => _ports[node];
+
+    /// <summary>The primary's port as a sentinel of another machine names it; 0 if it does not answer.</summary>
+    public async Task<int> LocateAsync() =>
         await EagerWriter.AskAsync(
             Sentinels[(_primary + 1) % 3], "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
             is { Items: [_, var port] }

@@ -25,7 +25,7 @@ public sealed class KeptConnectionTests
         using var staying = await OpenSessionAsync(nodes[1]);
         using var moving = await OpenSessionAsync(nodes[2]);
         var doomed = new List<LoopbackClient>();
-        string[] commands = ["MULTI", "WATCH k", "SUBSCRIBE c", "CLIENT TRACKING ON", "PING\r\nBLPOP l 0"];
+        string[] commands = ["MULTI", "SUBSCRIBE c", "CLIENT TRACKING ON", "PING\r\nBLPOP l 0"];
         foreach (var command in commands)
         {
             doomed.Add(await nodes[2].ConnectAsync());
@@ -83,6 +83,69 @@ public sealed class KeptConnectionTests
             Assert.EndsWith("half", await client.ReplyAsync());
             client.Dispose();
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(Transports))]
+    public async Task A_hand_over_moves_blocked_commands_and_breaks_watches(RespTransport transport)
+    {
+        await using var nodes = await StartAsync(transport);
+        LoopbackClient[] clients =
+            [await nodes[0].ConnectAsync(), await nodes[1].ConnectAsync(), await nodes[2].ConnectAsync()];
+        foreach (var (index, client) in clients.Index())
+        {
+            await client.CallAsync("WATCH", "k");
+            await client.SendAsync($"BLPOP l{index} 0\r\nMULTI\r\nEXEC\r\n");
+        }
+
+        await AwaitBlockedAsync(nodes[0]);
+        Promote(nodes, 1, seenBy: [1, 2, 0]);
+        await AwaitBlockedAsync(nodes[1]);
+
+        using var pusher = await nodes[1].ConnectAsync();
+        foreach (var (index, client) in clients.Index())
+        {
+            await pusher.CallAsync("RPUSH", $"l{index}", "x");
+            Assert.Equal(
+                ($"*[$l{index},$x]", "+OK", "_"),
+                ((await client.ReplyAsync()).Replace(" ", ""), await client.ReplyAsync(), await client.ReplyAsync()));
+            client.Dispose();
+        }
+
+        static Task AwaitBlockedAsync(LoopbackServer node) => Eventually.True(
+            "all are blocked", () => node.Server.Clients.All.Count(client => client.Blocked is not null) == 3,
+            StandaloneNodes.Deadline);
+    }
+
+    [Fact]
+    public async Task More_connections_than_may_search_at_once_all_move()
+    {
+        await using var nodes = await StartAsync(RespTransport.Auto);
+        var clients = await Task.WhenAll(Enumerable.Range(0, 4 * SearchQueue.MaxRunning).Select(_ => OpenSessionAsync(nodes[2])));
+
+        nodes[0].Server.Gate.Close();
+        foreach (var client in nodes[0].Server.Clients.All)
+        {
+            client.Abort();
+        }
+
+        await nodes.CountAsync(2, RouteState.Waiting, clients.Length);
+        await clients[^1].SendAsync("INCR n\r\n");
+        Promote(nodes, 1, seenBy: [1, 2]);
+
+        Assert.Equal(":1", await clients[^1].ReplyAsync());
+        await nodes.CountAsync(1, RouteState.Incoming, clients.Length);
+        Array.ForEach(clients, client => client.Dispose());
+    }
+
+    [Fact]
+    public async Task Checkpoints_that_arrive_with_the_acceptance_are_not_lost()
+    {
+        var (reply, rest) = (new PreambleReply(), new byte[10]);
+        using var stream = new MemoryStream("+OK 7\r\nmore"u8.ToArray());
+
+        Assert.Equal("OK 7", (await reply.ReadAsync(buffer => stream.ReadAsync(buffer)))?.Text);
+        Assert.Equal("more", Encoding.ASCII.GetString(rest, 0, reply.TakeRest(rest)));
     }
 
     [Theory]

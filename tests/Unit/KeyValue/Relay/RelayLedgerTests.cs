@@ -16,7 +16,8 @@ public sealed class RelayLedgerTests
     private readonly byte[] _token = Checkpoint.NewToken();
     private readonly RelayLedger _ledger;
 
-    public RelayLedgerTests() => _ledger = new(new KeepRequest(_token, Silent: 2, After: 0), Epoch);
+    public RelayLedgerTests() =>
+        _ledger = new(new KeepRequest(_token, Silent: 2, After: 0), new(Epoch, 0), TimeProvider.System);
 
     [Theory]
     [InlineData(false, Epoch)]
@@ -26,10 +27,10 @@ public sealed class RelayLedgerTests
         Send(First);
         Assert.Equal(":1\r\n", Receive(":1\r\n", CheckpointKind.Movable, First.Length));
 
-        var keep = Assert.IsType<LinkEnd.Keep>(_ledger.Decide(wasStopped));
+        var move = Assert.IsType<LinkEnd.Move>(_ledger.Decide(wasStopped));
 
         Assert.Equal(LinkState.Idle, _ledger.State);
-        Assert.Equal((Script, 1, after), (TextOf(keep.Session.Input), keep.Session.Silent, keep.After));
+        Assert.Equal((Script, 1, after), (TextOf(move.Input), move.Keep.Silent, move.Keep.After));
     }
 
     /// <summary>Else the client would get their replies, and take them for those of its next commands.</summary>
@@ -38,9 +39,9 @@ public sealed class RelayLedgerTests
     {
         _ledger.Received([]);
 
-        var keep = Assert.IsType<LinkEnd.Keep>(_ledger.Decide(wasStopped: false));
+        var move = Assert.IsType<LinkEnd.Move>(_ledger.Decide(wasStopped: false));
 
-        Assert.Equal(("", 2), (TextOf(keep.Session.Input), keep.Session.Silent));
+        Assert.Equal(("", 2), (TextOf(move.Input), move.Keep.Silent));
     }
 
     [Fact]
@@ -49,9 +50,9 @@ public sealed class RelayLedgerTests
         Send(First + Second);
         Receive(":1\r\n", CheckpointKind.Final, First.Length);
 
-        var resend = Assert.IsType<LinkEnd.Resend>(_ledger.Decide(wasStopped: false));
+        var resend = Assert.IsType<LinkEnd.Move>(_ledger.Decide(wasStopped: false));
 
-        Assert.Equal((LinkState.HandedBack, Script + Second), (_ledger.State, TextOf(resend.Input.Input)));
+        Assert.Equal((LinkState.HandedBack, Script + Second), (_ledger.State, TextOf(resend.Input)));
     }
 
     [Fact]
@@ -94,7 +95,7 @@ public sealed class RelayLedgerTests
     [Fact]
     public void Without_checkpoints_replies_pass_unchanged_and_the_client_is_closed()
     {
-        var ledger = new RelayLedger(keep: null, epoch: 0);
+        var ledger = new RelayLedger(keep: null, default, TimeProvider.System);
 
         Assert.Equal(_token, ledger.Received(_token));
         Assert.Equal((LinkState.Untracked, new LinkEnd.Close()), (ledger.State, ledger.Decide(wasStopped: false)));

@@ -1,0 +1,74 @@
+using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Relay;
+using Xunit;
+
+namespace Trefoil.Unit.KeyValue.Relay;
+
+public sealed class ReceiptsTests
+{
+    private readonly Receipts _receipts = new(knownAfter: 0);
+
+    [Fact]
+    public void A_long_connection_keeps_its_unsent_replies_and_few_others()
+    {
+        const int Unsent = 4000, Count = 100_000;
+        for (var i = 1; i <= Count; i++)
+        {
+            Add(connection: 1, (ulong)i, output: 4L * i, BitConverter.GetBytes(i), Unsent);
+        }
+
+        var logged = Assert.IsType<Outcome.Logged>(Find(1, replied: (4 * Count) - Unsent));
+
+        Assert.Equal(Enumerable.Range(Count - 999, 1000).SelectMany(BitConverter.GetBytes), logged.Replies);
+        Assert.IsType<Outcome.Unknown>(Find(1, replied: (4 * Count) - (4 * Unsent)));
+    }
+
+    [Fact]
+    public void Beyond_their_memory_replies_are_dropped_and_their_commands_are_in_doubt()
+    {
+        var reply = new byte[Journal.MaxReplyBytes];
+        for (var connection = 1; connection <= 200; connection++)
+        {
+            Add(connection, (ulong)connection, reply.Length, reply, reply.Length);
+        }
+
+        Assert.IsType<Outcome.Logged>(Find(1, replied: 0));
+        Assert.IsType<Outcome.Unknown>(Find(200, replied: 0));
+        Assert.IsType<Outcome.NotLogged>(Find(201, replied: 0));
+    }
+
+    [Fact]
+    public void Beyond_their_number_connections_are_forgotten_and_only_later_input_is_certain()
+    {
+        for (var connection = 1; connection <= 200_001; connection++)
+        {
+            Add(connection, (ulong)connection, output: 1, [1], unsent: 1);
+        }
+
+        Assert.IsType<Outcome.Unknown>(Find(1, replied: 0));
+        Assert.IsType<Outcome.Logged>(Find(100_001, replied: 0, lsn: 100_000));
+    }
+
+    [Fact]
+    public void Waiting_clients_search_before_idle_ones_and_only_so_many_at_once()
+    {
+        var queue = new SearchQueue();
+        var turns = Enumerable.Range(0, SearchQueue.MaxRunning + 3).Select(_ => new TaskCompletionSource()).ToList();
+        turns[..^1].ForEach(turn => queue.Join(turn, isUrgent: false));
+        queue.Join(turns[^1], isUrgent: true);
+        queue.Hurry(turns[^2]);
+
+        for (var left = 3; left >= 0; left--)
+        {
+            Assert.Equal(turns[^3..(^(3 - left))], turns.Where(turn => !turn.Task.IsCompleted));
+            queue.Leave();
+        }
+    }
+
+    private void Add(int connection, ulong lsn, long output, byte[] replies, int unsent) => _receipts.Add(
+        lsn, new() { Kind = NoteKind.Answered, Id = new((ulong)connection, 0), Output = output, Replies = replies, Unsent = unsent });
+
+    private Outcome Find(int connection, long replied, ulong lsn = 0) =>
+        _receipts.Find(new((ulong)connection, 0), replied, replied, lsn);
+}
