@@ -59,6 +59,9 @@ internal sealed class RelayLedger(KeepRequest? keep, Acceptance accepted, TimePr
         _ => LinkState.InFlight,
     };
 
+    /// <summary>Whether the next primary may know what became of the unanswered input.</summary>
+    public bool MayResume => _checkpoints is not null && Resuming() is not null;
+
     /// <summary>The primary has not said yet what became of the input of the link before.</summary>
     private bool IsStillResuming => keep!.Resumes && _checkpoints!.Count == 0;
 
@@ -83,7 +86,7 @@ internal sealed class RelayLedger(KeepRequest? keep, Acceptance accepted, TimePr
         if (bytes.IsEmpty)
         {
             // If another primary may continue the reply, the client must not get what could be part of a token.
-            return Resuming() is null ? _checkpoints.Finish() : [];
+            return MayResume ? [] : _checkpoints.Finish();
         }
 
         var count = _checkpoints.Count;

@@ -55,6 +55,18 @@ internal sealed class RelayLink
     /// <summary>Completes once the primary's last bytes are in the client's inbox.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
 
+    /// <summary>Whether the client could go to another primary if the link ended now.</summary>
+    public bool MayMove
+    {
+        get
+        {
+            lock (_ledgerLock)
+            {
+                return _ledger.State == LinkState.Idle || _ledger.MayResume;
+            }
+        }
+    }
+
     /// <summary>What becomes of the client. Call it on the client's loop, after <see cref="Ended"/>.</summary>
     public LinkEnd Decide() => _ledger.Decide(wasStopped: _closed.IsCancellationRequested);
 

@@ -112,11 +112,13 @@ internal sealed class RelayRoute(
             return;
         }
 
-        if (isOverdue)
+        // A former primary that has not handed its links back by now has failed too.
+        var mayResume = watch.KeepsConnections && link.MayMove;
+        if (isOverdue && !mayResume)
         {
             client.Abort();
         }
-        else if (!watch.Paths.IsHandingOver(link.Hop))
+        else if (isOverdue || !watch.Paths.IsHandingOver(link.Hop))
         {
             link.Stop();
         }

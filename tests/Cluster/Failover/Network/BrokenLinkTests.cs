@@ -64,7 +64,7 @@ public sealed class BrokenLinkTests(ITestOutputHelper output)
         await IsNamedAsync(cluster, replica, third);
         await HealsAsync(cluster);
 
-        await Tool.SignalAsync(cluster.Pid(3), "STOP");
+        await Tool.SignalAsync(cluster.Pid(3), "-STOP");
         var check = await Eventually.See(
             "the paused node", "given up", () => CheckAsync(cluster),
                 seen => seen.Output.Contains("marked as failed"), Deadline);

@@ -27,7 +27,7 @@ internal sealed class BusyClient(BusyClients all, int number)
     {
         _stop = stop;
         Action[] kinds = [CountShared, Append, Transact, RunScript, Push, Pop];
-        while (!stop.WaitHandle.WaitOne(millisecondsTimeout: 1))
+        while (!stop.WaitHandle.WaitOne(all.IsResting ? 50 : 1))
         {
             if (all.AddressOf(number) != _connection.Address)
             {

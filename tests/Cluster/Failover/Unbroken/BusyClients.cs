@@ -43,6 +43,9 @@ internal sealed class BusyClients : IAsyncDisposable
 
     public Func<HostPort, LoadConnection?> Open { get; }
 
+    /// <summary>The clients pause between rounds, and leave the cores to a node that starts.</summary>
+    public bool IsResting { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Of a script that another connection has loaded, and that is closed now.</summary>
     public string Sha { get; }
 

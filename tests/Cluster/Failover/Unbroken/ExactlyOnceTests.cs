@@ -16,22 +16,12 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
 {
     [Fact]
     [Trait(Soak.Trait, "yes")]
-    public async Task Fifty_busy_connections_get_no_error_and_nothing_is_lost_or_doubled()
-    {
-        await using var faults = await PrimaryFaults.StartAsync();
-        var (clients, kinds) = (faults.Clients, Enum.GetValues<PrimaryFault>());
-        for (var round = 0; round < Soak.Times(6, 50); round++)
-        {
-            var clock = Stopwatch.StartNew();
-            await faults.InflictAsync(kinds[round % kinds.Length]);
-            output.WriteLine($"{kinds[round % kinds.Length]}: {clock.Elapsed.TotalSeconds:F1} s, {clients.Commands} commands");
-            Assert.True(clients.Errors.IsEmpty, string.Join('\n', clients.Errors));
-        }
+    public Task Fifty_busy_connections_get_no_error_and_nothing_is_lost_or_doubled() =>
+        FailAsync(nodes: 3, rounds: Soak.Times(5, 48));
 
-        await clients.FinishAsync();
-        Assert.Empty(clients.Errors.Concat(clients.Doubled).Concat(clients.Wrong));
-        Assert.NotEmpty(clients.Popped);
-    }
+    [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
+    public Task The_same_holds_on_five_nodes() => FailAsync(nodes: 5, rounds: 8);
 
     [Fact]
     public async Task Client_libraries_without_retries_see_no_failed_command()
@@ -65,6 +55,23 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
         }
 
         Task BeatAsync() => Task.WhenAll(clients.Select(client => client.BeatsAsync()));
+    }
+
+    private async Task FailAsync(int nodes, int rounds)
+    {
+        await using var faults = await PrimaryFaults.StartAsync(nodes);
+        var (clients, kinds) = (faults.Clients, Enum.GetValues<PrimaryFault>());
+        for (var round = 0; round < rounds; round++)
+        {
+            var clock = Stopwatch.StartNew();
+            await faults.InflictAsync(kinds[round % kinds.Length]);
+            output.WriteLine($"{kinds[round % kinds.Length]}: {clock.Elapsed.TotalSeconds:F1} s, {clients.Commands} commands");
+            Assert.True(clients.Errors.IsEmpty, string.Join('\n', clients.Errors));
+        }
+
+        await clients.FinishAsync();
+        Assert.Empty(clients.Errors.Concat(clients.Doubled).Concat(clients.Wrong));
+        Assert.NotEmpty(clients.Popped);
     }
 
     /// <summary>Each counts all the time, also by a script, and reports a closed connection or a wrong count.</summary>

@@ -8,8 +8,6 @@ namespace Trefoil.Cluster.Failover.Unbroken;
 
 internal enum PrimaryFault
 {
-    Kill,
-    Freeze,
     PowerFailure,
     Partition,
 
@@ -19,15 +17,18 @@ internal enum PrimaryFault
     /// <summary>The next primary is killed while the clients are on their way to it.</summary>
     HandOverThenKill,
 
+    /// <summary>No failover, but the primary may have to wait for it.</summary>
+    KillReplica,
+
+    Kill,
+    Freeze,
     Stop,
 }
 
-/// <summary>Three nodes and a gateway whose primary fails again and again. No client is on a node that fails.</summary>
+/// <summary>Nodes and a gateway whose primary fails again and again. No client is on a node that fails.</summary>
 internal sealed class PrimaryFaults : IAsyncDisposable
 {
     private const int GatewayPort = 7000;
-
-    private static readonly int[] Nodes = [1, 2, 3];
 
     private readonly NetworkCluster _cluster;
     private readonly ChildProcess _gateway;
@@ -43,16 +44,18 @@ internal sealed class PrimaryFaults : IAsyncDisposable
         ]);
     }
 
+    private IEnumerable<int> Nodes => Enumerable.Range(1, _cluster.Addresses.Count);
+
     public BusyClients Clients { get; private set; } = null!;
 
-    public static async Task<PrimaryFaults> StartAsync()
+    public static async Task<PrimaryFaults> StartAsync(int nodes)
     {
         var faults = new PrimaryFaults(
-            await NetworkCluster.OnDisksUpAsync(3, ["--assertions", "false", "--timeseries", "false"]));
+            await NetworkCluster.OnDisksUpAsync(nodes, ["--assertions", "false", "--timeseries", "false"]));
         try
         {
             await faults._gateway.LogsAsync("Redis clients at");
-            faults._homes = [.. Nodes.Except([await faults._cluster.PrimaryOfAsync(0)])];
+            faults._homes = [.. faults.Nodes.Except([await faults._cluster.PrimaryOfAsync(0)])];
             faults.Clients = new(faults.AddressOf, faults._cluster.MakeSocket, TestCluster.DefaultDeadline);
             return faults;
         }
@@ -76,6 +79,7 @@ internal sealed class PrimaryFaults : IAsyncDisposable
             PrimaryFault.Partition => IsolateAsync(primary),
             PrimaryFault.FreezeThenKill => FreezeThenKillAsync(primary),
             PrimaryFault.HandOverThenKill => HandOverThenKillAsync(primary),
+            PrimaryFault.KillReplica => KillReplicaAsync(primary),
             _ => StopAsync(primary),
         });
         await _cluster.SettledAsync();
@@ -95,34 +99,50 @@ internal sealed class PrimaryFaults : IAsyncDisposable
 
     private Task LeaveAsync(params int[] doomed)
     {
-        _homes = [.. Nodes.Except(doomed)];
+        (_homes, Clients.IsResting) = ([.. Nodes.Except(doomed)], false);
         return Clients.AdvanceAsync();
+    }
+
+    private Task RestartAsync(int node)
+    {
+        Clients.IsResting = true;
+        return _cluster.StartAsync(node);
+    }
+
+    private int ReplicaOf(int primary) => Nodes.First(
+        node => node != primary && _cluster.Field(node, "replication", "master_link_status") == "up");
+
+    private async Task KillReplicaAsync(int primary)
+    {
+        var replica = ReplicaOf(primary);
+        await LeaveAsync(primary, replica);
+        await KillAsync(replica);
     }
 
     private async Task KillAsync(int node)
     {
         _cluster.Kill(node);
         await Clients.AdvanceAsync();
-        await _cluster.StartAsync(node);
+        await RestartAsync(node);
     }
 
     private async Task FreezeAsync(int node)
     {
-        await Tool.SignalAsync(_cluster.Pid(node), "STOP");
+        await Tool.SignalAsync(_cluster.Pid(node), "-STOP");
         await Clients.AdvanceAsync();
-        await Tool.SignalAsync(_cluster.Pid(node), "CONT");
+        await Tool.SignalAsync(_cluster.Pid(node), "-CONT");
     }
 
     private async Task CutPowerAsync(int node)
     {
         await _cluster.Lab.IsolateAsync(node);
-        await Tool.SignalAsync(_cluster.Pid(node), "STOP");
+        await Tool.SignalAsync(_cluster.Pid(node), "-STOP");
         _cluster.DiskOf(node).CutPower();
         _cluster.Kill(node);
         await Clients.AdvanceAsync();
         await _cluster.DiskOf(node).RemountAsync();
         await _cluster.Lab.HealAsync();
-        await _cluster.StartAsync(node);
+        await RestartAsync(node);
     }
 
     private async Task IsolateAsync(int node)
@@ -135,14 +155,16 @@ internal sealed class PrimaryFaults : IAsyncDisposable
     private async Task FreezeThenKillAsync(int node)
     {
         await FreezeAsync(node);
-        var next = Nodes.Single(other => other != node && _cluster.Field(other, "replication", "role") == "master");
+        var next = Nodes.Single(
+            other => other != node && _cluster.Field(other, "replication", "connected_slaves") is not ("0" or "")
+                && _cluster.Field(other, "replication", "role") == "master");
         await LeaveAsync(node, next);
         await KillAsync(next);
     }
 
     private async Task HandOverThenKillAsync(int node)
     {
-        var next = (node % Nodes.Length) + 1;
+        var next = ReplicaOf(node);
         await LeaveAsync(node, next);
         Assert.Equal("OK", _cluster.Say(next, "CLUSTER", "FAILOVER"));
         await KillAsync(next);
@@ -150,11 +172,11 @@ internal sealed class PrimaryFaults : IAsyncDisposable
 
     private async Task StopAsync(int node)
     {
-        await Tool.SignalAsync(_cluster.Pid(node), "TERM");
+        await Tool.SignalAsync(_cluster.Pid(node), "-TERM");
         await Eventually.See(
             "the node", "its end", () => Task.FromResult(_cluster.EndedNodes.Contains(node)), has => has,
             TestCluster.DefaultDeadline);
         await Clients.AdvanceAsync();
-        await _cluster.StartAsync(node);
+        await RestartAsync(node);
     }
 }

@@ -254,6 +254,18 @@ public sealed class ExactlyOnceTests
     }
 
     [Fact]
+    public void After_a_forced_failover_an_unanswered_command_closes_the_connection()
+    {
+        using var cut = new CutFailover();
+        cut.Send("INCR n");
+        var cluster = cut.Next.Session.Cluster;
+        var shard = cluster.Topology.ShardOf(cluster.Self)!;
+        cluster.Commit(request => new TopologyCommand.BeginElection(request, shard.Id, shard.Epoch, cluster.Self, IsForced: true));
+
+        Assert.False(cut.FailOver());
+    }
+
+    [Fact]
     public void In_asynchronous_mode_an_unanswered_command_closes_the_connection()
     {
         using var cut = new CutFailover(ReplicationMode.Asynchronous);

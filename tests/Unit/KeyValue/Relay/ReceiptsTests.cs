@@ -10,6 +10,23 @@ public sealed class ReceiptsTests
     private readonly Receipts _receipts = new(knownAfter: 0);
 
     [Fact]
+    public void A_noted_record_keeps_its_format_and_its_effects()
+    {
+        var record = RecordNote.Begin([5, 0, (byte)EffectKind.Remove, 2, (byte)'k']);
+        new Receipt
+        {
+            Kind = NoteKind.Answered, Id = new(1, 2), Login = 3, Input = 300, Output = 5, Unsent = 4, Session = [6],
+            Replies = ":1\r\n"u8,
+        }.Write(record);
+        var effect = new EffectReader(record.Written);
+
+        Assert.Equal(
+            "FBFF05" + "050005026B" + "01" + "010000000000000002000000" + "03000000" + "AC020504" + "0106" + "3A310D0A",
+            Convert.ToHexString(record.Written));
+        Assert.True(effect.Next() && effect is { Slot: 5, Kind: EffectKind.Remove, Key: [(byte)'k'] } && !effect.Next());
+    }
+
+    [Fact]
     public void A_long_connection_keeps_its_unsent_replies_and_few_others()
     {
         const int Unsent = 4000, Count = 100_000;
