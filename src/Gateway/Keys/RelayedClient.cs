@@ -57,7 +57,7 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client) : IDisp
         lock (_following)
         {
             _broken = _broken.Link == link ? _broken : (link, proxy.Time.GetTimestamp());
-            var mayEndItself = seen.IsStandalone && _primary.Paths.IsHandingOver(link.Hop);
+            var mayEndItself = !seen.IsStandalone || _primary.Paths.IsHandingOver(link.Hop);
             if (mayEndItself && proxy.Time.GetElapsedTime(_broken.Since) < PrimaryWatch.Grace)
             {
                 return;

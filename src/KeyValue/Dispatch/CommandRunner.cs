@@ -201,7 +201,7 @@ internal sealed class CommandRunner(
     /// <summary>Logs a command's changes as one WAL record, so that a crash keeps all or none of them.</summary>
     private void Handle(CommandContext context, CommandSpec spec)
     {
-        if (!spec.Has(CommandFlags.Write))
+        if (!spec.IsReplicated)
         {
             Invoke(context, spec);
             return;

@@ -43,6 +43,14 @@ internal sealed class PrimarySearch(
     /// <remarks><paramref name="isUrgent"/> is false for a client that waits for no reply.</remarks>
     public async Task RunAsync(bool isUrgent = true)
     {
+        if (IsForNode)
+        {
+            // It has its turn at the first node. Two nodes that waited for each other's turns would never end.
+            await Task.Yield();
+            await SearchAsync();
+            return;
+        }
+
         var searches = watch.Searches;
         searches.Join(_turn, isUrgent);
         await _turn.Task;

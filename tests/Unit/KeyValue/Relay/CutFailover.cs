@@ -63,8 +63,10 @@ internal sealed class CutFailover : IDisposable
     public int Unreplicated => (int)(Primary.Log.LastLsn - Next.Log.LastLsn);
 
     /// <summary>The commands run, and their replies stay at the primary.</summary>
-    public void Send(params string[] commands) =>
-        Send(Encoding.Latin1.GetBytes(string.Concat(commands.Select(command => RespSession.Encode(command.Split(' '))))));
+    public void Send(params string[] commands) => Send(commands.Select(command => command.Split(' ')));
+
+    public void Send(IEnumerable<string[]> commands) =>
+        Send(Encoding.Latin1.GetBytes(string.Concat(commands.Select(RespSession.Encode))));
 
     /// <summary>Runs commands as they would without a fault, and returns their replies.</summary>
     public string Call(params string[] commands)

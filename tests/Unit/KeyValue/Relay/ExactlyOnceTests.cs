@@ -1,6 +1,11 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Log;
 using Trefoil.KeyValue.Relay;
+using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Unit.KeyValue.Commands;
 using Trefoil.Unit.KeyValue.Server;
 using Xunit;
 
@@ -28,6 +33,25 @@ public sealed class ExactlyOnceTests
         {
             Assert.Equal(expected, Outcome(pipeline, first).Story);
             Assert.Equal(expected, Outcome(pipeline, first, second: (records - first + 1) / 2).Story);
+        }
+    }
+
+    [Fact]
+    public void Every_kind_of_write_carries_its_reply()
+    {
+        using var cut = new CutFailover();
+        var (random, log) = (new Prng(1), cut.Primary.Log);
+        for (var i = 0; i < 5000; i++)
+        {
+            var (words, next) = (WriteSamples.Draw(random, "\0\u0003abc\u000A\0", "t"), log.LastLsn + 1);
+            var mayBlock = words[0].StartsWith('b') && !words[0].StartsWith("bit", StringComparison.Ordinal);
+            cut.Send(mayBlock ? [["MULTI"], words, ["EXEC"]] : new[] { words });
+            var replies = cut.Finish();
+            var stored = replies;
+            log.Visit(ref next, int.MaxValue, (_, record) =>
+                stored = Encoding.Latin1.GetString(Receipt.Read(RecordNote.Of(record)).Replies));
+
+            Assert.True(replies == stored, $"{string.Join(' ', words)} has {stored} in its record, not {replies}");
         }
     }
 
@@ -284,7 +308,7 @@ public sealed class ExactlyOnceTests
         cut.Send("SELECT 1", "INCR n");
         cut.Replicate();
         var (next, log) = (1UL, "");
-        cut.Primary.Log.Visit(ref next, int.MaxValue, (_, record) => log += System.Text.Encoding.Latin1.GetString(record));
+        cut.Primary.Log.Visit(ref next, int.MaxValue, (_, record) => log += Encoding.Latin1.GetString(record));
 
         Assert.DoesNotContain("s3cret", log, StringComparison.Ordinal);
         Assert.True(cut.FailOver());
@@ -317,7 +341,7 @@ public sealed class ExactlyOnceTests
         }
 
         var replies = cut.Finish() + cut.Call("EXEC", "CLIENT GETNAME", "GET n", "GET none");
-        var sameIds = System.Text.RegularExpressions.Regex.Replace(replies, @"id\r\n:\d+", "id");
+        var sameIds = Regex.Replace(replies, @"id\r\n:\d+", "id");
         return (sameIds + cut.Primary.Contents(), records);
     }
 }
