@@ -43,6 +43,12 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
     /// <summary>LEB128; more than ten bytes, or bits beyond 64, fail.</summary>
     public ulong Varint()
     {
+        if (!Failed && _rest is [< 0x80 and var only, .. var rest])
+        {
+            _rest = rest;
+            return only;
+        }
+
         ulong value = 0;
         for (var shift = 0; shift < 70; shift += 7)
         {

@@ -330,7 +330,9 @@ public sealed partial class ReplicaNode
 
     private void SayHello(Following follow, List<ReplicaEffect> effects)
     {
-        if (_now < follow.HelloAt)
+        // The primary counts the log that a greeting names as received, so that must have reached the kernel.
+        var hasUnwritten = _own.CountsUnsynced && _own.Position < _log.LastLsn;
+        if (_now < follow.HelloAt || hasUnwritten)
         {
             return;
         }

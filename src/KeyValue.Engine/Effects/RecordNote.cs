@@ -19,13 +19,16 @@ internal enum NoteKind : byte
 
     /// <summary>SCRIPT FLUSH has run.</summary>
     ScriptsFlushed = 5,
+
+    /// <summary>Extends the receipt of the record just before: the further input's length as a varint, and its replies.</summary>
+    Continued = 6,
 }
 
 /// <summary>Adds a note to each record that its thread appends.</summary>
 internal interface INoteAuthor
 {
-    /// <summary><paramref name="isLast"/> is false if more records of the same change follow.</summary>
-    void WriteNote(ByteWriter note, bool isLast);
+    /// <summary>Called under the log's lock. <paramref name="isLast"/> is false if more of the same change follows.</summary>
+    void WriteNote(ByteWriter note, ulong lsn, bool isLast);
 }
 
 /// <summary>A note for the next primary, which survives exactly if its record does. It changes no key.</summary>

@@ -263,7 +263,19 @@ internal sealed partial class KeyLog
     public void Tick(long nowMs)
     {
         _backlog?.Tick(nowMs);
-        Notes.Receipts.Tick(nowMs);
+        lock (_gate)
+        {
+            Notes.Receipts.Tick(nowMs);
+        }
+    }
+
+    /// <inheritdoc cref="Receipts.Find"/>
+    public Outcome OutcomeOf(ReceiptId id, long replied, long delivered, ulong lsn)
+    {
+        lock (_gate)
+        {
+            return Notes.Receipts.Find(id, replied, delivered, lsn);
+        }
     }
 
     /// <summary>Called when the snapshot has been delivered or is no longer needed.</summary>

@@ -35,6 +35,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     private (ulong Lsn, long Size) _begun;
     private TaskCompletionSource _nextRelease = NewSource();
 
+    /// <summary>Its receipts may be used only through this class, which guards them.</summary>
     public LogNotes Notes { get; } = new((wal?.NextLsn ?? nextLsn) - 1);
 
     /// <summary>Whether records go to a file (<c>appendonly</c>).</summary>
@@ -128,9 +129,13 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
 
         var isCopied = record.Length <= MaxNotedBytes;
         var noted = RecordNote.Begin(isCopied ? record : RecordNote.NoChange);
-        author.WriteNote(noted, isLast && isCopied);
-        var lsn = AppendOwn(noted.Written);
-        return isCopied ? lsn : AppendOwn(record);
+        lock (_gate)
+        {
+            AwaitRoom();
+            author.WriteNote(noted, _nextLsn, isLast && isCopied);
+            Append(noted.Written);
+            return isCopied ? LastLsn : AppendOwn(record);
+        }
     }
 
     /// <summary>Appends a note that changes no key, and returns its LSN. The caller holds a slot's lock, or all.</summary>

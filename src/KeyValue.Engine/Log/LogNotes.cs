@@ -1,8 +1,9 @@
 using Trefoil.KeyValue.Effects;
+using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Log;
 
-/// <summary>What the notes of the records appended after <paramref name="lastLsn"/> have said. Thread-safe.</summary>
+/// <summary>What the notes of the records appended after <paramref name="lastLsn"/> have said.</summary>
 internal sealed class LogNotes(ulong lastLsn)
 {
     public Receipts Receipts { get; } = new(lastLsn);
@@ -15,6 +16,10 @@ internal sealed class LogNotes(ulong lastLsn)
         {
             case NoteKind.Answered or NoteKind.Begun:
                 Receipts.Add(lsn, Receipt.Read(note));
+                break;
+            case NoteKind.Continued:
+                var reader = new ByteReader(note[1..]);
+                Receipts.Continue(lsn, (long)reader.Varint(), reader.Rest);
                 break;
             case (NoteKind.Script or NoteKind.LoadedScript) and var kind:
                 Scripts.Add(kind, note[1..]);

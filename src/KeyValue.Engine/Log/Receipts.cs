@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Effects;
 
 namespace Trefoil.KeyValue.Log;
 
-/// <summary>What the log's recent receipts say about each relayed connection. Thread-safe.</summary>
+/// <summary>What the log's recent receipts say about each relayed connection. Not thread-safe.</summary>
 /// <remarks>It keeps two generations, and drops the older one as a whole. It is not stored, and so knows only the
 /// records after <paramref name="knownAfter"/>.</remarks>
 internal sealed class Receipts(ulong knownAfter)
@@ -13,29 +13,38 @@ internal sealed class Receipts(ulong knownAfter)
     private const int GenerationConnections = 100_000;
     private const long GenerationBytes = 32 << 20;
 
-    private readonly Lock _lock = new();
     private Dictionary<ReceiptId, Chain> _young = [];
     private Dictionary<ReceiptId, Chain> _old = [];
     private ulong _knownAfter = knownAfter;
     private ulong _lastOldLsn;
     private ulong _lastLsn;
+    private (ReceiptId Id, Chain? Chain) _last;
     private long _youngBytes;
     private long _youngSinceMs;
 
     public void Add(ulong lsn, in Receipt receipt)
     {
-        lock (_lock)
-        {
-            if (!_young.TryGetValue(receipt.Id, out var chain))
-            {
-                chain = Admit(receipt.Id);
-            }
+        var chain = _young.GetValueOrDefault(receipt.Id) ?? Admit(receipt.Id);
+        var before = chain.Bytes;
+        chain.Add(receipt, room: GenerationBytes - _youngBytes);
+        _youngBytes += chain.Bytes - before;
+        (_last, _lastLsn) = ((receipt.Id, chain), lsn);
+    }
 
-            var before = chain.Bytes;
-            chain.Add(receipt, room: GenerationBytes - _youngBytes);
-            _youngBytes += chain.Bytes - before;
-            _lastLsn = lsn;
+    /// <summary>Adds more input and its replies to the receipt of the record before.</summary>
+    public void Continue(ulong lsn, long input, ReadOnlySpan<byte> replies)
+    {
+        if (_lastLsn + 1 != lsn || _last.Chain is not { } chain)
+        {
+            // That receipt is from before this node began to read notes.
+            _knownAfter = lsn;
+            return;
         }
+
+        var before = chain.Bytes;
+        chain.Continue(input, replies, room: GenerationBytes - _youngBytes);
+        _youngBytes += chain.Bytes - before;
+        _lastLsn = lsn;
     }
 
     /// <summary>What became of the input that a relay has no replies for.</summary>
@@ -45,43 +54,34 @@ internal sealed class Receipts(ulong knownAfter)
     /// <param name="lsn">All records of the input after that checkpoint have a higher LSN.</param>
     public Outcome Find(ReceiptId id, long replied, long delivered, ulong lsn)
     {
-        lock (_lock)
+        if (lsn < _knownAfter)
         {
-            if (lsn < _knownAfter)
-            {
-                return new Outcome.Unknown();
-            }
-
-            var chain = _young.GetValueOrDefault(id) ?? _old.GetValueOrDefault(id);
-            if (chain is not null && chain.Reach > replied)
-            {
-                return chain.From(replied, delivered);
-            }
-
-            // Running a command again may give another reply than the one that the client has a part of.
-            return delivered == replied ? new Outcome.NotLogged() : new Outcome.Unknown();
+            return new Outcome.Unknown();
         }
+
+        var chain = _young.GetValueOrDefault(id) ?? _old.GetValueOrDefault(id);
+        if (chain is not null && chain.Reach > replied)
+        {
+            return chain.From(replied, delivered);
+        }
+
+        // Running a command again may give another reply than the one that the client has a part of.
+        return delivered == replied ? new Outcome.NotLogged() : new Outcome.Unknown();
     }
 
     /// <summary>Drops everything, because the log now continues after this LSN.</summary>
     public void Forget(ulong lsn)
     {
-        lock (_lock)
-        {
-            (_young, _old) = ([], []);
-            (_knownAfter, _lastOldLsn, _lastLsn, _youngBytes) = (lsn, 0, 0, 0);
-        }
+        (_young, _old, _last) = ([], [], default);
+        (_knownAfter, _lastOldLsn, _lastLsn, _youngBytes) = (lsn, 0, 0, 0);
     }
 
     public void Tick(long nowMs)
     {
-        lock (_lock)
+        if (Math.Abs(nowMs - _youngSinceMs) >= GenerationMs)
         {
-            if (Math.Abs(nowMs - _youngSinceMs) >= GenerationMs)
-            {
-                _youngSinceMs = nowMs;
-                Age();
-            }
+            _youngSinceMs = nowMs;
+            Age();
         }
     }
 
@@ -102,6 +102,10 @@ internal sealed class Receipts(ulong knownAfter)
         _knownAfter = _old.Count > 0 ? Math.Max(_knownAfter, _lastOldLsn) : _knownAfter;
         (_old, _young) = (_young, []);
         (_lastOldLsn, _youngBytes) = (_lastLsn, 0);
+        if (_last.Chain is not null)
+        {
+            Admit(_last.Id); // The next record may continue it.
+        }
     }
 
     /// <summary>One connection's last receipt, with the replies that lead up to it without a gap.</summary>
@@ -114,6 +118,7 @@ internal sealed class Receipts(ulong knownAfter)
         private int _length;
         private long _input;
         private long _output;
+        private int _unsent;
         private uint _login;
         private bool _isAnswered;
         private (byte[] Bytes, long Output) _session = ([], 0);
@@ -134,12 +139,20 @@ internal sealed class Receipts(ulong knownAfter)
 
             var overlap = _output - (receipt.Output - receipt.Replies.Length);
             _length = overlap >= 0 && overlap <= _length ? _length - (int)overlap : 0;
-            Append(receipt.Replies, kept: Math.Max(receipt.Unsent, receipt.Replies.Length) + SentBytes, room);
+            _unsent = Math.Max(receipt.Unsent, receipt.Replies.Length);
+            Append(receipt.Replies, kept: _unsent + SentBytes, room);
             (_input, _output, _login) = (receipt.Input, receipt.Output, receipt.Login);
             if (!receipt.Session.IsEmpty)
             {
                 _session = (receipt.Session.ToArray(), Reach);
             }
+        }
+
+        public void Continue(long input, ReadOnlySpan<byte> replies, long room)
+        {
+            (_input, _output, _unsent) = (_input + input, _output + replies.Length, _unsent + replies.Length);
+            Reach = Math.Max(Reach, _output);
+            Append(replies, kept: _unsent + SentBytes, room);
         }
 
         public Outcome From(long replied, long delivered)

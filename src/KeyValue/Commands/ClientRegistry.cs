@@ -20,7 +20,10 @@ public sealed class ClientRegistry
         {
             lock (_lock)
             {
-                return [.. _clients.Values.Where(client => !client.IsClosing)];
+                // Of the right size at once: a growing list of thousands would end up on the large object heap.
+                var all = new List<Connection>(_clients.Values);
+                all.RemoveAll(static client => client.IsClosing);
+                return all;
             }
         }
     }

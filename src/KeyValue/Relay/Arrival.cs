@@ -140,7 +140,7 @@ internal sealed class Arrival
         var (_, replied, delivered, lsn, _) = keep.Once!.Value;
         return log is null || mayHaveLostRecords
             ? new Outcome.Unknown()
-            : log.Notes.Receipts.Find(Journal.IdOf(keep.Token), replied, delivered, lsn);
+            : log.OutcomeOf(Journal.IdOf(keep.Token), replied, delivered, lsn);
     }
 
     private void Answer(Outcome.Logged logged)

@@ -26,6 +26,7 @@ internal sealed class Journal(Connection client, Guard guard, KeepRequest keep, 
     private (Session? Session, long At) _told; // the relay has it once the output is sent up to there
     private long _loginToldAt;
     private Session? _noted;
+    private (ulong Lsn, long Input, long Sent) _previous; // the last receipt, if the next may continue it
     private (Credentials? Of, uint Hash)? _login;
     private int _notes;
     private int _notesBeforeCommand;
@@ -80,8 +81,14 @@ internal sealed class Journal(Connection client, Guard guard, KeepRequest keep, 
 
     public void Served(byte[] reply) => (_stage, _served) = (Stage.Served, reply);
 
-    public void WriteNote(ByteWriter note, bool isLast)
+    public void WriteNote(ByteWriter note, ulong lsn, bool isLast)
     {
+        if (isLast && _stage == Stage.Complete && TryContinue(note, lsn))
+        {
+            Volatile.Write(ref _notes, _notes + 1);
+            return;
+        }
+
         var isWritten = isLast && _stage switch
         {
             Stage.Complete => TryWriteAnswered(note, input.CommandEnd, isKept: true),
@@ -98,7 +105,8 @@ internal sealed class Journal(Connection client, Guard guard, KeepRequest keep, 
         // What a command changes before it blocks, such as a new consumer, may be repeated.
         _notesBeforeCommand += isWritten && _stage == Stage.Blocked ? 1 : 0;
         _served = isLast ? [] : _served;
-        Interlocked.Increment(ref _notes);
+        _previous = isWritten && _stage == Stage.Complete ? (lsn, input.CommandEnd, client.OutputBytes) : default;
+        Volatile.Write(ref _notes, _notes + 1);
     }
 
     /// <summary>A checkpoint is about to say that all commands are answered, or all before the current one.</summary>
@@ -135,6 +143,23 @@ internal sealed class Journal(Connection client, Guard guard, KeepRequest keep, 
     /// <summary>The connection's session is the one in an earlier primary's receipt.</summary>
     public void Restored() => _noted = Session.Of(client, guard, isResumable: true);
 
+    /// <summary>The short form, for the writes of a pipeline whose records follow each other.</summary>
+    private bool TryContinue(ByteWriter note, ulong lsn)
+    {
+        var follows = _previous.Lsn != 0 && _previous.Lsn + 1 == lsn && _previous.Sent == client.OutputBytes;
+        if (!follows || client.Output.Length > MaxReplyBytes || Session.AfterCommand(client, guard) is not { } session
+            || !session.IsSameAs(_noted!.Value))
+        {
+            return false;
+        }
+
+        note.Byte((byte)NoteKind.Continued);
+        note.Varint((ulong)(input.CommandEnd - _previous.Input));
+        _replies.CopyTo(note, isLogged: true);
+        (_previous.Lsn, _previous.Input) = (lsn, input.CommandEnd);
+        return true;
+    }
+
     /// <summary><paramref name="isKept"/> says that the receipt is certain to be appended.</summary>
     private bool TryWriteAnswered(ByteWriter note, long answered, bool isKept)
     {
@@ -162,7 +187,7 @@ internal sealed class Journal(Connection client, Guard guard, KeepRequest keep, 
             Session = isKnown ? [] : session.Encode(),
         }.Write(note);
         _replies.CopyTo(note, isKept);
-        _noted = session;
+        (_noted, _previous) = (session, default);
         return true;
     }
 

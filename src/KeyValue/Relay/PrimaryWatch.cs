@@ -14,8 +14,10 @@ internal sealed class PrimaryWatch(
     /// <summary>How long a connection that must close may wait for its pending replies.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
-    /// <summary>Each relayed connection is refreshed once in so many ticks, and sooner when a replica has joined.</summary>
-    private const int RefreshTicks = 100, HurriedRefreshTicks = 5;
+    private const int TicksPerRefresh = 5;
+
+    /// <summary>A relayed connection's turn comes once in so many refreshes, and sooner when a replica has joined.</summary>
+    private const int Turns = 20, HurriedTurns = 2;
 
     /// <summary>A primary without a lease for this long may have been replaced without knowing it.</summary>
     private static readonly TimeSpan CutOffAfter = TimeSpan.FromSeconds(5);
@@ -28,7 +30,7 @@ internal sealed class PrimaryWatch(
     private long _changedAt;
     private long? _shutAt;
     private Audience _audience;
-    private int _hurriedTicks;
+    private int _hurriedLeft;
     private long _ticks;
 
     /// <summary>This node will found or join a cluster, which is assumed to be standalone until known.</summary>
@@ -150,7 +152,7 @@ internal sealed class PrimaryWatch(
             _changedAt = isLast ? 0 : _changedAt;
         }
 
-        if (member.HasHeirs && IsServing)
+        if (++_ticks % TicksPerRefresh == 0 && member.HasHeirs && IsServing)
         {
             RefreshRelays();
         }
@@ -161,15 +163,15 @@ internal sealed class PrimaryWatch(
     {
         if (member.Audience is var audience && audience != _audience)
         {
-            (_audience, _hurriedTicks) = (audience, HurriedRefreshTicks);
+            (_audience, _hurriedLeft) = (audience, HurriedTurns);
         }
 
-        var period = _hurriedTicks > 0 ? HurriedRefreshTicks : RefreshTicks;
-        _hurriedTicks = Math.Max(0, _hurriedTicks - 1);
-        _ticks++;
+        var turns = _hurriedLeft > 0 ? HurriedTurns : Turns;
+        var turn = _ticks / TicksPerRefresh % turns;
+        _hurriedLeft = Math.Max(0, _hurriedLeft - 1);
         foreach (var client in clients.All)
         {
-            if (client.Id % period == _ticks % period && client.Journal?.Lsn < member.Store.ReleasedLsn)
+            if (client.Id % turns == turn && client.Journal?.Lsn < member.Store.ReleasedLsn)
             {
                 client.Route.HasNews = true;
                 client.Wake();

@@ -63,6 +63,12 @@ internal readonly record struct Session(
     /// <summary>Whether the two agree in all that <see cref="Encode"/> leaves out.</summary>
     public bool HasLoginOf(Session other) => ReferenceEquals(Login, other.Login) && HearsHints == other.HearsHints;
 
+    /// <summary>A quick test of equality, which may take equal texts for different ones.</summary>
+    public bool IsSameAs(in Session other) => HasLoginOf(other)
+        && (Protocol, Database, NoEvict, NoTouch) == (other.Protocol, other.Database, other.NoEvict, other.NoTouch)
+        && ReferenceEquals(Name, other.Name) && ReferenceEquals(Library, other.Library)
+        && ReferenceEquals(Version, other.Version) && ReferenceEquals(Watched, other.Watched);
+
     public byte[] Encode()
     {
         var writer = new ByteWriter(64);

@@ -37,6 +37,7 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
     private ulong _saved;
     private int _boots;
     private bool _inWork;
+    private IOException? _walFailure;
     private bool _syncWanted;
 
     /// <summary>Outlives every process.</summary>
@@ -72,7 +73,7 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
     /// <exception cref="OracleViolation">The disk is unusable although no damage was injected.</exception>
     public void Start(Topology first, bool offered)
     {
-        (_saved, _inWork, _syncWanted) = (0, false, false);
+        (_saved, _inWork, _syncWanted, _walFailure) = (0, false, false, null);
 
         // One key per slice, so that writes fall between the slices of a migration.
         var keys = new Keyspace(random.Next()) { SliceLimits = new(Work: 1, LargeBytes: 64, Pauses: false) };
@@ -219,6 +220,11 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
                 _inWork = true;
                 work();
                 _inWork = false;
+                (var failure, _walFailure) = (_walFailure, null);
+                if (failure is not null)
+                {
+                    throw failure;
+                }
             }
         }
 
@@ -231,7 +237,7 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
     {
         if (_inWork)
         {
-            Sync(isDue: false);
+            SyncForWork();
         }
         else if (!_syncWanted)
         {
@@ -241,6 +247,25 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
                 _syncWanted = false;
                 Sync(isDue: false);
             }));
+        }
+    }
+
+    /// <summary>A failure here is the WAL thread's, and ends the process even if the waiting work catches it.</summary>
+    private void SyncForWork()
+    {
+        if (_walFailure is not null)
+        {
+            throw _walFailure;
+        }
+
+        try
+        {
+            Sync(isDue: false);
+        }
+        catch (IOException failure)
+        {
+            _walFailure = failure;
+            throw;
         }
     }
 

@@ -53,7 +53,8 @@ internal static class RelayBugs
         protected override void Taken(SimulatedNode node, byte[] record)
         {
             var effect = new EffectReader(record);
-            if (!RecordNote.IsOn(record) || !effect.Next() || effect.Kind != EffectKind.SetInteger)
+            var isFirst = RecordNote.IsOn(record) && RecordNote.Of(record)[0] == (byte)NoteKind.Answered;
+            if (!isFirst || !effect.Next() || effect.Kind != EffectKind.SetInteger)
             {
                 return;
             }

@@ -54,6 +54,11 @@ internal sealed partial class ModelLog(int registers = ModelLog.Slots) : IReplic
     /// <inheritdoc/>
     public EpochHistory History { get; private set; } = EpochHistory.Empty;
 
+    /// <summary>The disk hangs, and later records do not reach the kernel.</summary>
+    public ulong HangsAt { get; set; } = ulong.MaxValue;
+
+    ulong IReplicatedLog.WrittenLsn => Math.Min(LastLsn, HangsAt);
+
     public AckMark Mark { get; set; }
 
     AckMark IReplicatedLog.Mark { get => Mark; set => Mark = value; }

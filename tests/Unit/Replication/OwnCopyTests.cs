@@ -27,6 +27,30 @@ public sealed class OwnCopyTests
     }
 
     [Fact]
+    public void A_record_that_a_hung_disk_has_not_taken_does_not_count_after_a_new_link()
+    {
+        _bench.Elect(0, 0, 1);
+        Configure(AckKind.Received);
+        _bench.Logs[1].HangsAt = _bench.Logs[1].LastLsn;
+        var lsn = _bench.Write(0);
+        _bench.Settle();
+
+        var highest = 0UL;
+        _bench.Loses = (_, _, message) =>
+        {
+            highest = Math.Max(highest, (message as ReplicaMessage.Hello)?.LastLsn ?? 0);
+            return false;
+        };
+        _bench.Elect(0, 0, 1);
+        _bench.Pass(100);
+        Assert.True(highest < lsn, $"the replica has named record {highest} as held");
+
+        _bench.Logs[1].HangsAt = ulong.MaxValue;
+        _bench.Pass(300);
+        Assert.True(_bench.Acked(0) > lsn);
+    }
+
+    [Fact]
     public void An_incomplete_member_stays_so_until_it_has_caught_up_with_a_primary()
     {
         _bench.Elect(0, 0, 1, 2);

@@ -251,6 +251,7 @@ public sealed class ExactlyOnceTests
         using var cut = new CutFailover();
         cut.Send("INCR n");
         cut.Replicate();
+        cut.Next.Log.Notes.Receipts.Add(cut.Next.Log.LastLsn, new() { Kind = NoteKind.Begun, Id = default, Output = 0 });
         Age(cut.Next.Log.Notes.Receipts);
 
         Assert.False(cut.FailOver());
@@ -265,7 +266,7 @@ public sealed class ExactlyOnceTests
         other.Call("INCR other");
         cut.Replicate();
         cut.Next.Log.Notes.Receipts.Forget(cut.Next.Log.LastLsn);
-        for (var tick = 0; tick < 5; tick++)
+        for (var tick = 0; tick < 10; tick++)
         {
             cut.Tick();
         }

@@ -42,6 +42,22 @@ public sealed class ReceiptsTests
     }
 
     [Fact]
+    public void A_short_receipt_continues_the_one_before_and_without_it_leaves_doubt()
+    {
+        var notes = new LogNotes(lastLsn: 6);
+        notes.Read(7, [6, 20, (byte)'x']);
+        Assert.IsType<Outcome.Unknown>(notes.Receipts.Find(new(1, 0), 0, 0, lsn: 6));
+
+        notes.Receipts.Add(8, new() { Kind = NoteKind.Answered, Id = new(1, 0), Input = 10, Output = 1, Replies = "a"u8 });
+        notes.Receipts.Tick(Receipts.GenerationMs);
+        notes.Read(9, [6, 20, (byte)'b']);
+        notes.Receipts.Tick(2 * Receipts.GenerationMs);
+
+        var logged = Assert.IsType<Outcome.Logged>(notes.Receipts.Find(new(1, 0), 0, 0, lsn: 7));
+        Assert.Equal((30, "6162"), (logged.Input, Convert.ToHexString(logged.Replies)));
+    }
+
+    [Fact]
     public void Beyond_their_memory_replies_are_dropped_and_their_commands_are_in_doubt()
     {
         var reply = new byte[Journal.MaxReplyBytes];
