@@ -39,15 +39,14 @@ public sealed class OwnCopyTests
         _bench.Loses = (_, _, message) =>
         {
             highest = Math.Max(highest, (message as ReplicaMessage.Hello)?.LastLsn ?? 0);
-            return false;
+            return true;
         };
-        _bench.Elect(0, 0, 1);
-        _bench.Pass(100);
+        _bench.Pass(2 * _bench.Config.LinkTimeout.TotalMilliseconds);
         Assert.True(highest < lsn, $"the replica has named record {highest} as held");
 
         _bench.Logs[1].HangsAt = ulong.MaxValue;
         _bench.Pass(300);
-        Assert.True(_bench.Acked(0) > lsn);
+        Assert.Equal(lsn, highest);
     }
 
     [Fact]
