@@ -31,6 +31,7 @@ SECTIONS = {
     "durable": ("two replicas, every write synced", kv_cluster.durable),
     "replicated": ("two replicas, synced every second", kv_cluster.replicated),
     "paths": ("three nodes, direct and relayed", kv_paths.paths),
+    "receipts": ("three nodes, with and without receipts", kv_paths.receipts),
     "bulk": ("large work with two replicas", kv_bulk.bulk),
     "quorum": ("20 million keys into three nodes", kv_cluster.quorum),
     "idle": ("three nodes", kv_cluster.idle),

@@ -19,6 +19,7 @@ from sizing import Figures, cluster, wait
 
 LOADS = ((1, 1), (1, CLIENTS), (16, CLIENTS))  # The depth of the pipeline, and the number of clients.
 LONE_SET_BAR = 0.6  # Trefoil waits for a replica, and Valkey does not.
+RECEIPTS_BAR = 0.93
 RUN_SECONDS = 1.0
 
 
@@ -81,4 +82,27 @@ def paths(options: Namespace, programs: Programs) -> Result:
         result.rows.append(row)
         if lonely := [server.name for server in routes["primary"] if online_replicas(server) != 2]:
             sys.exit(f"{lonely[0]} has lost a replica")
+    return result
+
+
+def receipts(options: Namespace, _programs: Programs) -> Result:
+    """Two default clusters take turns. The one at feature level 3 writes no receipts."""
+    result = Result()
+    cases = [Case("SET", *load) for load in LOADS]
+    with ExitStack() as stack:
+        routes: dict[str, list[Server]] = {"relay": [], "primary": []}
+        for level in ("4", "3"):
+            nodes = stack.enter_context(cluster(options.program, "--save", "", "--feature-level", level))
+            primary = replace(as_server(nodes), name=f"level {level}")
+            relay = next(node.ports["resp"] for node in nodes if node.ports["resp"] != primary.port)
+            routes["primary"].append(primary)
+            routes["relay"].append(replace(primary, port=relay))
+        for route, servers in routes.items():
+            measured = compare(servers, cases, 64, options.rounds or ROUNDS, options.scale, RUN_SECONDS)
+            for case, runs in measured.items():
+                what = f"{route}: SET -c {case.clients} -P {case.pipeline}, 1000/s"
+                rates = medians(runs, "rps", 1000)
+                ratio = rates["level 4"] / rates["level 3"]
+                result.rows.append(Row(what, rates, ratio, f">= {RECEIPTS_BAR} x level 3", ratio >= RECEIPTS_BAR))
+                result.runs[what] = runs
     return result

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Trefoil.Http;
 using Trefoil.KeyValue.Relay;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;

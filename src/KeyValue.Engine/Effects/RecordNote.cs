@@ -20,7 +20,7 @@ internal enum NoteKind : byte
     /// <summary>SCRIPT FLUSH has run.</summary>
     ScriptsFlushed = 5,
 
-    /// <summary>Extends the receipt of the record just before: the further input's length as a varint, and its replies.</summary>
+    /// <summary>Extends the previous record's receipt: a varint length of further input, and its replies.</summary>
     Continued = 6,
 }
 

@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Acl;
-using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Relay;
 

@@ -134,7 +134,11 @@ internal sealed class Journal(Connection client, Guard guard, KeepRequest keep, 
     {
         var hasNewLogin = _told.Session is not { } before || !before.HasLoginOf(session);
         _loginToldAt = hasNewLogin ? _replies.Position : _loginToldAt;
-        _told = session == _told.Session ? _told : (session, _replies.Position);
+        if (session != _told.Session)
+        {
+            // The next receipt may have to correct it, which the short form cannot.
+            (_told, _previous) = ((session, _replies.Position), default);
+        }
     }
 
     /// <summary>The connection's session is the one that its relay has supplied.</summary>

@@ -70,9 +70,16 @@ internal sealed record KeepRequest(byte[] Token, int Silent, ulong After)
     }
 
     /// <summary>The request with <see cref="Waited"/> as of now.</summary>
-    public KeepRequest Now(TimeProvider time) => BlockedAt is { } since
-        ? this with { Waited = TimeSpan.FromMilliseconds(Math.Min(time.GetElapsedTime(since).TotalMilliseconds, uint.MaxValue)) }
-        : this;
+    public KeepRequest Now(TimeProvider time)
+    {
+        if (BlockedAt is not { } since)
+        {
+            return this;
+        }
+
+        var waitedMs = Math.Min(time.GetElapsedTime(since).TotalMilliseconds, uint.MaxValue);
+        return this with { Waited = TimeSpan.FromMilliseconds(waitedMs) };
+    }
 }
 
 /// <summary>Where a link begins in its connection's bytes. Offsets count over all links, without checkpoints.</summary>

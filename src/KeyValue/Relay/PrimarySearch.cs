@@ -1,4 +1,3 @@
-using System.Globalization;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

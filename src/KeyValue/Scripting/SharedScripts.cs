@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Log;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Values;
 using Trefoil.Simulator.Nodes;
@@ -48,7 +47,8 @@ internal static class RelayBugs
     /// <summary>A replica keeps only the replies of writes, and answers the reads before them from its keys.</summary>
     internal sealed class RepeatsReads : KeyBugs.CopyBug
     {
-        private static readonly Regex Counter = new(@"(?<=\$7\r\n)\d{7}", RegexOptions.None, Regex.InfiniteMatchTimeout);
+        private static readonly Regex Counter =
+            new(@"(?<=\$7\r\n)\d{7}", RegexOptions.None, Regex.InfiniteMatchTimeout);
 
         protected override void Taken(SimulatedNode node, byte[] record)
         {

@@ -36,9 +36,9 @@ public sealed class OwnCopyTests
         _bench.Settle();
 
         var highest = 0UL;
-        _bench.Loses = (_, _, message) =>
+        _bench.Loses = (from, _, message) =>
         {
-            highest = Math.Max(highest, (message as ReplicaMessage.Hello)?.LastLsn ?? 0);
+            highest = from == 1 && message is ReplicaMessage.Hello hello ? hello.LastLsn : highest;
             return true;
         };
         _bench.Pass(2 * _bench.Config.LinkTimeout.TotalMilliseconds);

@@ -72,6 +72,20 @@ public sealed class ExactlyOnceTests
     }
 
     [Fact]
+    public void A_session_that_changed_back_after_the_last_checkpoint_is_restored()
+    {
+        using var cut = new CutFailover();
+        cut.Send("INCR n", "SELECT 3");
+        var first = cut.Unsent;
+        cut.Send("SELECT 0", "INCR n");
+        cut.Replicate();
+        cut.Deliver(first);
+
+        Assert.True(cut.FailOver());
+        Assert.Equal(":1\r\n+OK\r\n+OK\r\n:2\r\n:3\r\n", cut.Call("INCR n"));
+    }
+
+    [Fact]
     public void A_read_whose_reply_was_partly_sent_closes_the_connection()
     {
         using var cut = new CutFailover();

@@ -15,7 +15,13 @@ public sealed class ReceiptsTests
         var record = RecordNote.Begin([5, 0, (byte)EffectKind.Remove, 2, (byte)'k']);
         new Receipt
         {
-            Kind = NoteKind.Answered, Id = new(1, 2), Login = 3, Input = 300, Output = 5, Unsent = 4, Session = [6],
+            Kind = NoteKind.Answered,
+            Id = new(1, 2),
+            Login = 3,
+            Input = 300,
+            Output = 5,
+            Unsent = 4,
+            Session = [6],
             Replies = ":1\r\n"u8,
         }.Write(record);
         var effect = new EffectReader(record.Written);
