@@ -1,3 +1,5 @@
+using Trefoil.Storage;
+
 namespace Trefoil.Consensus;
 
 /// <summary>What an entry is for. Persisted and sent: append-only.</summary>
@@ -31,4 +33,13 @@ public sealed record Entry(ulong Index, ulong Term, EntryKind Kind, ReadOnlyMemo
 /// <param name="Term">Term of that entry.</param>
 /// <param name="Configuration"><see cref="RaftNode.Configuration"/> when <see cref="RaftNode.AppliedIndex"/> was Index.</param>
 /// <param name="Data">The state machine's own encoding.</param>
-public sealed record Snapshot(ulong Index, ulong Term, Configuration Configuration, ReadOnlyMemory<byte> Data);
+public sealed record Snapshot(ulong Index, ulong Term, Configuration Configuration, ReadOnlyMemory<byte> Data)
+{
+    /// <summary>Replaces <see cref="Data"/> on a node that has <see cref="RaftFiles"/>.</summary>
+    internal SnapshotData? File { get; init; }
+
+    internal long Length => File?.Length ?? Data.Length;
+
+    internal ReadOnlyMemory<byte> Read(long offset, int count) =>
+        File is null ? Data.Slice((int)offset, count) : File.Read(offset, count);
+}

@@ -41,6 +41,9 @@ public sealed record RaftConfig
     /// <summary>Bytes of a snapshot in one message, at most 8 MiB; one is on its way at a time.</summary>
     public int SnapshotChunkBytes { get; init => field = AtMost(value, 8 << 20); } = 256 << 10;
 
+    /// <summary>Lets more than one chunk be on its way.</summary>
+    internal int SnapshotWindow { get; init; } = 1;
+
     /// <summary>Largest snapshot accepted from a leader; chunks of a larger one are counted and dropped.</summary>
     public long MaxSnapshotBytes { get; init => field = Positive(value); } = 256L << 20;
 

@@ -125,7 +125,7 @@ public sealed partial class RaftNode
         switch (progress.State)
         {
             case ProgressState.Probe:
-            case ProgressState.Snapshot when progress.Match >= _log.Base:
+            case ProgressState.Snapshot when progress.Match >= OldestPrevious:
                 progress.BecomeReplicate();
                 break;
             case ProgressState.Snapshot when progress.Match >= progress.Transfer!.Snapshot.Index:
@@ -171,18 +171,25 @@ public sealed partial class RaftNode
         }
 
         var previous = progress.Next - 1;
-        if (!_log.Knows(previous))
+        if (previous < OldestPrevious || previous > _log.LastIndex)
         {
             StartSnapshot(progress);
             return;
         }
 
-        var entries = newsOnly || (progress.State == ProgressState.Replicate && progress.IsPaused)
+        var isWindowFull = progress.State == ProgressState.Replicate && progress.IsPaused;
+        var probesFiles = progress.State == ProgressState.Probe && previous < _log.Base;
+        var entries = newsOnly || isWindowFull || probesFiles
             ? Ready.NoEntries
-            : _log.Slice(progress.Next, _log.LastIndex, _config.MaxMessageBytes);
-        _before.Add(new RaftMessage.Append(Id, progress.Id, Term, previous, _log.TermAt(previous), _log.Commit, entries));
+            : Read(progress.Next, _log.LastIndex, _config.MaxMessageBytes);
+        _before.Add(new RaftMessage.Append(Id, progress.Id, Term, previous, TermAt(previous), _log.Commit, entries));
         progress.Sent(previous + (ulong)entries.Count, SizeOf(entries), _log.Commit);
     }
+
+    private ulong TermAt(ulong index) =>
+        index >= _log.Base ? _log.TermAt(index)
+        : index == _snapshot?.Index ? _snapshot.Term
+        : _files!.Read(index, index, 1)[0].Term;
 
     private static long SizeOf(IReadOnlyList<Entry> entries)
     {

@@ -5,6 +5,20 @@ public sealed partial class RaftNode
 {
     private Snapshot? _snapshot;
     private SnapshotAssembly? _assembly;
+    private RaftFiles? _files;
+
+    /// <summary>The snapshots that this node may still read.</summary>
+    internal IEnumerable<Snapshot> SnapshotsInUse =>
+        Followers.Select(each => each.Transfer?.Snapshot).Append(_snapshot).OfType<Snapshot>();
+
+    /// <summary>The lowest index at which a member that answers will continue.</summary>
+    internal ulong NeededFrom => Followers.Where(IsActive)
+        .Select(each => each.Transfer?.Snapshot.Index ?? each.Match).Append(LastIndex).Min();
+
+    private IEnumerable<Progress> Followers => Role == Role.Leader ? _tracker.Members.Where(each => each.Id != Id) : [];
+
+    /// <summary>The lowest index that an append can follow.</summary>
+    private ulong OldestPrevious => _files is null ? _log.Base : Math.Min(_files.FirstIndex, _snapshot?.Index ?? 0);
 
     /// <summary>The caller has stored this snapshot of its state machine: older entries are dropped, except the last
     /// <paramref name="keepEntries"/>, which spare a laggard the snapshot.</summary>
@@ -24,6 +38,38 @@ public sealed partial class RaftNode
         _log.CompactTo(snapshot.Index - Math.Min(keepEntries, snapshot.Index));
     }
 
+    /// <summary>Keeps snapshots in files, and reads entries there that have left memory.</summary>
+    /// <param name="files">The node's store.</param>
+    /// <param name="snapshot">The one that it has, which may be older than what the node was restored from.</param>
+    internal void UseFiles(RaftFiles files, Snapshot? snapshot) => (_files, _snapshot) = (files, snapshot);
+
+    /// <summary>Drops applied entries from memory. They must be in the files.</summary>
+    internal void Evict(ulong last) => _log.CompactTo(last);
+
+    /// <summary>About so many bytes of entries after the snapshot, and at least one.</summary>
+    internal IReadOnlyList<Entry> Read(ulong from, ulong last, int bytes) =>
+        from > _log.Base ? _log.Slice(from, last, bytes) : _files!.Read(from, Math.Min(last, _log.Base), bytes);
+
+    /// <summary>Ends the transfers that hold on to a file for nothing.</summary>
+    internal void DropStaleTransfers()
+    {
+        if (_assembly?.Index <= _log.Commit)
+        {
+            AbandonAssembly();
+        }
+
+        foreach (var progress in Followers.Where(each => each.Transfer?.Snapshot.Index < OldestPrevious))
+        {
+            progress.BecomeProbe();
+        }
+    }
+
+    private void AbandonAssembly()
+    {
+        _assembly?.Abandon();
+        _assembly = null;
+    }
+
     private void StartSnapshot(Progress progress)
     {
         if (_snapshot is { } snapshot)
@@ -34,13 +80,14 @@ public sealed partial class RaftNode
     }
 
     private void SendChunk(Progress progress) =>
-        _before.Add(progress.Transfer!.Chunk(Id, progress.Id, Term, _config.SnapshotChunkBytes, _now));
+        _before.AddRange(progress.Transfer!.Chunks(progress.Id, Term, _config, _now));
 
     /// <summary>An unanswered chunk is sent again after an election timeout: slow is not lost.</summary>
     private void ResendChunk(Progress progress)
     {
         if (progress.Transfer!.SentAt is not { } sent || _now - sent >= _config.ElectionTimeoutMin)
         {
+            progress.Transfer.SentAt = null;
             SendChunk(progress);
         }
     }
@@ -77,7 +124,7 @@ public sealed partial class RaftNode
         if (m.Index <= _log.Commit || _log.Matches(m.Index, m.IndexTerm))
         {
             // Already here: entries are cheaper than starting over.
-            _assembly = null;
+            AbandonAssembly();
             _log.CommitTo(m.Index);
             Acknowledge(m.From, _log.Commit);
             return;
@@ -85,7 +132,8 @@ public sealed partial class RaftNode
 
         if (_assembly is null || !_assembly.IsFor(m))
         {
-            _assembly = new SnapshotAssembly(m);
+            AbandonAssembly();
+            _assembly = new SnapshotAssembly(m, _files);
         }
 
         if (_assembly.Add(m))
@@ -102,6 +150,7 @@ public sealed partial class RaftNode
     private void Install(Snapshot snapshot)
     {
         Counters.SnapshotsInstalled++;
+        _installed?.File?.Dispose(); // No Ready has handed it out.
         (_assembly, _snapshot, _installed) = (null, snapshot, snapshot);
         _log.Reset(snapshot);
         _abstainUntil = null; // a snapshot contains only what is committed, and the log now holds nothing else

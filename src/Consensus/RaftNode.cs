@@ -79,7 +79,7 @@ public sealed partial class RaftNode
     [
         .. _tracker.Members.Select(p => new ProgressView(
             p.Id, p.Match, p.Id == Id ? ProgressState.Replicate : p.State,
-            p.Id == Id || p.HeardAt + _config.ElectionTimeoutMax >= _now, p.IsLearner)),
+            p.Id == Id || IsActive(p), p.IsLearner)),
     ];
 
     /// <summary>Takes one message. What is late, duplicate or not for this node is dropped.</summary>
@@ -186,6 +186,8 @@ public sealed partial class RaftNode
                 break;
         }
     }
+
+    private bool IsActive(Progress progress) => progress.HeardAt + _config.ElectionTimeoutMax >= _now;
 
     private Progress CreateProgress(ulong id) =>
         new(id, Math.Max(_log.LastIndex, 1), new Inflights(_config.MaxInflightMessages, _config.MaxInflightBytes), _now);

@@ -10,12 +10,17 @@ internal static class RaftStorageFormat
         log.Term,
         log.Vote,
         log.Commit,
-        log.Snapshot is { } s ? new Snapshot(s.Index, s.Term, ConfigurationOf(s), s.Data) : null,
-        [.. log.Entries.Select(e => new Entry(e.Index, e.Term, (EntryKind)e.Kind, e.Data))],
+        log.Snapshot is { } s ? ToSnapshot(s) : null,
+        [.. log.Entries.Select(ToEntry)],
         null)
     {
         Abstain = log.TornBytes > 0,
     };
+
+    public static Entry ToEntry(StoredEntry entry) => new(entry.Index, entry.Term, (EntryKind)entry.Kind, entry.Data);
+
+    public static Snapshot ToSnapshot(StoredSnapshot stored) =>
+        new(stored.Index, stored.Term, ConfigurationOf(stored), stored.Data) { File = stored.File };
 
     public static RaftWrite ToWrite(Ready ready) => new()
     {
@@ -38,7 +43,10 @@ internal static class RaftStorageFormat
     };
 
     public static StoredSnapshot ToStored(Snapshot snapshot) =>
-        new(snapshot.Index, snapshot.Term, ConfigurationCodec.Encode(snapshot.Configuration), snapshot.Data);
+        new(snapshot.Index, snapshot.Term, ConfigurationCodec.Encode(snapshot.Configuration), snapshot.Data)
+        {
+            File = snapshot.File,
+        };
 
     private static Configuration ConfigurationOf(StoredSnapshot snapshot) =>
         ConfigurationCodec.TryDecode(snapshot.Configuration.Span, out var configuration)

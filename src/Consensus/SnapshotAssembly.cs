@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Storage;
 
 namespace Trefoil.Consensus;
 
@@ -7,11 +8,14 @@ namespace Trefoil.Consensus;
 /// Bytes of two leaders are never mixed, because nothing proves that they encode the same state alike: the sender and its
 /// term are part of the identity, and a different one starts over.
 /// </remarks>
-internal sealed class SnapshotAssembly(RaftMessage.SnapshotChunk first)
+internal sealed class SnapshotAssembly(RaftMessage.SnapshotChunk first, RaftFiles? files)
 {
-    private readonly ByteWriter _bytes = new(first.Data.Length);
+    private readonly ByteWriter _bytes = new();
+    private readonly SnapshotWriter? _file = files?.CreateSnapshot(HeadOf(first));
 
-    public ulong Received => (ulong)_bytes.Length;
+    public ulong Index => first.Index;
+
+    public ulong Received { get; private set; }
 
     public bool IsFor(RaftMessage.SnapshotChunk chunk) =>
         chunk.From == first.From && chunk.Term == first.Term && chunk.Index == first.Index
@@ -25,9 +29,24 @@ internal sealed class SnapshotAssembly(RaftMessage.SnapshotChunk first)
             return false;
         }
 
-        _bytes.Raw(chunk.Data.Span);
+        if (_file is null)
+        {
+            _bytes.Raw(chunk.Data.Span);
+        }
+        else
+        {
+            _file.Append(chunk.Data.Span);
+        }
+
+        Received += (ulong)chunk.Data.Length;
         return chunk.Done && Received == first.Total;
     }
 
-    public Snapshot Complete() => new(first.Index, first.IndexTerm, first.Configuration, _bytes.ToArray());
+    public Snapshot Complete() => HeadOf(first) with { Data = _bytes.ToArray(), File = _file?.Finish() };
+
+    /// <summary>Deletes the unfinished file.</summary>
+    public void Abandon() => _file?.Dispose();
+
+    private static Snapshot HeadOf(RaftMessage.SnapshotChunk chunk) =>
+        new(chunk.Index, chunk.IndexTerm, chunk.Configuration, default);
 }

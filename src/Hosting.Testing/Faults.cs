@@ -30,7 +30,7 @@ internal sealed class Faults(World world, Network network)
         world.Trace("all faults end");
         (_isHealed, network.Disorder) = (true, 0);
         network.Cuts.Clear();
-        Nodes.ForEach(node => node.Disk.Repair());
+        Nodes.ForEach(node => node.RepairDisk());
     }
 
     public void CrashAndRestart(Node node, CrashMode mode)
@@ -57,12 +57,12 @@ internal sealed class Faults(World world, Network network)
         var leader = Nodes.Find(each => each.IsUp && each.Raft.LeaderId == each.Id);
         node = leader is not null && world.Random.Chance(0.3) ? leader : node;
         var power = world.Random.Chance(0.5) ? CrashMode.LoseAll : CrashMode.Tear;
-        switch (world.Random.Below(11))
+        switch (world.Random.Below(13))
         {
             case 0: CrashAndRestart(node, CrashMode.KeepAll); break;
             case 1: CrashAndRestart(node, power); break;
             case 2: Nodes.ForEach(each => CrashAndRestart(each, power)); break;
-            case 3: node.Disk.FailAt(world.Random.Below(8), stays: true); break;
+            case 3: node.FailDisk(afterCalls: world.Random.Below(8)); break;
             case 4: node.Pause(world.Milliseconds(100, 2500)); break;
             case 5: Partition([node]); break;
             case 6: Partition(Nodes.FindAll(_ => world.Random.Chance(0.5))); break;
@@ -71,6 +71,8 @@ internal sealed class Faults(World world, Network network)
                 CrashAndRestart(node, CrashMode.KeepAll);
                 node.Address = node.Address with { Port = node.Address.Port + 1 };
                 break;
+            case 11: node.BlockStateMachine(world.Milliseconds(100, 5000)); break;
+            case 12: node.Stop(); break;
             case var operation when IsSettled():
                 _nextOperation = world.Now + OperationPause;
                 (operation == 9 ? (Action<Node>)Wipe : Leave)(node);
@@ -105,7 +107,7 @@ internal sealed class Faults(World world, Network network)
     private void Leave(Node node)
     {
         world.Trace($"{node.Name} asks to leave");
-        node.Post(new MachineInput.Leave((Action<Outcome>)(outcome =>
+        node.Post(new MachineInput.Leave(new Call((outcome, _) =>
         {
             world.Trace($"{node.Name} {(outcome.Kind == OutcomeKind.Done ? "has left" : "stays")}");
             world.After(TimeSpan.Zero, () => CrashAndRestart(node, CrashMode.KeepAll));

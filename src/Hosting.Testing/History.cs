@@ -3,19 +3,37 @@ using Trefoil.Primitives;
 namespace Trefoil.Hosting.Testing;
 
 /// <summary>What a node's state machine did: it applied a command, or was restored if there is none.</summary>
-/// <param name="Position">How many commands its state includes afterwards.</param>
-/// <param name="Id">The simulation's number for the command.</param>
-/// <param name="Command">The application's bytes.</param>
-/// <param name="Result">What it returned.</param>
-/// <param name="State">What was observed afterwards.</param>
-internal sealed record Step(int Position, long Id, byte[]? Command, byte[] Result, object? State);
+/// <param name="before">The step that led to the state from which this one began.</param>
+/// <param name="node">Where it happened.</param>
+/// <param name="id">The simulation's number for the command.</param>
+/// <param name="command">The application's bytes.</param>
+/// <param name="result">What it returned.</param>
+/// <param name="state">What was observed afterwards.</param>
+internal sealed class Step(Step? before, string node, long id, byte[]? command, byte[] result, object? state)
+{
+    /// <summary>The state of the previous version, which may be of another type.</summary>
+    public static readonly object Unobserved = new();
+
+    /// <summary>Null once this step has been checked.</summary>
+    public Step? Before { get; set; } = before;
+
+    /// <summary>How many accepted commands the state includes afterwards.</summary>
+    public int Position { get; } = (before?.Position ?? 0) + (command is null ? 0 : 1);
+
+    public string Node => node;
+
+    public long Id => id;
+
+    public byte[]? Command { get; } = command;
+
+    public byte[] Result => result;
+
+    public object? State => state;
+}
 
 /// <summary>The one order of all commands, with a reference instance that every node is compared with.</summary>
 internal sealed class History
 {
-    private const string Causes =
-        "Apply must depend only on the state and the command, and Restore must replace all of the state.";
-
     private readonly World _world;
     private readonly Subject _subject;
     private readonly IStateMachine _reference;
@@ -27,19 +45,51 @@ internal sealed class History
     public History(World world, Subject subject)
     {
         (_world, _subject, _reference) = (world, subject, subject.Create());
-        _steps = [new(0, 0, null, [], subject.Observe(_reference))];
+        _steps = [new(null, "", 0, null, [], subject.Observe(_reference))];
     }
 
     /// <summary>The newest position that any caller has seen. A request that begins now must see it too.</summary>
     public int Seen { get; private set; }
 
-    public void Check(string node, Step step)
+    private string Causes =>
+        "Apply must depend only on the state and the command, and Restore must replace all of the state."
+        + (_subject.IsUpgrade ? " Both versions must treat a command alike, unless the previous one throws." : "");
+
+    public Step First => _steps[0];
+
+    /// <summary>The states of all snapshots.</summary>
+    public List<Step> Captured { get; } = [];
+
+    /// <summary>Checks a state, and all steps that led to it.</summary>
+    public void Check(Step latest)
+    {
+        Stack<Step> steps = [];
+        for (var step = latest; step.Before is not null; step = step.Before)
+        {
+            steps.Push(step);
+        }
+
+        foreach (var step in steps)
+        {
+            Check(step.Node, step);
+            step.Before = null;
+        }
+    }
+
+    /// <summary>A proposal has ended with an exception of the previous version.</summary>
+    public void Rejected(string node, long id)
+    {
+        _world.Trace($"a proposal on {node} is rejected");
+        Require(_positions.TryAdd(id, 0), $"{node} rejected a proposal that has taken effect.");
+    }
+
+    private void Check(string node, Step step)
     {
         if (step is { Command: { } command } && step.Position == _steps.Count)
         {
-            Require(_positions.TryAdd(step.Id, step.Position), $"{node} applied a command twice.");
+            Require(_positions.TryAdd(step.Id, step.Position), $"{node} applied a command twice, or a rejected one.");
             var result = _reference.Apply(command);
-            _steps.Add(step with { Result = [.. result], State = _subject.Observe(_reference) });
+            _steps.Add(new(_steps[^1], node, step.Id, command, [.. result], _subject.Observe(_reference)));
             if (_world.IsTracing)
             {
                 _world.Trace($"command {step.Position}: {Show(command)} returns {Show(result)}");
@@ -55,23 +105,33 @@ internal sealed class History
                 + $"{Show(step.Result)} instead of {Show(expected.Result)}. {Causes}");
         }
 
-        if (!Equals(expected.State, step.State))
+        if (step.State != Step.Unobserved && !Equals(expected.State, step.State))
         {
             throw new Violation(
                 $"After {what} {step.Position}, {node} has the state {step.State}, not {expected.State}. {Causes}");
         }
     }
 
-    public void Proposed(string node, long id, int seenBefore, byte[] result)
+    public void Proposed(string node, long id, int seenBefore, byte[] result, Step latest)
     {
+        // The node may have applied further commands, which the group has not confirmed.
+        var step = latest;
+        while (step.Id != id && step.Before is not null)
+        {
+            step = step.Before;
+        }
+
+        Check(step);
         var position = _positions.GetValueOrDefault(id);
         Require(position > seenBefore, $"A proposal on {node} is missing, or precedes one that had completed.");
         Require(_steps[position].Result.AsSpan().SequenceEqual(result), $"A proposal on {node} got a wrong result.");
         Seen = Math.Max(Seen, position);
     }
 
-    public void Read(string node, int position, int seenBefore)
+    public void Read(string node, Step state, int seenBefore)
     {
+        Check(state);
+        var position = state.Position;
         Require(position >= seenBefore, $"A read on {node} missed commands {position + 1} to {seenBefore}.");
         Seen = Math.Max(Seen, position);
     }

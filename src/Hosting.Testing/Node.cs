@@ -8,10 +8,13 @@ namespace Trefoil.Hosting.Testing;
 /// <summary>One simulated machine: the real core and store, on a disk that loses what was not synced.</summary>
 internal sealed class Node(string name, World world, Network network, History history, Subject subject)
 {
+    private const int NewVersion = 2;
+
     private readonly double _clockRate = 0.98 + (0.04 * world.Random.Fraction());
     private readonly List<MachineInput> _inbox = [];
     private Process? _process;
     private TimeSpan _pausedUntil;
+    private bool _isDiskFailing; // otherwise an IOException is the application's
 
     public required MachineConfig Config { get; init; }
 
@@ -27,21 +30,29 @@ internal sealed class Node(string name, World world, Network network, History hi
 
     public RaftNode Raft => _process!.Core.Raft;
 
-    /// <summary>How many commands its state includes.</summary>
-    public int Position => _process!.Machine.Position;
+    /// <summary>Whether its next process runs the previous version.</summary>
+    public bool IsPrevious { get; set; } = subject.IsUpgrade;
+
+    /// <summary>It knows that all members run the new version.</summary>
+    public bool IsGroupUpgraded => _process?.Machine.GroupVersion == NewVersion;
+
+    /// <summary>Called when it may end, after <see cref="Stop"/>.</summary>
+    public required Action<Node> Stopped { get; init; }
 
     /// <summary>Called when a failed write has ended the process.</summary>
     public required Action<Node> DiskFailed { get; init; }
 
     public void Start()
     {
-        Disk.Repair();
-        var (store, identity, restore) = MachineStore.Open(Disk, "simulation", world.Random, segmentBytes: 8 << 10);
-        var machine = new RecordedMachine(subject);
-        world.Trace($"{name} starts");
-        Id = identity.Node.Low;
-        var core = new MachineNode(Config, identity, restore, Address, machine, world.Random.Fork());
-        _process = new(core, store, machine, world.Now);
+        RepairDisk();
+        var (store, start) = MachineStore.Open(Disk, "simulation", world.Random, segmentBytes: 8 << 10);
+        var machine = new RecordedMachine(subject, history, name, IsPrevious);
+        world.Trace($"{name} starts{(IsPrevious ? " with the previous version" : "")}");
+        Id = start.Identity.Node.Low;
+        var config = Config with { Version = IsPrevious ? NewVersion - 1 : NewVersion };
+        var core = new MachineNode(config, start, Address, world.Random.Fork());
+        var applier = core.CreateApplier(machine, write => Later(world.Milliseconds(0, 200), () => Post(write())));
+        _process = new(core, store, machine, applier, world.Now);
         WakeAfter(TimeSpan.Zero);
     }
 
@@ -59,7 +70,33 @@ internal sealed class Node(string name, World world, Network network, History hi
         _pausedUntil = world.Now + duration;
     }
 
-    /// <summary>The token of a request is an <see cref="Action{Outcome}"/>, which a crash never calls.</summary>
+    public void FailDisk(int afterCalls)
+    {
+        Disk.FailAt(afterCalls, stays: true);
+        _isDiskFailing = true;
+    }
+
+    public void RepairDisk()
+    {
+        Disk.Repair();
+        _isDiskFailing = false;
+    }
+
+    public void BlockStateMachine(TimeSpan duration)
+    {
+        world.Trace($"the state machine of {name} blocks for {(int)duration.TotalMilliseconds} ms");
+        Work(duration, static () => { });
+    }
+
+    /// <summary>An orderly stop.</summary>
+    public void Stop()
+    {
+        world.Trace($"{name} is told to stop");
+        Post(new MachineInput.StepDown());
+        Later(Config.HandOverTimeout, () => Stopped(this));
+    }
+
+    /// <summary>The token of a request is a <see cref="Call"/>.</summary>
     public void Post(MachineInput input)
     {
         if (IsUp)
@@ -69,15 +106,45 @@ internal sealed class Node(string name, World world, Network network, History hi
         }
     }
 
+    /// <summary>Runs something in the present process, unless that has ended by then.</summary>
+    private void Later(TimeSpan delay, Action action)
+    {
+        var process = _process;
+        world.After(delay, () =>
+        {
+            try
+            {
+                if (process is not null && ReferenceEquals(process, _process))
+                {
+                    action();
+                }
+            }
+            catch (IOException) when (_isDiskFailing)
+            {
+                DiskFailed(this);
+            }
+        });
+    }
+
+    /// <summary>Stands in for the state machine's thread.</summary>
+    private void Work(TimeSpan duration, Action job)
+    {
+        if (_process is { } process)
+        {
+            process.BusyUntil = (process.BusyUntil > world.Now ? process.BusyUntil : world.Now) + duration;
+            Later(process.BusyUntil - world.Now, job);
+        }
+    }
+
     private void WakeAfter(TimeSpan delay)
     {
         var (process, at) = (_process!, world.Now + (delay > TimeSpan.Zero ? delay : TimeSpan.Zero));
         if (at < process.WakesAt)
         {
             process.WakesAt = at;
-            world.After(delay, () =>
+            Later(delay, () =>
             {
-                if (ReferenceEquals(process, _process) && process.WakesAt == at)
+                if (process.WakesAt == at)
                 {
                     process.WakesAt = TimeSpan.MaxValue;
                     Round(process);
@@ -98,49 +165,48 @@ internal sealed class Node(string name, World world, Network network, History hi
         _inbox.ForEach(input => core.Handle(now, input, effects));
         _inbox.Clear();
         core.Tick(now, effects);
-        var done = effects.TakeWhile(effect => TryPerform(process, effect)).ToList();
-
-        // If a write has failed, only a sole voter may have applied what is not durable. A compaction comes after that.
-        var answers = done.OfType<MachineEffect.Answer>().ToList();
-        var isDurable = done.Count == effects.Count || !core.Raft.Configuration.IsSoleVoter(Id)
-            || effects[done.Count] is MachineEffect.Persist { Write.KeepFrom: > 0 };
-        (isDurable ? process.Machine.Steps : []).ForEach(step => history.Check(name, step));
-        process.Machine.Steps.Clear();
-        (isDurable ? answers : []).ForEach(answer => ((Action<Outcome>)answer.Token)(answer.Outcome));
-        if (done.Count < effects.Count)
-        {
-            DiskFailed(this);
-            return;
-        }
-
+        effects.ForEach(effect => Perform(process, effect));
         history.Joined(core.Identity.Group);
         WakeAfter(((core.Deadline - now) / _clockRate) + TimeSpan.FromMicroseconds(10));
+        if (core.Status().MayStop)
+        {
+            Stopped(this);
+        }
     }
 
-    private bool TryPerform(Process process, MachineEffect effect)
+    private void Perform(Process process, MachineEffect effect)
     {
         switch (effect)
         {
             case MachineEffect.Send send: network.Send(this, send); break;
             case MachineEffect.Note note: world.Trace($"{name}: {note.Text}"); break;
+            case MachineEffect.Answer answer: ((Call)answer.Token).End(answer.Outcome, process.Machine.Latest); break;
+            case MachineEffect.EndJobs end: Post(new MachineInput.JobsEnded(end.Serial)); break;
+            case MachineEffect.Release release: release.File.Dispose(); break;
+            case MachineWork work: Work(world.Milliseconds(0, 1), () => Run(process, work)); break;
             case MachineEffect.Lease lease:
                 history.Leased(name, lease.Term, process.Began + (lease.Until / _clockRate));
                 break;
-        }
-
-        try
-        {
-            process.Store.Perform(effect);
-            return true;
-        }
-        catch (IOException)
-        {
-            return false;
+            default: process.Store.Perform(effect); break;
         }
     }
 
-    private sealed record Process(MachineNode Core, MachineStore Store, RecordedMachine Machine, TimeSpan Began)
+    private void Run(Process process, MachineWork work)
+    {
+        Post(process.Applier.Run(work));
+
+        // During an upgrade a node may differ from its group, as long as it serves nothing from that state.
+        if (!subject.IsUpgrade)
+        {
+            history.Check(process.Machine.Latest);
+        }
+    }
+
+    private sealed record Process(
+        MachineNode Core, MachineStore Store, RecordedMachine Machine, Applier Applier, TimeSpan Began)
     {
         public TimeSpan WakesAt { get; set; } = TimeSpan.MaxValue;
+
+        public TimeSpan BusyUntil { get; set; }
     }
 }

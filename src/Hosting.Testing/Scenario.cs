@@ -31,6 +31,8 @@ internal sealed class Scenario
             RequestTimeout = TimeSpan.FromSeconds(4),
             ReplaceAfter = TimeSpan.FromSeconds(3),
             CompactBytes = 1024 << world.Random.Below(6),
+            CacheBytes = 256 << world.Random.Below(8),
+            HandOverTimeout = TimeSpan.FromSeconds(2),
             KeepEntries = world.Random.Below(16),
         };
         _network.Nodes.AddRange(Enumerable.Range(1, nodes).Select(number =>
@@ -38,6 +40,7 @@ internal sealed class Scenario
             {
                 Config = config,
                 DiskFailed = node => _faults.CrashAndRestart(node, CrashMode.Tear),
+                Stopped = node => _faults.CrashAndRestart(node, CrashMode.KeepAll),
             }));
     }
 
@@ -46,6 +49,15 @@ internal sealed class Scenario
     public void Run(TimeSpan duration)
     {
         Nodes.ForEach(node => _world.After(_world.Milliseconds(0, 500), node.Start));
+        if (_subject.IsUpgrade)
+        {
+            Deploy(duration);
+        }
+        else if (_world.Random.Chance(0.3))
+        {
+            _network.Level4From = duration * _world.Random.Fraction();
+        }
+
         Repeat(300, _network.Gossip);
         Repeat(30, () => Request(Nodes[_world.Random.Below(Nodes.Count)]));
         _world.RunFor(TimeSpan.FromMilliseconds(500));
@@ -62,10 +74,24 @@ internal sealed class Scenario
 
     private string? Missing() =>
         Nodes.Find(node => !node.IsUp || !_served.Contains(node)) is { } idle ? $"{idle.Name} completes no proposal"
+        : Nodes.Find(node => !node.IsGroupUpgraded) is { } late ? $"{late.Name} does not know the group's version"
         : Nodes.Find(node => node.Raft.Configuration is var group && (group.Incoming.Count != node.Config.Voters
             || !group.Members().SequenceEqual(Nodes.Select(each => each.Id).Order()))) is { } wrong
             ? $"{wrong.Name} has the configuration {wrong.Raft.Configuration}"
         : null;
+
+    private void Deploy(TimeSpan duration)
+    {
+        foreach (var (index, node) in Nodes.Index())
+        {
+            _world.After(duration * (index + 1) / (Nodes.Count + 1), () =>
+            {
+                _world.Trace($"{node.Name} gets the new version");
+                node.IsPrevious = false;
+                node.Stop();
+            });
+        }
+    }
 
     private void Repeat(int mostMs, Action action) => _world.After(_world.Milliseconds(0, mostMs), () =>
     {
@@ -76,22 +102,30 @@ internal sealed class Scenario
     private void Request(Node node)
     {
         var (id, seen) = (++_lastId, _history.Seen);
+        var draw = node.IsGroupUpgraded ? _subject.NextCommand : _subject.PreviousCommand;
         node.Post(_world.Random.Chance(0.4)
-            ? new MachineInput.Read(WhenDone(_ => _history.Read(node.Name, node.Position, seen)))
-            : new MachineInput.Propose(
-                WhenDone(result =>
-                {
-                    _history.Proposed(node.Name, id, seen, result);
-                    _served.Add(node);
-                }),
-                [.. BitConverter.GetBytes(id), .. _subject.NextCommand(_commands)]));
+            ? new MachineInput.Read(new Call(EndRead))
+            : new MachineInput.Propose(new Call(EndProposal), [.. BitConverter.GetBytes(id), .. draw(_commands)]));
 
-        static Action<Outcome> WhenDone(Action<byte[]> check) => outcome =>
+        void EndRead(Outcome outcome, Step state)
         {
             if (outcome.Kind == OutcomeKind.Done)
             {
-                check(outcome.Result);
+                _history.Read(node.Name, state, seen);
             }
-        };
+        }
+
+        void EndProposal(Outcome outcome, Step latest)
+        {
+            if (outcome.Kind == OutcomeKind.Done)
+            {
+                _history.Proposed(node.Name, id, seen, outcome.Result, latest);
+                _served.Add(node);
+            }
+            else if (outcome.Kind == OutcomeKind.Failed)
+            {
+                _history.Rejected(node.Name, id);
+            }
+        }
     }
 }

@@ -12,6 +12,15 @@ public sealed class StateMachineSimulation<TMachine>(Func<TMachine> create, Func
     /// <remarks>It is called after every command and restore. Without it, only results are compared.</remarks>
     public Func<TMachine, object?>? Observe { get; init; }
 
+    /// <summary>Makes an instance of the previous version, and turns each run into a rolling deployment.</summary>
+    /// <remarks>The nodes begin with it, and are upgraded one after another during the faults. It may reject commands.
+    /// All that any node serves must fit one history of the new version, and all nodes must serve in the end.</remarks>
+    public Func<IStateMachine>? Previous { get; init; }
+
+    /// <summary>Draws a node's commands until its <see cref="IReplicated{T}.GroupVersion"/> is the new one.</summary>
+    /// <remarks>It needs <see cref="Previous"/>. Without it, new commands are proposed from the start.</remarks>
+    public Func<Random, byte[]>? PreviousCommand { get; init; }
+
     /// <summary>From 1 to 5. Up to three of them vote.</summary>
     public int Nodes
     {
@@ -53,7 +62,14 @@ public sealed class StateMachineSimulation<TMachine>(Func<TMachine> create, Func
 
     private void RunOne(int seed, Action<string>? trace)
     {
-        var subject = new Subject(() => create(), nextCommand, machine => Observe?.Invoke((TMachine)machine));
+        if (PreviousCommand is not null && Previous is null)
+        {
+            throw new InvalidOperationException("PreviousCommand is for a rolling deployment. Set Previous too.");
+        }
+
+        var subject = new Subject(
+            () => create(), nextCommand, machine => Observe?.Invoke((TMachine)machine), Previous,
+            PreviousCommand ?? nextCommand);
         var world = new World(seed, trace);
         try
         {
@@ -68,4 +84,8 @@ public sealed class StateMachineSimulation<TMachine>(Func<TMachine> create, Func
 
 /// <summary>The state machine under test.</summary>
 internal sealed record Subject(
-    Func<IStateMachine> Create, Func<Random, byte[]> NextCommand, Func<IStateMachine, object?> Observe);
+    Func<IStateMachine> Create, Func<Random, byte[]> NextCommand, Func<IStateMachine, object?> Observe,
+    Func<IStateMachine>? CreatePrevious, Func<Random, byte[]> PreviousCommand)
+{
+    public bool IsUpgrade => CreatePrevious is not null;
+}

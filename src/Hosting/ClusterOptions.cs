@@ -50,4 +50,10 @@ public sealed class ClusterOptions
 
     /// <summary>After this much silence a learner is removed, and a voter is replaced if there is a learner.</summary>
     public TimeSpan ReplaceAfter { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a process that stops waits for its leader services to end, and to hand over its vote.</summary>
+    public TimeSpan HandOverTimeout { get; set; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>The version of the state machine, from 0. See <see cref="IReplicated{T}.GroupVersion"/>.</summary>
+    public int Version { get; set; }
 }

@@ -27,7 +27,7 @@ public static class ClusterServiceCollectionExtensions
             services.AddSingleton<IValidateOptions<ClusterOptions>, OptionRules>();
             services.AddSingleton<ClusterMetrics>();
             services.AddHostedService<ClusterService>();
-            services.AddHealthChecks().AddCheck<ClusterHealth>("trefoil-cluster");
+            services.AddHealthChecks().AddCheck<ClusterHealth>("trefoil-cluster", tags: ["ready"]);
         }
 
         return new(services);

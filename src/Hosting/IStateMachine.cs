@@ -1,7 +1,8 @@
 namespace Trefoil.Hosting;
 
 /// <summary>State that every process keeps the same by applying the same commands in the same order.</summary>
-/// <remarks>All calls come from one thread, which also runs Raft, so they need no locks and must be quick.</remarks>
+/// <remarks>All calls come from one thread, so they need no locks. This process's requests wait for a slow one, but
+/// Raft does not. For a large state, implement <see cref="IStreamingStateMachine"/>.</remarks>
 public interface IStateMachine
 {
     /// <summary>Applies one command, and returns the result for its proposer. Do not change that array later.</summary>

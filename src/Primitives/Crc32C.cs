@@ -23,4 +23,29 @@ public static class Crc32C
 
         return ~crc;
     }
+
+    /// <summary>The checksum of two byte sequences in a row, from their own checksums.</summary>
+    internal static uint Concatenate(uint first, uint second, long secondLength)
+    {
+        // Each further byte multiplies a checksum by x^8. The highest bit stands for x^0.
+        for (var factor = 1u << (31 - 8); secondLength > 0; secondLength >>= 1, factor = Multiply(factor, factor))
+        {
+            first = (secondLength & 1) != 0 ? Multiply(first, factor) : first;
+        }
+
+        return first ^ second;
+    }
+
+    private static uint Multiply(uint left, uint right)
+    {
+        const uint polynomial = 0x82F63B78;
+        var product = 0u;
+        for (; left != 0; left <<= 1)
+        {
+            product ^= (left >> 31) * right;
+            right = (right >> 1) ^ ((right & 1) * polynomial);
+        }
+
+        return product;
+    }
 }

@@ -24,18 +24,16 @@ public abstract record AtomicFileResult
 /// <remarks>Write a temporary file, sync it, rename it, sync the directory (Pillai et al., "All File Systems Are Not Created Equal", 2014).</remarks>
 public static class AtomicFile
 {
+    internal const int HeaderSize = 16;
     private const uint Magic = 0x31464154; // "TAF1"
-    private const int HeaderSize = 16;
 
     /// <summary>Replaces the file at <paramref name="path"/>; durable on return. Its directory must exist.</summary>
     public static void Write(IDisk disk, string path, ReadOnlySpan<byte> content)
     {
         var temporary = path + ".tmp";
         var bytes = new byte[HeaderSize + content.Length];
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes, Magic);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8), content.Length);
+        Header(content.Length, Crc32C.Of(content)).CopyTo(bytes, 0);
         content.CopyTo(bytes.AsSpan(HeaderSize));
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(4), Crc32C.Of(bytes.AsSpan(8)));
 
         using (var file = disk.Open(temporary, create: true))
         {
@@ -60,21 +58,35 @@ public static class AtomicFile
         using var file = disk.Open(path, create: false);
         var bytes = new byte[Math.Min(file.Length, Array.MaxLength)];
         var count = file.Read(0, bytes);
-        if (FormatTag.Newer(bytes.AsSpan(0, count), "TAF1"u8) is { } tag)
+        var start = Math.Min(count, HeaderSize);
+        var content = bytes.AsMemory(start..count);
+        return Check(path, bytes.AsSpan(0, start), count, Crc32C.Of(content.Span)) is { } refusal
+            ? new AtomicFileResult.Corrupt(refusal)
+            : new AtomicFileResult.Found(content);
+    }
+
+    /// <summary>What precedes content of this length and checksum.</summary>
+    internal static byte[] Header(long length, uint checksum)
+    {
+        var header = new byte[HeaderSize];
+        BinaryPrimitives.WriteUInt32LittleEndian(header, Magic);
+        BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(8), length);
+        BinaryPrimitives.WriteUInt32LittleEndian(
+            header.AsSpan(4), Crc32C.Concatenate(Crc32C.Of(header.AsSpan(8)), checksum, length));
+        return header;
+    }
+
+    /// <summary>A refusal, unless the header fits the file's length and the checksum of its content.</summary>
+    internal static string? Check(string path, ReadOnlySpan<byte> header, long fileLength, uint checksum)
+    {
+        if (FormatTag.Newer(header, "TAF1"u8) is { } tag)
         {
             throw new UnknownFormat($"The file '{path}' has format {tag}");
         }
 
-        if (count < HeaderSize
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic
-            || BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(8)) != count - HeaderSize
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(4)) != Crc32C.Of(bytes.AsSpan(8, count - 8)))
-        {
-            return new AtomicFileResult.Corrupt(
-                $"The file '{path}' is corrupt ({count} bytes; its length or checksum is wrong). "
-                + "It is replaced atomically, so no crash explains this: suspect the disk.");
-        }
-
-        return new AtomicFileResult.Found(bytes.AsMemory(HeaderSize, count - HeaderSize));
+        return header.SequenceEqual(Header(fileLength - HeaderSize, checksum))
+            ? null
+            : $"The file '{path}' is corrupt ({fileLength} bytes; its length or checksum is wrong). "
+                + "It is replaced atomically, so no crash explains this: suspect the disk.";
     }
 }

@@ -19,6 +19,9 @@ public sealed class FileDisk : IDisk
     /// <summary>Paths that begin with one of these hold secrets, and get mode 0600 when opened.</summary>
     internal string[] PrivatePaths { get; init; } = [];
 
+    /// <summary>How files are opened. Reading alone also works on a read-only volume.</summary>
+    internal FileAccess Access { get; init; } = FileAccess.ReadWrite;
+
     /// <summary>Told the path and the duration of each sync of a file, on the thread that synced.</summary>
     internal Action<string, TimeSpan>? Synced { get; set; }
 
@@ -30,7 +33,7 @@ public sealed class FileDisk : IDisk
     {
         using var call = Pending.Begin(path);
         var mode = create ? FileMode.OpenOrCreate : FileMode.Open;
-        var handle = File.OpenHandle(Full(path), mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        var handle = File.OpenHandle(Full(path), mode, Access, FileShare.ReadWrite | FileShare.Delete);
         if (!OperatingSystem.IsWindows() && PrivatePaths.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
         {
             try

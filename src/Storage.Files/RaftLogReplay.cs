@@ -4,33 +4,36 @@ using Trefoil.Primitives;
 namespace Trefoil.Storage;
 
 /// <summary>Collects the entries of a Raft log while it is replayed, and fits them to the snapshot.</summary>
-internal sealed class RaftLogReplay
+/// <param name="keepsEntries">If false, only the first entry of each term is kept.</param>
+internal sealed class RaftLogReplay(bool keepsEntries)
 {
     private const int EntryHeaderSize = sizeof(ulong) + sizeof(byte);
     private readonly List<StoredEntry> _entries = [];
     private bool _malformed;
+
+    public static StoredEntry EntryOf(ulong lsn, ReadOnlySpan<byte> record) =>
+        new(lsn, TermOf(record), record[sizeof(ulong)], record[EntryHeaderSize..].ToArray());
 
     public void Visit(WalStep step, ulong lsn, ReadOnlySpan<byte> record)
     {
         if (step == WalStep.Record)
         {
             _malformed |= record.Length < EntryHeaderSize;
-            if (!_malformed)
+            if (!_malformed && (keepsEntries || _entries.Count == 0 || _entries[^1].Term != TermOf(record)))
             {
-                var term = BinaryPrimitives.ReadUInt64LittleEndian(record);
-                _entries.Add(new StoredEntry(lsn, term, record[sizeof(ulong)], record[EntryHeaderSize..].ToArray()));
+                _entries.Add(EntryOf(lsn, record));
             }
 
             return;
         }
 
-        var kept = _entries.Count == 0 || step == WalStep.Reset || lsn <= _entries[0].Index ? 0 : lsn - _entries[0].Index;
-        _entries.RemoveRange((int)kept, _entries.Count - (int)kept);
+        var kept = step == WalStep.Reset ? 0 : _entries.FindLastIndex(entry => entry.Index < lsn) + 1;
+        _entries.RemoveRange(kept, _entries.Count - kept);
     }
 
     /// <summary>The entries after the snapshot.</summary>
     public IReadOnlyList<StoredEntry> After(StoredSnapshot? snapshot) =>
-        snapshot is null ? _entries : _entries.FindAll(entry => entry.Index > snapshot.Index);
+        keepsEntries ? _entries.FindAll(entry => entry.Index > (snapshot?.Index ?? 0)) : [];
 
     /// <summary>Finishes what a crash between saving a snapshot and restarting the log left undone; returns a refusal, or null.</summary>
     public string? Reconcile(Wal wal, StoredSnapshot? snapshot)
@@ -49,7 +52,7 @@ internal sealed class RaftLogReplay
         // The entry at the snapshot's index tells: the same term, the same history (Raft's log matching); else the
         // snapshot came from a leader and replaces a log that ended before it or went another way.
         var agrees = wal.FirstLsn == start + 1
-            || (wal.NextLsn > start && _entries[(int)(start - _entries[0].Index)].Term == snapshot!.Term);
+            || (wal.NextLsn > start && _entries.FindLast(entry => entry.Index <= start)!.Term == snapshot!.Term);
         if (!agrees)
         {
             wal.Reset(start + 1, start);
@@ -67,4 +70,6 @@ internal sealed class RaftLogReplay
             ? null
             : $"The ballot in '{directory}' says term {term}, but the log holds term {newest}: this node could vote twice.";
     }
+
+    private static ulong TermOf(ReadOnlySpan<byte> record) => BinaryPrimitives.ReadUInt64LittleEndian(record);
 }

@@ -4,7 +4,11 @@ namespace Trefoil.Storage;
 public sealed record StoredEntry(ulong Index, ulong Term, byte Kind, ReadOnlyMemory<byte> Data);
 
 /// <summary>The state machine at one index, and the voters it was cut under.</summary>
-public sealed record StoredSnapshot(ulong Index, ulong Term, ReadOnlyMemory<byte> Configuration, ReadOnlyMemory<byte> Data);
+public sealed record StoredSnapshot(ulong Index, ulong Term, ReadOnlyMemory<byte> Configuration, ReadOnlyMemory<byte> Data)
+{
+    /// <summary>Replaces <see cref="Data"/> in a store that has a <see cref="SnapshotFolder"/>.</summary>
+    internal SnapshotData? File { get; init; }
+}
 
 /// <summary>One step of Raft's persistence. Performed in the order of the members; one fsync of the log at most.</summary>
 public sealed record RaftWrite

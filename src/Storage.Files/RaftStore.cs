@@ -21,6 +21,7 @@ public sealed class RaftStore : IDisposable
     private readonly string _directory;
     private readonly BallotFile _ballot;
     private readonly Wal _wal;
+    private SnapshotFolder? _files;
     private ulong _snapshotIndex;
     private DiskFailure? _failure;
 
@@ -36,7 +37,10 @@ public sealed class RaftStore : IDisposable
     /// <summary>Opens or creates the store in a directory of the disk. Errors of the disk itself are IOExceptions.</summary>
     public static RaftOpenResult Open(IDisk disk, string directory) => Open(disk, directory, LogOptions);
 
-    internal static RaftOpenResult Open(IDisk disk, string directory, WalOptions options)
+    internal static SnapshotFolder SnapshotsIn(IDisk disk, string directory) => new(disk, $"{directory}/{SnapshotName}");
+
+    /// <summary>With <paramref name="files"/>, neither the snapshot's data nor the entries are loaded.</summary>
+    internal static RaftOpenResult Open(IDisk disk, string directory, WalOptions options, SnapshotFolder? files = null)
     {
         ArgumentNullException.ThrowIfNull(disk);
         disk.CreateDirectory(directory);
@@ -49,13 +53,14 @@ public sealed class RaftStore : IDisposable
                 + "Restore the directory as a whole.");
         }
 
-        var (snapshot, refusal) = SnapshotFile.Read(disk, $"{directory}/{SnapshotName}");
+        files?.Recover();
+        var (snapshot, refusal) = files?.Open() ?? SnapshotFile.Read(disk, $"{directory}/{SnapshotName}");
         if (refusal is not null)
         {
             return new RaftOpenResult.Refused(refusal);
         }
 
-        var entries = new RaftLogReplay();
+        var entries = new RaftLogReplay(keepsEntries: files is null);
         var opened = Wal.Open(disk, directory, options, entries.Visit);
         if (opened is not WalOpenResult.Opened(var wal, var recovery))
         {
@@ -93,7 +98,7 @@ public sealed class RaftStore : IDisposable
 
         var commit = Math.Max(snapshot?.Index ?? 0, Math.Min(recovery.Mark, wal.NextLsn - 1));
         return new RaftOpenResult.Opened(
-            new RaftStore(disk, directory, ballot!, wal, snapshot?.Index ?? 0),
+            new RaftStore(disk, directory, ballot!, wal, snapshot?.Index ?? 0) { _files = files },
             new RaftRecovery(
                 ballot!.Term, ballot.Vote, commit, snapshot, entries.After(snapshot), recovery.TornBytes + ballot.TornBytes));
     }
@@ -128,6 +133,17 @@ public sealed class RaftStore : IDisposable
         _wal.Dispose();
     }
 
+    /// <summary>The lowest <see cref="RaftWrite.KeepFrom"/> that deletes a file; null if none does.</summary>
+    internal ulong? NextTrim => _wal.SegmentCount > 1 ? _wal.LsnAfter(1) : null;
+
+    /// <summary>Reads about so many bytes of entries, and at least one if it is stored.</summary>
+    internal List<StoredEntry> Read(ulong from, ulong last, int bytes)
+    {
+        List<StoredEntry> entries = [];
+        _wal.ReadValid(from, last, bytes, (lsn, record) => entries.Add(RaftLogReplay.EntryOf(lsn, record)));
+        return entries;
+    }
+
     private void ThrowIfFailed()
     {
         if (_failure is not null)
@@ -145,7 +161,15 @@ public sealed class RaftStore : IDisposable
 
         if (write.Snapshot is { } snapshot)
         {
-            SnapshotFile.Write(_disk, $"{_directory}/{SnapshotName}", snapshot);
+            if (snapshot.File is { } file)
+            {
+                _files!.Publish(file);
+            }
+            else
+            {
+                SnapshotFile.Write(_disk, $"{_directory}/{SnapshotName}", snapshot);
+            }
+
             _snapshotIndex = snapshot.Index;
 
             // A snapshot beyond the log's end leaves a gap behind it, whoever cut it.

@@ -19,37 +19,79 @@ public sealed partial class Wal
             if (segment.LiveLast >= next && bytes > 0)
             {
                 using var file = _disk.Open(PathOf(segment.Name), create: false);
-                next = Read(segment, new WalReader(file), next, ref bytes, visitor);
+                next = Read(segment, new WalReader(file), SegmentHeader.Size, next, ulong.MaxValue, ref bytes, visitor);
             }
         }
 
         return next;
     }
 
-    private ulong Read(WalSegment segment, WalReader reader, ulong next, ref int bytes, Action<ulong, ReadOnlySpan<byte>> visitor)
+    /// <summary>Reads from one segment of a log that may have been truncated, up to <paramref name="last"/>.</summary>
+    internal void ReadValid(ulong from, ulong last, int bytes, Action<ulong, ReadOnlySpan<byte>> visitor)
     {
-        var end = segment == _segments[^1] ? _end : reader.Length;
-        for (long offset = SegmentHeader.Size; offset < end && bytes > 0;)
+        ThrowIfFailed();
+        if (from < FirstLsn || _segments.Find(each => each.LiveLast >= from) is not { } segment)
+        {
+            return;
+        }
+
+        using var file = _disk.Open(PathOf(segment.Name), create: false);
+        var reader = new WalReader(file, SnapshotData.BlockBytes);
+        last = Math.Min(last, segment.LiveLast);
+
+        // A group voids earlier records from its first LSN on. So start at the last group that could have the first
+        // record, and stop before a record that is voided later.
+        var (start, next, valid) = (0L, 0UL, last);
+        foreach (var (header, offset) in Groups(segment, reader, SegmentHeader.Size))
+        {
+            if (header.First <= from)
+            {
+                (start, valid) = (offset, last);
+            }
+            else if (header.First < next)
+            {
+                valid = Math.Min(valid, header.First - 1);
+            }
+
+            next = header.First + (ulong)header.Count;
+        }
+
+        Read(segment, reader, start, from, valid, ref bytes, visitor);
+    }
+
+    private IEnumerable<(GroupHeader Header, long Offset)> Groups(WalSegment segment, WalReader reader, long offset)
+    {
+        for (var end = segment == _segments[^1] ? _end : reader.Length; offset < end;)
         {
             if (!GroupHeader.TryRead(reader.Peek(offset, GroupHeader.Size), _salt, out var header, out _))
             {
                 throw Damaged(segment, offset);
             }
 
-            var body = offset + GroupHeader.Size;
-            offset = body + header.BodyLength;
+            yield return (header, offset);
+            offset += GroupHeader.Size + header.BodyLength;
+        }
+    }
+
+    private ulong Read(
+        WalSegment segment, WalReader reader, long start, ulong next, ulong last, ref int bytes,
+        Action<ulong, ReadOnlySpan<byte>> visitor)
+    {
+        foreach (var (header, offset) in Groups(segment, reader, start))
+        {
             if (header.First + (ulong)header.Count <= next)
             {
                 continue;
             }
 
+            var body = offset + GroupHeader.Size;
             var records = reader.Peek(body, header.BodyLength);
             if (records.Length != header.BodyLength || Crc32C.Of(records, _salt) != header.BodyCrc)
             {
                 throw Damaged(segment, body);
             }
 
-            for (var lsn = header.First; !records.IsEmpty && bytes > 0; lsn++)
+            for (var lsn = header.First; !records.IsEmpty && bytes > 0 && lsn <= last; lsn++)
             {
                 var length = BinaryPrimitives.ReadInt32LittleEndian(records);
                 if (lsn >= next)
@@ -59,6 +101,11 @@ public sealed partial class Wal
                 }
 
                 records = records[(sizeof(uint) + length)..];
+            }
+
+            if (bytes <= 0 || next > last)
+            {
+                break;
             }
         }
 

@@ -1,9 +1,8 @@
 namespace Trefoil.Storage;
 
 /// <summary>Reads a segment through a window, so that small groups do not cost a system call each.</summary>
-internal sealed class WalReader(IDiskFile file)
+internal sealed class WalReader(IDiskFile file, int windowBytes = 256 << 10)
 {
-    private const int WindowBytes = 256 << 10;
     private byte[] _window = [];
     private long _start;
     private int _count;
@@ -16,7 +15,7 @@ internal sealed class WalReader(IDiskFile file)
         count = (int)Math.Clamp(Length - offset, 0, count);
         if (offset < _start || offset + count > _start + _count)
         {
-            var wanted = Math.Max(count, (int)Math.Min(WindowBytes, Length));
+            var wanted = Math.Max(count, (int)Math.Min(windowBytes, Length));
             if (_window.Length < wanted)
             {
                 _window = new byte[wanted];

@@ -5,7 +5,7 @@ namespace Trefoil.Consensus.Machines;
 /// <summary>The leader admits and removes members, and keeps Raft's configuration in step with them.</summary>
 /// <remarks>A member is admitted, becomes a learner, and may then vote. Removal goes the other way. Each step follows
 /// from the replicated state and from what the leader hears, so a new leader simply continues.</remarks>
-internal sealed class GroupChanges(MachineContext node)
+internal sealed class GroupChanges(MachineContext node, Reports reports)
 {
     /// <summary>A leaving member repeats its request, which lapses after this long.</summary>
     private static readonly TimeSpan LeaveLasts = TimeSpan.FromSeconds(2);
@@ -32,7 +32,14 @@ internal sealed class GroupChanges(MachineContext node)
             _heardAt[member] = node.Now;
         }
 
-        if (IsSettled && known?.Address != address && (known is not null || Members.Count < Configuration.MaxMembers))
+        var needsLevel4 = node.State.Stage != GroupStage.Level3;
+        if (needsLevel4 && node.OldPeers.Contains(member))
+        {
+            node.Note($"{address} cannot join: it has Trefoil.Hosting 0.3.0, and this group needs 0.4.0", true);
+        }
+
+        var mayJoin = Members.Count < Configuration.MaxMembers && (!needsLevel4 || node.HasLevel4(member));
+        if (IsSettled && known?.Address != address && (known is not null || mayJoin))
         {
             Propose(new MachineCommand.Admit(member, address), $"admitting {address}");
         }
@@ -72,6 +79,11 @@ internal sealed class GroupChanges(MachineContext node)
                 : _heardAt.GetValueOrDefault(id, node.Now);
         }
 
+        if (IsSettled)
+        {
+            Declare();
+        }
+
         if (IsSettled && !raft.Configuration.IsJoint)
         {
             Step(raft.Configuration, progress);
@@ -80,9 +92,26 @@ internal sealed class GroupChanges(MachineContext node)
         _commitBefore = raft.CommitIndex;
     }
 
+    private void Declare()
+    {
+        foreach (var (id, report) in reports.All.Where(each => each.Report.Profile != Members[each.Id].Profile))
+        {
+            var news = report.Profile.IsStopping ? "is stopping" : $"runs version {report.Profile.Version}";
+            Propose(new MachineCommand.Declare(id, report.Profile), $"{node.AddressOf(id)} {news}");
+        }
+    }
+
     private void Step(Configuration now, IReadOnlyList<ProgressView> progress)
     {
-        if (Members.Keys.FirstOrDefault(id => !now.IsMember(id)) is not 0 and var outside)
+        if (node.State.Stage == GroupStage.Level3 && node.OldPeers.Count == 0 && Members.Keys.All(node.HasLevel4))
+        {
+            Propose(new MachineCommand.Raise(), "all members are upgraded, so the group moves to feature level 4");
+        }
+        else if (node.State.Stage == GroupStage.Forming && now.Incoming.Count >= node.Config.Voters)
+        {
+            Propose(new MachineCommand.Raise(), "the imported group has its voters");
+        }
+        else if (Members.Keys.FirstOrDefault(id => !now.IsMember(id)) is not 0 and var outside)
         {
             if (IsLeaving(outside) || IsSilent(outside))
             {
@@ -110,22 +139,25 @@ internal sealed class GroupChanges(MachineContext node)
         }
     }
 
-    /// <summary>A silent voter goes only for a learner that has caught up. Null if a change would be unwise.</summary>
+    /// <summary>A silent or stopping voter goes only for a ready learner. Null if a change would be unwise.</summary>
     private SortedSet<ulong>? WantedVoters(Configuration now, IReadOnlyList<ProgressView> progress)
     {
         var active = progress.Where(each => each.RecentlyActive).ToList();
-        var ready = active.Where(each => each.IsLearner && each.Match >= _commitBefore).Select(each => each.Id);
+        var learners = active.FindAll(each => each.IsLearner && !node.IsStopping(each.Id));
+        var staying = now.Incoming.Where(id => !IsLeaving(id))
+            .OrderBy(id => id != node.Id).ThenBy(id => !active.Exists(each => each.Id == id)).ToList();
+        var replaceable = staying.FindAll(id => IsSilent(id) || node.IsStopping(id));
+        var ready = learners.Where(IsReady).Select(each => each.Id).OrderBy(id => reports.Of(id)?.Standing);
         SortedSet<ulong> wanted =
-        [
-            .. now.Incoming.Where(id => !IsLeaving(id) && !IsSilent(id))
-                .OrderBy(id => id != node.Id).ThenBy(id => !active.Exists(each => each.Id == id))
-                .Concat(ready).Concat(now.Incoming.Where(id => !IsLeaving(id) && IsSilent(id)))
-                .Take(node.Config.Voters),
-        ];
+            [.. staying.Except(replaceable).Concat(ready).Concat(replaceable).Take(node.Config.Voters)];
         var awaitsLearner = wanted.Count < Math.Min(node.Config.Voters, now.Incoming.Count)
-            && active.Exists(each => each.IsLearner && !wanted.Contains(each.Id));
+            && learners.Exists(each => !wanted.Contains(each.Id));
         return !awaitsLearner && 2 * active.Count(each => wanted.Contains(each.Id)) > wanted.Count ? wanted : null;
     }
+
+    /// <summary>A verdict needs the state machines of a majority, so a learner's must have caught up too.</summary>
+    private bool IsReady(ProgressView learner) => learner.Match >= _commitBefore
+        && (node.State.Stage == GroupStage.Level3 || reports.Of(learner.Id) is { Standing: not Standing.Busy });
 
     private bool IsLeaving(ulong id) => _leavingUntil.TryGetValue(id, out var until) && node.Now < until;
 

@@ -1,3 +1,5 @@
+using Trefoil.Storage;
+
 namespace Trefoil.Consensus.Machines;
 
 /// <summary>The application's deterministic state, which <see cref="MachineNode"/> replicates.</summary>
@@ -5,9 +7,17 @@ internal interface IMachine
 {
     Outcome Apply(ReadOnlySpan<byte> command);
 
-    byte[] Snapshot();
+    /// <summary>Runs a read, and keeps its result until the token is answered. It may be run again before that.</summary>
+    void Read(object token);
 
-    void Restore(ReadOnlySpan<byte> snapshot);
+    /// <summary>Fixes the present state. The result writes it, on another thread.</summary>
+    Action<SnapshotWriter> Capture();
+
+    /// <summary>Replaces the state with the data from this offset on.</summary>
+    void Restore(SnapshotData snapshot, long offset);
+
+    /// <summary>The state, or the lowest version among the members, may have changed.</summary>
+    void Changed(int groupVersion);
 }
 
 /// <summary>How a request ended. The first two are stored in snapshots.</summary>

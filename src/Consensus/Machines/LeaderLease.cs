@@ -3,7 +3,7 @@ namespace Trefoil.Consensus.Machines;
 /// <summary>A lease that at most one node holds at a time, for work that must run on one node.</summary>
 /// <remarks>A quorum confirms each renewal, so all renewals were asked for before the next leader was elected. That
 /// leader waits out one lease, and a tenth more for clock drift.</remarks>
-internal sealed class LeaderLease(MachineContext node, ReadIndexes indexes)
+internal sealed class LeaderLease(MachineContext node, ReadIndexes indexes, HandOver handOver)
 {
     private ulong _term; // that this node leads; 0 if it does not
     private TimeSpan _mayBegin;
@@ -33,7 +33,8 @@ internal sealed class LeaderLease(MachineContext node, ReadIndexes indexes)
         indexes.Ask(
             _ =>
             {
-                if (term == _term && node.Now >= _mayBegin)
+                var isWilling = node.TakesRequests && !handOver.IsResigning;
+                if (term == _term && node.Now >= _mayBegin && isWilling)
                 {
                     node.Effects.Add(new MachineEffect.Lease(term, until));
                 }

@@ -25,9 +25,24 @@ internal sealed record MachineConfig
     /// <summary>A learner that is silent for this long is removed, and such a voter is replaced by a learner.</summary>
     public TimeSpan ReplaceAfter { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a leader waits for its leader services to end, before it hands over anyway.</summary>
+    public TimeSpan HandOverTimeout { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>See <see cref="MemberProfile"/>.</summary>
+    public int Version { get; init; }
+
+    /// <summary>See <see cref="MemberProfile"/>.</summary>
+    public ulong Build { get; init; }
+
+    /// <summary>One to two times this much of the committed log stays in memory.</summary>
+    public long CacheBytes { get; init; } = 1 << 20;
+
     /// <summary>The log is compacted once it is larger than this, and larger than the last snapshot.</summary>
     public long CompactBytes { get; init; } = 16 << 20;
 
     /// <summary>Entries that compaction keeps for members that lag.</summary>
     public int KeepEntries { get; init; } = 128;
+
+    /// <summary>About what an entry takes in memory.</summary>
+    public static int SizeOf(Entry entry) => entry.Data.Length + 128;
 }

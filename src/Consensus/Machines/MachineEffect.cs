@@ -17,5 +17,14 @@ internal abstract record MachineEffect
     /// <summary>No other node holds a lease until then. Replaces the last one; zero ends it.</summary>
     public sealed record Lease(ulong Term, TimeSpan Until) : MachineEffect;
 
+    /// <summary>Ends the lease. Answer with <see cref="MachineInput.JobsEnded"/> once nothing runs under it.</summary>
+    public sealed record EndJobs(long Serial) : MachineEffect;
+
+    /// <summary>Answers an export. The receiver disposes the snapshot's file.</summary>
+    public sealed record Lend(object Token, Snapshot Snapshot) : MachineEffect;
+
+    /// <summary>Dispose this file on another thread.</summary>
+    public sealed record Release(SnapshotData File) : MachineEffect;
+
     public sealed record Note(string Text, bool IsWarning = false) : MachineEffect;
 }

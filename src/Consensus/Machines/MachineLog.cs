@@ -1,23 +1,18 @@
-using Trefoil.Primitives;
-using Trefoil.Storage;
-
 namespace Trefoil.Consensus.Machines;
 
-/// <summary>Performs Raft's output, applies what is committed, and compacts the log.</summary>
-internal sealed class MachineLog(MachineContext node, Proposer proposer, ReadIndexes indexes, LeaderLease lease)
+/// <summary>Performs Raft's output, and keeps only the newest committed entries in memory.</summary>
+internal sealed class MachineLog(
+    MachineContext node, ApplyQueue queue, Compaction compaction, Answers answers, Proposer proposer,
+    ReadIndexes indexes, LeaderLease lease)
 {
-    /// <summary>About what an entry takes in memory beside its data.</summary>
-    private const int EntryOverhead = 128;
+    private ulong _evictNext;
+    private long _newerBytes;
 
-    private ulong _appliedTerm;
-    private long _logBytes;
-    private long _snapshotBytes;
-
+    /// <summary>Continues from a snapshot that Raft has.</summary>
     public void Restore(Snapshot snapshot)
     {
-        node.State.Restore(snapshot.Data.Span);
-        (_appliedTerm, _logBytes, _snapshotBytes) = (snapshot.Term, 0, snapshot.Data.Length);
-        proposer.Restored();
+        compaction.Replace(snapshot);
+        queue.Restore(new(snapshot, []));
     }
 
     public void Drain()
@@ -28,18 +23,20 @@ internal sealed class MachineLog(MachineContext node, Proposer proposer, ReadInd
             var ready = raft.TakeReady();
             lease.Follow();
             Send(ready.MessagesBefore);
-
-            // What is committed is durable on a quorum, so its answers need not wait for this node's next sync.
             if (ready.Snapshot is { } snapshot)
             {
+                node.State = ReplicatedState.Read(snapshot).State;
                 Restore(snapshot);
             }
 
             foreach (var entry in ready.Committed)
             {
-                Apply(entry);
+                Commit(entry);
             }
 
+            // What is committed is durable on a quorum, so it need not wait for this node's next sync.
+            answers.Release();
+            queue.Flush();
             if (ready.MustSync)
             {
                 node.Effects.Add(new MachineEffect.Persist(RaftStorageFormat.ToWrite(ready)));
@@ -51,41 +48,26 @@ internal sealed class MachineLog(MachineContext node, Proposer proposer, ReadInd
         }
 
         lease.Follow();
+        answers.Release();
+        queue.Flush();
     }
 
-    public void Compact()
+    /// <summary>Call it last in a round: the entries are in the files only once its effects are performed.</summary>
+    public void Evict()
     {
-        if (_logBytes < Math.Max(node.Config.CompactBytes, _snapshotBytes))
+        if (_newerBytes >= node.Config.CacheBytes)
         {
-            return;
+            node.Raft.Evict(_evictNext);
+            (_evictNext, _newerBytes) = (node.Raft.AppliedIndex, 0);
         }
-
-        var raft = node.Raft;
-        var snapshot = new Snapshot(raft.AppliedIndex, _appliedTerm, raft.Configuration, node.State.Snapshot());
-        raft.Compact(snapshot, (ulong)node.Config.KeepEntries);
-        (_logBytes, _snapshotBytes) = (0, snapshot.Data.Length);
-        node.Effects.Add(new MachineEffect.Persist(new RaftWrite
-        {
-            Snapshot = RaftStorageFormat.ToStored(snapshot),
-            KeepFrom = raft.FirstIndex,
-            Commit = raft.CommitIndex,
-        }));
     }
 
-    private void Apply(Entry entry)
+    private void Commit(Entry entry)
     {
-        (_appliedTerm, _logBytes) = (entry.Term, _logBytes + entry.Data.Length + EntryOverhead);
-        if (entry.Kind is EntryKind.Configuration or EntryKind.NoOp)
+        _newerBytes += MachineConfig.SizeOf(entry);
+        if (node.State.Apply(entry) == node.Id && !node.IsLeader)
         {
-            return;
-        }
-
-        var command = (entry.Kind == EntryKind.Command ? MachineCommand.Decode(entry.Data) : null)
-            ?? throw new UnknownFormat($"Entry {entry.Index} of the Raft log is of an unknown kind");
-        node.State.Apply(entry.Index, command);
-        if (command is MachineCommand.Batch batch)
-        {
-            proposer.Applied(batch);
+            proposer.Committed((MachineCommand.Batch)MachineCommand.Of(entry));
         }
     }
 

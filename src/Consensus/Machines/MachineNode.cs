@@ -8,11 +8,14 @@ namespace Trefoil.Consensus.Machines;
 /// <param name="Applied">The index of the last entry that it has applied.</param>
 /// <param name="Voters">How many members vote.</param>
 /// <param name="Problem">Why it cannot serve requests; null if it can.</param>
-internal sealed record MachineStatus(bool IsLeader, ulong Term, ulong Applied, int Voters, string? Problem);
+/// <param name="MayStop">It was told to step down, and has handed over all that it can.</param>
+internal sealed record MachineStatus(
+    bool IsLeader, ulong Term, ulong Applied, int Voters, string? Problem, bool MayStop);
 
 /// <summary>One node of a replicated state machine on Raft, from founding its group to leaving it.</summary>
 /// <remarks>A pure core with one owner. Call <see cref="Tick"/> after each batch of inputs and at
-/// <see cref="Deadline"/>, and then perform the effects in order.</remarks>
+/// <see cref="Deadline"/>, and then perform the effects in order. It never calls the application, which is the job of
+/// an <see cref="Applier"/>.</remarks>
 internal sealed class MachineNode
 {
     private readonly Prng _random;
@@ -25,20 +28,39 @@ internal sealed class MachineNode
     private readonly GroupChanges _changes;
     private readonly OwnMembership _membership;
     private readonly MachineLog _log;
+    private readonly ApplyQueue _queue;
+    private readonly Answers _answers;
+    private readonly Reports _reports;
+    private readonly Verdicts _verdicts;
+    private readonly Compaction _compaction;
+    private readonly SnapshotLoans _loans;
+    private readonly Recovery _recovery;
+    private readonly HandOver _handOver;
     private TimeSpan _nextHousekeeping;
-    private bool _isStopping;
 
-    public MachineNode(
-        MachineConfig config, MachineIdentity identity, RaftRestore restore, HostPort address, IMachine machine,
-        Prng random)
+    public MachineNode(MachineConfig config, MachineStart start, HostPort address, Prng random)
     {
+        var raft = config.Raft with { Id = start.Identity.Node.Low, MaxSnapshotBytes = long.MaxValue };
         _random = random;
-        config = config with { Raft = config.Raft with { Id = identity.Node.Low, MaxSnapshotBytes = Array.MaxLength } };
-        _node = new(config, identity, address, new(machine), new(config.Raft, restore, random.Fork(), TimeSpan.Zero));
-        (_founding, _proposer, _indexes, _changes) = (new(_node), new(_node), new(_node), new(_node));
-        (_reads, _lease) = (new(_node, _indexes, random.Next()), new(_node, _indexes));
-        (_membership, _log) = (new(_node, _changes), new(_node, _proposer, _indexes, _lease));
-        if (restore.Snapshot is { } snapshot)
+        _node = new(config with { Raft = raft }, start, address, new(raft, start.Restore, random.Fork(), TimeSpan.Zero));
+        _founding = new(_node);
+        _proposer = new(_node);
+        _indexes = new(_node);
+        _queue = new(_node);
+        _reports = new(_node);
+        _reads = new(_node, _indexes, _queue, random.Next());
+        _answers = new(_node, _queue, _proposer, _reads);
+        _verdicts = new(_node, _reports);
+        _changes = new(_node, _reports);
+        _handOver = new(_node, _reports);
+        _lease = new(_node, _indexes, _handOver);
+        _membership = new(_node, _changes, _handOver);
+        _compaction = new(_node, _queue);
+        _loans = new(_node, _queue, _compaction);
+        _recovery = new(_node, _queue, _compaction);
+        _log = new(_node, _queue, _compaction, _answers, _proposer, _indexes, _lease);
+        Raft.UseFiles(start.Files, start.Snapshot);
+        if (start.Snapshot is { } snapshot)
         {
             _log.Restore(snapshot);
         }
@@ -48,15 +70,24 @@ internal sealed class MachineNode
 
     public RaftNode Raft => _node.Raft;
 
+    public MachineConfig Config => _node.Config;
+
     public TimeSpan Deadline => Raft.Deadline < _nextHousekeeping ? Raft.Deadline : _nextHousekeeping;
 
     private bool HasGroup => !Identity.Group.IsNone;
 
+    private Standing Standing =>
+        _node.Outcomes.Difference is not null ? (_recovery.IsStranded ? Standing.Stranded : Standing.Recovering)
+        : _queue.Problem is not null ? Standing.Busy
+        : Standing.Serving;
+
     public MachineStatus Status() => new(
-        _node.IsLeader, Raft.Term, Raft.AppliedIndex, Raft.Configuration.Incoming.Count,
-        _membership.HasLeft ? "this node has left its group"
-        : Raft.LeaderId == 0 || _node.Self is null ? _node.Obstacle
-        : null);
+        _node.IsLeader, Raft.Term, _queue.Applied, Raft.Configuration.Incoming.Count,
+        _membership.HasLeft ? "this node has left its group" : _node.Problem, _handOver.MayStop);
+
+    /// <summary>Makes what performs this node's <see cref="MachineWork"/>.</summary>
+    public Applier CreateApplier(IMachine machine, Action<Func<MachineInput.Written>> background) =>
+        new(machine, Identity, _node.Files.CreateSnapshot, background);
 
     public void Handle(TimeSpan now, MachineInput input, List<MachineEffect> effects)
     {
@@ -71,7 +102,14 @@ internal sealed class MachineNode
             case MachineInput.Leave leave: _membership.Leave(leave.Token); break;
             case MachineInput.Peer peer when peer.From != _node.Id && peer.From != 0: HandlePeer(peer); break;
             case MachineInput.Peers peers: SetPeers(peers.Alive); break;
-            case MachineInput.StepDown: (_isStopping, _nextHousekeeping) = (true, now); break;
+            case MachineInput.Export export: _loans.Export(export.Token); break;
+            case MachineInput.Worked worked: _answers.Take(worked); break;
+            case MachineInput.Written written: TakeSnapshot(written); break;
+            case MachineInput.StepDown: _handOver.Stop(); break;
+            case MachineInput.JobsEnded ended:
+                _handOver.JobsEnded(ended.Serial);
+                _nextHousekeeping = now;
+                break;
             case MachineInput.Unreachable gone:
                 foreach (var id in _node.NodesAt(gone.Address))
                 {
@@ -95,57 +133,95 @@ internal sealed class MachineNode
         Raft.Tick(now);
         _proposer.Flush();
         _reads.Flush();
+        Agree();
         _log.Drain();
 
-        // Last, because a read sees all that was applied, which must be durable by then.
+        // A verdict that was just committed allows the next one.
+        Agree();
+        _log.Drain();
+        _recovery.Tick();
+        _node.Trouble = _recovery.Problem ?? _queue.Problem ?? _answers.Problem;
         _reads.Release();
-        _log.Compact();
+        _compaction.Tick();
+        _loans.Tick();
+        _handOver.Tick(_membership.IsLeaving, _membership.HasLeft);
+        _log.Evict();
+    }
+
+    private void Agree()
+    {
+        _reports.Send(Standing, _handOver.IsStopping);
+        _verdicts.Tick(isRegular: false);
     }
 
     private void Housekeep()
     {
         _node.ForgetOldAddresses();
+        _reports.ForgetOld();
         _proposer.Tick();
-        if (!HasGroup && _founding.Tick() is { } voters)
+        if (!HasGroup)
         {
-            Found(voters);
-        }
-        else if (!HasGroup)
-        {
-            _node.Broadcast(_founding.Hello);
+            SeekGroup();
         }
 
+        _verdicts.Tick(isRegular: true);
         _changes.Tick();
         _membership.Tick();
         _lease.Renew();
-        if (_isStopping)
+        _handOver.TransferLeadership();
+        _compaction.CloseUnused();
+    }
+
+    private void SeekGroup()
+    {
+        if (_founding.Tick() is { } voters && !_queue.IsCapturing)
         {
-            Raft.TransferLeadership(Raft.Progress.Where(to => to.Id != _node.Id && !to.IsLearner && to.RecentlyActive)
-                .OrderByDescending(to => to.Match).Select(to => to.Id).FirstOrDefault());
+            var stage = _node.OldPeers.Count == 0 && voters.All(_node.HasLevel4) ? GroupStage.Level4 : GroupStage.Level3;
+            var members = voters.Select(id => (id, _node.AddressOf(id) ?? _node.Address));
+            _queue.Capture(ReplicatedState.First(term: 1, stage, members));
+        }
+
+        _node.Broadcast(_founding.Hello);
+    }
+
+    private void TakeSnapshot(MachineInput.Written written)
+    {
+        var snapshot = written.Snapshot;
+        var isFirst = snapshot.Index == 1;
+        _queue.EndCapture();
+        if (!isFirst)
+        {
+            _compaction.Take(written);
+        }
+        else if (!HasGroup && _founding.Tick() is { } voters && Configuration.Of(voters) == snapshot.Configuration)
+        {
+            Found(snapshot);
+        }
+        else
+        {
+            _node.Release(snapshot);
         }
     }
 
-    private void Found(ulong[] voters)
+    private void Found(Snapshot snapshot)
     {
-        foreach (var id in voters)
-        {
-            _node.State.Apply(1, new MachineCommand.Admit(id, _node.AddressOf(id) ?? _node.Address));
-        }
-
-        var snapshot = new Snapshot(1, 1, Configuration.Of(voters), _node.State.Snapshot());
         _node.Effects.Add(new MachineEffect.Persist(RaftStorageFormat.FirstWrite(snapshot)));
         _node.Save(MachineStore.AsFounder(Identity));
+        _node.State = ReplicatedState.Read(snapshot).State;
         _node.Raft = new(_node.Config.Raft, new(1, 0, 1, snapshot, [], null), _random.Fork(), _node.Now);
+        Raft.UseFiles(_node.Files, snapshot);
         _log.Restore(snapshot);
-        _node.Note($"founded the group {Identity.Group} with {voters.Length} voters");
+        _node.Note($"founded the group {Identity.Group} with {snapshot.Configuration.Incoming.Count} voters");
         Raft.Campaign(_node.Now);
     }
 
-    private void SetPeers(IReadOnlyList<(ulong Id, HostPort Address)> alive)
+    private void SetPeers(IReadOnlyList<(ulong Id, HostPort Address, bool HasLevel4)> alive)
     {
         var before = _node.Peers.Keys.ToList();
+        _node.OldPeers.Clear();
+        _node.OldPeers.UnionWith(alive.Where(peer => !peer.HasLevel4).Select(peer => peer.Id));
         _node.Peers.Clear();
-        foreach (var (id, address) in alive)
+        foreach (var (id, address, _) in alive)
         {
             _node.Peers[id] = address;
         }
@@ -190,6 +266,9 @@ internal sealed class MachineNode
             case MachineMessage.ReadReply reply: _reads.Confirm(reply.Round, reply.Index); break;
             case MachineMessage.Leave when _changes.Leave(from): _node.Send(from, new MachineMessage.Left(from)); break;
             case MachineMessage.Left left when left.Member == _node.Id: _membership.TakeLeft(); break;
+            case MachineMessage.Report report: _reports.Take(from, report); break;
+            case MachineMessage.Fetch fetch: _loans.Serve(from, fetch); break;
+            case MachineMessage.Copy or MachineMessage.NoCopy: _recovery.Take(from, message); break;
         }
     }
 }

@@ -11,6 +11,15 @@ namespace Trefoil.Consensus.Machines;
 /// <param name="Pledge">Its promise to another candidate, while there is no group.</param>
 internal sealed record MachineIdentity(NodeId Node, uint Boot, string ClusterName, ClusterId Group, Pledge Pledge);
 
+/// <summary>What a node finds in its files.</summary>
+/// <param name="Identity">Who it is.</param>
+/// <param name="Files">Its log, and its folder of snapshots.</param>
+/// <param name="Snapshot">Where its state machine starts; null if it has no state yet.</param>
+/// <param name="State">After the last entry that is known to be committed.</param>
+/// <param name="Restore">Starts Raft there, so that only later entries are in memory.</param>
+internal sealed record MachineStart(
+    MachineIdentity Identity, RaftFiles Files, Snapshot? Snapshot, ReplicatedState State, RaftRestore Restore);
+
 /// <summary>The files of a <see cref="MachineNode"/>: <c>member</c> with its identity, and the Raft store.</summary>
 internal sealed class MachineStore : IDisposable
 {
@@ -19,13 +28,14 @@ internal sealed class MachineStore : IDisposable
     private const string Remedy = "If the other nodes are well, start this one with an empty directory.";
 
     private readonly IDisk _disk;
-    private readonly RaftStore _log;
+    private readonly SnapshotFolder _snapshots;
+    private RaftStore? _log;
 
-    private MachineStore(IDisk disk, RaftStore log) => (_disk, _log) = (disk, log);
+    private MachineStore(IDisk disk) => (_disk, _snapshots) = (disk, RaftStore.SnapshotsIn(disk, Log));
 
     /// <summary>Opens or creates the files, and counts this start.</summary>
     /// <exception cref="IOException">The disk failed, or the files are damaged or another cluster's.</exception>
-    public static (MachineStore Store, MachineIdentity Identity, RaftRestore Restore) Open(
+    public static (MachineStore Store, MachineStart Start) Open(
         IDisk disk, string clusterName, Prng random, long segmentBytes = 8 << 20)
     {
         var known = ReadIdentity(disk);
@@ -36,15 +46,17 @@ internal sealed class MachineStore : IDisposable
                 : $"The Raft log in '{Log}' is missing. {Remedy}");
         }
 
-        var opened = RaftStore.Open(disk, Log, new() { SegmentBytes = segmentBytes, PreallocatesOnSync = true });
-        if (opened is not RaftOpenResult.Opened(var log, var recovery))
-        {
-            throw new IOException($"{((RaftOpenResult.Refused)opened).Refusal} {Remedy}");
-        }
-
-        var store = new MachineStore(disk, log);
+        var store = new MachineStore(disk);
         try
         {
+            var options = new WalOptions { SegmentBytes = segmentBytes, PreallocatesOnSync = true };
+            var opened = RaftStore.Open(disk, Log, options, store._snapshots);
+            if (opened is not RaftOpenResult.Opened(var log, var recovery))
+            {
+                throw new IOException($"{((RaftOpenResult.Refused)opened).Refusal} {Remedy}");
+            }
+
+            store._log = log;
             if (known is null && recovery.Term > 0)
             {
                 throw new IOException($"The file '{IdentityFile}' is missing. {Remedy}");
@@ -57,7 +69,7 @@ internal sealed class MachineStore : IDisposable
             // Only a founder writes its log before its group.
             identity = identity.Group.IsNone && recovery.Snapshot is not null ? AsFounder(identity) : identity;
             store.Perform(new MachineEffect.SaveIdentity(identity));
-            return (store, identity, RaftStorageFormat.ToRestore(recovery));
+            return (store, Replay(identity, new(log, store._snapshots), RaftStorageFormat.ToRestore(recovery)));
         }
         catch
         {
@@ -75,7 +87,7 @@ internal sealed class MachineStore : IDisposable
         switch (effect)
         {
             case MachineEffect.Persist persist:
-                _log.Write(persist.Write);
+                _log!.Write(persist.Write);
                 return true;
             case MachineEffect.SaveIdentity { Identity: var identity }:
                 var writer = new ByteWriter();
@@ -94,11 +106,16 @@ internal sealed class MachineStore : IDisposable
     }
 
     /// <summary>Marks a clean stop, so that later damage is not taken for a torn tail.</summary>
-    public void Seal(ulong commit) => _log.Seal(commit);
+    public void Seal(ulong commit) => _log!.Seal(commit);
 
-    public void Dispose() => _log.Dispose();
+    public void Dispose()
+    {
+        _log?.Dispose();
+        _snapshots.Dispose();
+    }
 
-    private static MachineIdentity? ReadIdentity(IDisk disk)
+    /// <summary>Null if no node has used this directory.</summary>
+    public static MachineIdentity? ReadIdentity(IDisk disk)
     {
         var file = AtomicFile.Read(disk, IdentityFile);
         if (file is not AtomicFileResult.Found found)
@@ -114,5 +131,22 @@ internal sealed class MachineStore : IDisposable
         return format == Format && reader.Ended
             ? identity
             : throw new UnknownFormat($"The file '{IdentityFile}' has format {format}");
+    }
+
+    private static MachineStart Replay(MachineIdentity identity, RaftFiles files, RaftRestore stored)
+    {
+        if (stored.Snapshot is not { } snapshot)
+        {
+            return new(identity, files, null, new(), stored);
+        }
+
+        var state = ReplicatedState.Read(snapshot).State;
+        foreach (var entry in files.ReadAll(snapshot.Index + 1, stored.Commit))
+        {
+            state.Apply(entry);
+        }
+
+        var uncommitted = files.ReadAll(state.Index + 1, files.LastIndex).ToList();
+        return new(identity, files, snapshot, state, stored with { Snapshot = state.Head, Entries = uncommitted });
     }
 }

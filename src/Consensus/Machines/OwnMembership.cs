@@ -1,14 +1,23 @@
 namespace Trefoil.Consensus.Machines;
 
 /// <summary>Keeps this node a member at its current address, until it is asked to leave.</summary>
-internal sealed class OwnMembership(MachineContext node, GroupChanges changes)
+internal sealed class OwnMembership(MachineContext node, GroupChanges changes, HandOver handOver)
 {
     private readonly List<(object Token, TimeSpan Deadline)> _leaving = [];
     private TimeSpan _nextHello;
+    private int? _warnedOfVoters;
 
     public bool HasLeft { get; private set; }
 
-    public void Leave(object token) => _leaving.Add((token, node.RequestDeadline));
+    public bool IsLeaving => _leaving.Count > 0;
+
+    private bool IsLast => node.IsLeader && node.State.Members.Count == 1;
+
+    public void Leave(object token)
+    {
+        _leaving.Add((token, node.RequestDeadline + (node.IsLeader ? node.Config.HandOverTimeout : TimeSpan.Zero)));
+        PursueLeaving();
+    }
 
     public void TakeLeft()
     {
@@ -18,6 +27,7 @@ internal sealed class OwnMembership(MachineContext node, GroupChanges changes)
 
     public void Tick()
     {
+        WarnOfOtherVoters();
         if (_leaving.Count > 0)
         {
             PursueLeaving();
@@ -32,21 +42,35 @@ internal sealed class OwnMembership(MachineContext node, GroupChanges changes)
         }
     }
 
+    private void WarnOfOtherVoters()
+    {
+        var other = node.State.Members.Values.FirstOrDefault(
+            member => member != node.Self && member.Profile is { } profile && profile.Voters != node.Config.Voters);
+        if (other is not null && other.Profile!.Voters != _warnedOfVoters)
+        {
+            node.Note(
+                $"Voters is {node.Config.Voters} here, and {other.Profile.Voters} at {other.Address}. The leader's "
+                + "value applies. Give all processes the same",
+                isWarning: true);
+        }
+
+        _warnedOfVoters = other?.Profile!.Voters;
+    }
+
     private void PursueLeaving()
     {
-        var isLast = node.IsLeader && node.State.Members.Count == 1;
         foreach (var (token, deadline) in _leaving.ToList())
         {
-            if (HasLeft || isLast || node.Now >= deadline)
+            if (HasLeft || IsLast || node.Now >= deadline)
             {
                 _leaving.Remove((token, deadline));
                 node.Answer(token, HasLeft ? Outcome.Done([])
-                    : isLast ? Outcome.Refused("The last member cannot leave. Stop it, and delete its directory.")
+                    : IsLast ? Outcome.Refused("The last member cannot leave. Stop it, and delete its directory.")
                     : Outcome.Unknown($"Leaving timed out, and this node stays a member: {node.Obstacle}."));
             }
         }
 
-        if (_leaving.Count > 0)
+        if (IsLeaving && handOver.IsIdle)
         {
             changes.Leave(node.Id);
             node.Broadcast(new MachineMessage.Leave());

@@ -26,21 +26,21 @@ internal sealed class Proposer(MachineContext node)
         _pending.Add(_next++, new(token, command, node.RequestDeadline));
     }
 
-    /// <summary>Answers this node's commands in a batch that was just applied.</summary>
-    public void Applied(MachineCommand.Batch batch)
+    /// <summary>These commands need not be sent again, however long the state machine takes.</summary>
+    public void Committed(MachineCommand.Batch batch)
     {
-        if (batch.Member == node.Id)
+        if (batch.JoinedAt == _joinedAt && batch.Boot == node.Identity.Boot)
         {
-            batch.Items.ForEach(item => Finish(item.Sequence));
+            batch.Items.ForEach(item => _pending.GetValueOrDefault(item.Sequence)?.IsCommitted = true);
         }
     }
 
-    /// <summary>Answers the commands that a snapshot contains.</summary>
-    public void Restored()
+    public void Finish(ulong joinedAt, ulong sequence, Outcome outcome)
     {
-        for (var sequence = _floor; sequence < _everSent; sequence++)
+        if (joinedAt == _joinedAt)
         {
-            Finish(sequence);
+            _progressAt = sequence == _floor ? node.Now : _progressAt;
+            End(sequence, outcome);
         }
     }
 
@@ -55,14 +55,14 @@ internal sealed class Proposer(MachineContext node)
         if (!node.IsLeader && _floor < _unsent && node.Now - _pending[_floor].SentAt >= MachineConfig.Retry
             && node.Now - _progressAt >= MachineConfig.Retry)
         {
-            _unsent = _floor;
+            (_unsent, _progressAt) = (_floor, node.Now);
         }
     }
 
     /// <summary>Sends what is new, and everything after a change of leader.</summary>
     public void Flush()
     {
-        if (node.Self is not { } self || node.Raft.LeaderId == 0)
+        if (node.Self is not { } self || node.Raft.LeaderId == 0 || !node.TakesRequests)
         {
             return;
         }
@@ -85,7 +85,7 @@ internal sealed class Proposer(MachineContext node)
         var (batch, end) = (new MachineCommand.Batch(node.Id, _joinedAt, node.Identity.Boot, _floor, []), _unsent);
         for (var bytes = 0; end < _next && bytes < BatchBytes; end++)
         {
-            if (_pending.TryGetValue(end, out var pending))
+            if (_pending.TryGetValue(end, out var pending) && !pending.IsCommitted)
             {
                 batch.Items.Add((end, pending.Command));
                 (bytes, pending.SentAt) = (bytes + pending.Command.Length + sizeof(ulong), node.Now);
@@ -105,16 +105,6 @@ internal sealed class Proposer(MachineContext node)
         return true;
     }
 
-    private void Finish(ulong sequence)
-    {
-        if (node.Self is { } self && self.JoinedAt == _joinedAt && self.Boot == node.Identity.Boot
-            && self.Outcomes.TryGetValue(sequence, out var outcome))
-        {
-            _progressAt = sequence == _floor ? node.Now : _progressAt;
-            End(sequence, outcome);
-        }
-    }
-
     private void End(ulong sequence, Outcome outcome)
     {
         if (_pending.Remove(sequence, out var pending))
@@ -132,5 +122,7 @@ internal sealed class Proposer(MachineContext node)
     private sealed record Pending(object Token, byte[] Command, TimeSpan Deadline)
     {
         public TimeSpan SentAt { get; set; }
+
+        public bool IsCommitted { get; set; }
     }
 }

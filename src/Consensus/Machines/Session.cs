@@ -11,6 +11,9 @@ internal sealed class Session(ulong joinedAt)
 
     public HostPort Address { get; set; }
 
+    /// <summary>Null until it has reported one, which needs level 4.</summary>
+    public MemberProfile? Profile { get; set; }
+
     public ulong Boot { get; private set; }
 
     public ulong Floor { get; private set; }

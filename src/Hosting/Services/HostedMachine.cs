@@ -1,4 +1,7 @@
+using System.Text;
 using Trefoil.Consensus.Machines;
+using Trefoil.Primitives;
+using Trefoil.Storage;
 
 namespace Trefoil.Hosting.Services;
 
@@ -9,7 +12,15 @@ internal sealed class HostedMachine(IStateMachine? machine) : IMachine
 
     public Action<Exception> Rejected { get; set; } = static _ => { };
 
-    /// <summary>Every process rejects the same commands. Stopping instead would stop all of them, for ever.</summary>
+    public Watches Watches { get; } = new();
+
+    public int GroupVersion { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>Differs between two compilations of the state machine's assembly, unless they are identical.</summary>
+    public ulong Build => Hash64.Of(Encoding.UTF8.GetBytes(
+        $"{machine?.GetType().FullName} {machine?.GetType().Module.ModuleVersionId}"));
+
+    /// <summary>An exception is an outcome. Stopping instead could stop all processes, for ever.</summary>
     public Outcome Apply(ReadOnlySpan<byte> command)
     {
         if (machine is null)
@@ -28,15 +39,25 @@ internal sealed class HostedMachine(IStateMachine? machine) : IMachine
         }
     }
 
-    public byte[] Snapshot() => machine?.Snapshot() ?? [];
+    public void Read(object token) => ((IRequest)token).Run();
 
-    public void Restore(ReadOnlySpan<byte> snapshot)
+    public Action<SnapshotWriter> Capture() => MachineSnapshots.Capture(machine);
+
+    public void Restore(SnapshotData snapshot, long offset)
     {
-        if (machine is null && !snapshot.IsEmpty)
+        if (machine is not null)
+        {
+            MachineSnapshots.Restore(machine, snapshot, offset);
+        }
+        else if (offset < snapshot.Length)
         {
             throw new IOException("The Raft group has a state machine, and this process has none. Call AddRaft.");
         }
+    }
 
-        machine?.Restore(snapshot);
+    public void Changed(int groupVersion)
+    {
+        GroupVersion = groupVersion;
+        Watches.Check();
     }
 }

@@ -11,6 +11,13 @@ internal sealed class LeaderRunner<TService>(RaftService raft, IServiceScopeFact
 {
     private readonly ILogger _log = logs.CreateLogger(ClusterLog.Category);
 
+    /// <summary>The hand-over begins here, so that its timeout holds even if the service never ends.</summary>
+    public override Task StopAsync(CancellationToken cancellationToken)
+    {
+        raft.StepDown();
+        return base.StopAsync(cancellationToken);
+    }
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)
@@ -38,6 +45,10 @@ internal sealed class LeaderRunner<TService>(RaftService raft, IServiceScopeFact
         {
             ClusterLog.ServiceFailed(_log, typeof(TService).Name, error);
             return false;
+        }
+        finally
+        {
+            raft.Leadership.EndRun();
         }
 
         return true;

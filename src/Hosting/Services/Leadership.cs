@@ -7,6 +7,8 @@ internal sealed class Leadership
     private readonly Lock _lock = new();
     private (ulong Term, CancellationTokenSource Lease)? _held;
     private TaskCompletionSource _granted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _runs;
+    private Action? _idle;
 
     /// <summary>Extends or begins the lease of a term, or ends it if no time is left.</summary>
     public void Set(ulong term, TimeSpan left)
@@ -26,7 +28,28 @@ internal sealed class Leadership
         }
     }
 
+    /// <summary>Ends the lease, and calls back once all runs have ended.</summary>
+    public void Resign(Action idle)
+    {
+        lock (_lock)
+        {
+            Set(0, TimeSpan.Zero);
+            _idle = idle;
+            ReportIdle();
+        }
+    }
+
+    public void EndRun()
+    {
+        lock (_lock)
+        {
+            _runs--;
+            ReportIdle();
+        }
+    }
+
     /// <summary>Waits until this process holds the lease. The token is cancelled when that ends.</summary>
+    /// <remarks>This begins a run, which lasts until <see cref="EndRun"/>.</remarks>
     public async Task<(ulong Term, CancellationToken Lost)> WaitAsync(CancellationToken cancellation)
     {
         while (true)
@@ -36,6 +59,7 @@ internal sealed class Leadership
             {
                 if (_held is { Lease.IsCancellationRequested: false } held)
                 {
+                    _runs++;
                     return (held.Term, held.Lease.Token);
                 }
 
@@ -43,6 +67,15 @@ internal sealed class Leadership
             }
 
             await granted.WaitAsync(cancellation);
+        }
+    }
+
+    private void ReportIdle()
+    {
+        if (_runs == 0)
+        {
+            _idle?.Invoke();
+            _idle = null;
         }
     }
 }

@@ -7,12 +7,12 @@ namespace Trefoil.Hosting.Services;
 /// <remarks>Further bytes are ignored, so that a later release can add fields.</remarks>
 internal static class MemberMetadata
 {
-    private const byte RaftFlag = 1;
+    private const byte RaftFlag = 1, Level4Flag = 2;
 
     public static byte[] Encode(IDictionary<string, string> tags, bool hasRaft)
     {
         var writer = new ByteWriter();
-        writer.Byte(hasRaft ? RaftFlag : (byte)0);
+        writer.Byte((byte)(hasRaft ? RaftFlag | Level4Flag : 0));
         writer.Varint((ulong)tags.Count);
         foreach (var (name, value) in tags.OrderBy(tag => tag.Key, StringComparer.Ordinal))
         {
@@ -28,6 +28,8 @@ internal static class MemberMetadata
         member.Metadata.Span is [var flags, ..] && (flags & RaftFlag) != 0 && member.Address.Port < ushort.MaxValue
             ? member.Address with { Port = member.Address.Port + 1 }
             : null;
+
+    public static bool HasLevel4(Member member) => member.Metadata.Span is [var flags, ..] && (flags & Level4Flag) != 0;
 
     public static ClusterMember Show(Member member, NodeId self)
     {

@@ -21,6 +21,11 @@ internal sealed class OptionRules(IServiceProviderIsService services) : IValidat
             : TypedAddress.Parse(seed, options.Port) is { Port: > 0 } at && IsHost(at.Host) ? at
             : (HostPort?)null;
 
+    public static string? ProblemOfName(string name) =>
+        name is { Length: > 0 and <= SwimLimits.MaxClusterNameBytes } && name.All(c => c is > ' ' and <= '~')
+            ? null
+            : $"Name must be 1 to {SwimLimits.MaxClusterNameBytes} visible ASCII characters";
+
     public ValidateOptionsResult Validate(string? name, ClusterOptions options)
     {
         var hasRaft = services.IsService(typeof(RaftService));
@@ -47,9 +52,7 @@ internal sealed class OptionRules(IServiceProviderIsService services) : IValidat
 
     private static IEnumerable<string?> Limits(ClusterOptions options) =>
     [
-        options.Name.Length is > 0 and <= SwimLimits.MaxClusterNameBytes && options.Name.All(c => c is > ' ' and <= '~')
-            ? null
-            : $"Name must be 1 to {SwimLimits.MaxClusterNameBytes} visible ASCII characters",
+        ProblemOfName(options.Name),
         MemberMetadata.Encode(options.Tags, hasRaft: false).Length is > SwimLimits.MaxMetadataBytes and var bytes
             ? $"Tags take {bytes} bytes, and may take {SwimLimits.MaxMetadataBytes}. Remove or shorten some"
             : null,
@@ -59,6 +62,7 @@ internal sealed class OptionRules(IServiceProviderIsService services) : IValidat
             (nameof(options.ReplaceAfter), options.ReplaceAfter),
             (nameof(options.ElectionTimeout), options.ElectionTimeout),
             (nameof(options.RequestTimeout), options.RequestTimeout),
+            (nameof(options.HandOverTimeout), options.HandOverTimeout),
         }
            where time.Value < Shortest || time.Value > Longest
            select $"{time.Name} must be 30 ms to 7 days, written as 00:00:01.5, not {time.Value}",
@@ -67,15 +71,17 @@ internal sealed class OptionRules(IServiceProviderIsService services) : IValidat
     private static IEnumerable<string?> Raft(ClusterOptions options, bool hasRaft) =>
     [
         options.Voters is 1 or 3 or 5 or 7 ? null : $"Voters must be 1, 3, 5 or 7, not {options.Voters}",
+        options.Version >= 0 ? null : $"Version must be 0 or more, not {options.Version}",
         hasRaft && options.DataDir.Length == 0 ? "Raft needs DataDir, a directory for this process alone" : null,
         options.ReplaceAfter < 2 * options.ElectionTimeout ? "ReplaceAfter must be twice ElectionTimeout or more"
             : null,
         !hasRaft && RaftSettingsOf(options) != RaftSettingsOf(new())
-            ? "DataDir, Voters, Bootstrap, ElectionTimeout, RequestTimeout and ReplaceAfter are settings of Raft. "
-                + "Remove them, or call AddRaft or AddLeaderService"
+            ? "DataDir, Voters, Bootstrap, ElectionTimeout, RequestTimeout, ReplaceAfter, HandOverTimeout and Version "
+                + "are settings of Raft. Remove them, or call AddRaft or AddLeaderService"
             : null,
     ];
 
-    private static (string, int, bool, TimeSpan, TimeSpan, TimeSpan) RaftSettingsOf(ClusterOptions o) =>
-        (o.DataDir, o.Voters, o.Bootstrap, o.ElectionTimeout, o.RequestTimeout, o.ReplaceAfter);
+    private static (string, int, bool, TimeSpan, TimeSpan, TimeSpan, TimeSpan, int) RaftSettingsOf(ClusterOptions o) =>
+        (o.DataDir, o.Voters, o.Bootstrap, o.ElectionTimeout, o.RequestTimeout, o.ReplaceAfter, o.HandOverTimeout,
+            o.Version);
 }

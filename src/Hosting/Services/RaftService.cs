@@ -14,22 +14,26 @@ namespace Trefoil.Hosting.Services;
 internal sealed class RaftService(
     ILoggerFactory logs, IHostApplicationLifetime? lifetime = null, HostedMachine? machine = null) : IDisposable
 {
-    private static readonly TimeSpan HandOverTime = TimeSpan.FromSeconds(1);
+    /// <summary>For the vote and the leadership, after a leader service has used up the timeout.</summary>
+    private static readonly TimeSpan HandOverGrace = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan HandOverPoll = TimeSpan.FromMilliseconds(10);
 
     private readonly ILogger _log = logs.CreateLogger(ClusterLog.Category);
     private readonly Lock _lock = new();
-    private readonly HashSet<object> _waiting = [];
-    private readonly List<MachineInput> _early = []; // requests from before the start
+    private readonly HostedMachine _hosted = machine ?? new(null);
     private readonly Stack<IDisposable> _owned = [];
-    private MachineDriver? _driver;
-    private volatile string? _ended;
+    private volatile MachineDriver? _driver;
+    private TimeSpan _handOverTime;
+    private long _stopBegan;
+
+    public OpenRequests Requests { get; } = new();
 
     public Leadership Leadership { get; } = new();
 
-    public MachineStatus Status => _ended is null && _driver is { } driver
+    public MachineStatus Status => Requests.Ended is null && _driver is { } driver
         ? driver.Status
-        : new(IsLeader: false, 0, 0, 0, _ended ?? "Raft has not started");
+        : new(IsLeader: false, 0, 0, 0, Requests.Ended ?? "Raft has not started", MayStop: true);
 
     /// <summary>Recovers the state and starts Raft. Returns this process's id and restart counter.</summary>
     /// <exception cref="IOException">The directory or the port cannot be used.</exception>
@@ -40,14 +44,9 @@ internal sealed class RaftService(
         var bind = new IPEndPoint(IPAddress.Parse(options.Bind), address.Port);
         var transport = Own(FrameTransport.Bind(options.Name, security, bind, out var problem)
             ?? throw new IOException($"{PeerProtection.InOwnWords(problem!)}. Change Port or Bind."));
-        var driver = Own(new MachineDriver(node, store, transport, address, Perform, security.Warn, Fail));
-        lock (_lock)
-        {
-            _driver = driver;
-            _early.ForEach(driver.Post);
-            _early.Clear();
-        }
-
+        var driver = Own(new MachineDriver(node, _hosted, store, transport, address, Perform, security.Warn, Fail));
+        (_driver, _handOverTime) = (driver, options.HandOverTimeout + HandOverGrace);
+        Requests.Start(driver, options.RequestTimeout);
         var identity = node.Identity;
         driver.Start();
         return (identity.Node, identity.Boot);
@@ -56,7 +55,9 @@ internal sealed class RaftService(
         {
             switch (effect)
             {
-                case MachineEffect.Answer answer: End(answer.Token, answer.Outcome); break;
+                case MachineEffect.Answer answer: Requests.End(answer.Token, answer.Outcome); break;
+                case MachineEffect.Lend loan: Lend(loan); break;
+                case MachineEffect.EndJobs end: Resign(end.Serial); break;
                 case MachineEffect.Lease lease: Leadership.Set(lease.Term, lease.Until - now); break;
                 case MachineEffect.Note { IsWarning: true } warning: security.Warn(warning.Text); break;
                 case MachineEffect.Note note: ClusterLog.Raft(_log, note.Text); break;
@@ -72,37 +73,26 @@ internal sealed class RaftService(
         }
     }
 
-    /// <summary>Its token must be an <see cref="IRequest"/>.</summary>
-    public void Ask(MachineInput.Request request)
+    /// <summary>Begins to hand over the leader services, the leadership and the vote.</summary>
+    public void StepDown()
     {
-        lock (_lock)
-        {
-            if (_ended is not null)
-            {
-                ((IRequest)request.Token).End(Outcome.Refused($"{_ended}."));
-                return;
-            }
-
-            _waiting.Add(request.Token);
-            if (_driver is null)
-            {
-                _early.Add(request);
-                return;
-            }
-        }
-
-        _driver.Post(request);
+        Interlocked.CompareExchange(ref _stopBegan, TimeProvider.System.GetTimestamp(), 0);
+        _driver?.Post(new MachineInput.StepDown());
     }
 
-    /// <summary>A leader lets another voter take over, which saves an election timeout.</summary>
     public async Task HandOverAsync(CancellationToken cancellation)
     {
-        var (time, began) = (TimeProvider.System, TimeProvider.System.GetTimestamp());
-        _driver?.Post(new MachineInput.StepDown());
-        while (Status is { IsLeader: true, Voters: > 1 } && time.GetElapsedTime(began) < HandOverTime
-            && !cancellation.IsCancellationRequested)
+        StepDown();
+        while (!Status.MayStop)
         {
-            await Task.Delay(HandOverPoll, time, CancellationToken.None);
+            if (TimeProvider.System.GetElapsedTime(_stopBegan) >= _handOverTime || cancellation.IsCancellationRequested)
+            {
+                ClusterLog.Warning(_log, "stopping before the hand-over has ended. Keep this process's directory "
+                    + "until another has become a voter");
+                return;
+            }
+
+            await Task.Delay(HandOverPoll, TimeProvider.System, CancellationToken.None);
         }
     }
 
@@ -121,11 +111,18 @@ internal sealed class RaftService(
 
     private (MachineStore Store, MachineNode Node) Recover(ClusterOptions options, HostPort address, Prng random)
     {
-        var hosted = machine ?? new(null);
-        hosted.Rejected = error => ClusterLog.Rejected(_log, error);
+        _hosted.Rejected = error => ClusterLog.Rejected(_log, error);
         var config = new MachineConfig
         {
-            Raft = RaftConfig.WithElectionTimeout(options.ElectionTimeout),
+            Raft = RaftConfig.WithElectionTimeout(options.ElectionTimeout) with
+            {
+                MaxInflightBytes = 4 << 20,
+                SnapshotChunkBytes = SnapshotData.BlockBytes,
+                SnapshotWindow = 16,
+            },
+            Version = options.Version,
+            Build = _hosted.Build,
+            HandOverTimeout = options.HandOverTimeout,
             Voters = options.Voters,
             MayFound = options.Bootstrap,
             RequestTimeout = options.RequestTimeout,
@@ -135,8 +132,8 @@ internal sealed class RaftService(
         {
             var directory = TypedPath.Expand(options.DataDir);
             Own(DirectoryLock.TryAcquire(directory, out var refusal) ?? throw new IOException(refusal));
-            var (store, identity, restore) = MachineStore.Open(new FileDisk(directory), options.Name, random);
-            return (Own(store), new(config, identity, restore, address, hosted, random));
+            var (store, start) = MachineStore.Open(new FileDisk(directory), options.Name, random);
+            return (Own(store), new(config, start, address, random));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or UnknownFormat)
         {
@@ -151,14 +148,16 @@ internal sealed class RaftService(
         return part;
     }
 
-    private void End(object token, Outcome outcome)
+    private void Resign(long serial) => Leadership.Resign(() => _driver!.Post(new MachineInput.JobsEnded(serial)));
+
+    private void Lend(MachineEffect.Lend loan)
     {
-        lock (_lock)
+        if (!((Request<Snapshot>)loan.Token).TrySetResult(loan.Snapshot))
         {
-            _waiting.Remove(token);
+            loan.Snapshot.File!.Dispose();
         }
 
-        ((IRequest)token).End(outcome);
+        Requests.End(loan.Token, Outcome.Done([]));
     }
 
     private void Fail(Exception error)
@@ -172,15 +171,7 @@ internal sealed class RaftService(
     private void EndAll(string reason)
     {
         Leadership.Set(0, TimeSpan.Zero);
-        lock (_lock)
-        {
-            _ended ??= reason;
-            foreach (var request in _waiting.Cast<IRequest>())
-            {
-                request.End(Outcome.Unknown($"{_ended}. A proposal may still be applied."));
-            }
-
-            _waiting.Clear();
-        }
+        Requests.EndAll(reason);
+        _hosted.Watches.WakeAll();
     }
 }

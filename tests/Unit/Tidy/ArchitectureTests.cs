@@ -55,7 +55,7 @@ public sealed class ArchitectureTests
         "ControlPlane: Cli Drivers Node Simulator",
         "Drivers: Node",
         "Gateway: Cli Node",
-        "Hosting: Drivers Node",
+        "Hosting: Drivers Hosting.Testing Node",
         "Http: Assertions Gateway KeyValue Node Rpc Sentinel TimeSeries",
         "KeyValue: Cli Gateway Node Sentinel Simulator",
         "KeyValue.Engine: Backup Cli KeyValue Node Simulator",
@@ -72,7 +72,8 @@ public sealed class ArchitectureTests
             + "Replication Sentinel Simulator TimeSeries",
         "Storage: Assertions KeyValue.Engine Node TimeSeries",
         "TimeSeries: Backup Cli Gateway Node Simulator",
-        "Storage.Files: Assertions Backup Cli Consensus Hosting KeyValue KeyValue.Engine Node Storage TimeSeries",
+        "Storage.Files: Assertions Backup Cli Consensus Hosting Hosting.Testing KeyValue KeyValue.Engine Node Storage "
+            + "TimeSeries",
         "Wire: Cli Drivers Gateway Hosting KeyValue KeyValue.Engine",
     ];
 
