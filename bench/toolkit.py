@@ -1,4 +1,4 @@
-"""Measures Raft beside DotNext.Net.Cluster and etcd, and membership beside serf."""
+"""Measures Raft beside DotNext.Net.Cluster and etcd, a large state, and membership beside serf."""
 import argparse
 import json
 import statistics
@@ -13,6 +13,7 @@ from pathlib import Path
 
 from servers import free_port
 from sizing import wait
+from toolkit_state import measure
 
 TOOLKIT = ["dotnet", "artifacts/bin/Toolkit/release/Trefoil.Toolkit.dll"]
 CONTENDERS = ("trefoil", "dotnext", "etcd")
@@ -87,6 +88,13 @@ def raft(rounds: int, results: Results) -> None:
             time.sleep(1)  # It catches up.
 
 
+def state(rounds: int, results: Results) -> None:
+    for _ in range(rounds):
+        for phase, figures in measure(TOOLKIT).items():
+            for name, value in figures.items():
+                results[f"large state, {phase}, {name}"].append(value)
+
+
 def gossip(rounds: int, results: Results) -> None:
     """The four clusters run at the same time: they wait for timers, and hardly use the CPU."""
     command = ["unshare", "--net", sys.executable, "bench/toolkit_gossip.py"]
@@ -99,7 +107,7 @@ def gossip(rounds: int, results: Results) -> None:
 
 
 def main() -> None:
-    parts = {"raft": raft, "gossip": gossip}
+    parts = {"raft": raft, "state": state, "gossip": gossip}
     parser = argparse.ArgumentParser(prog="./build.sh bench toolkit", description=__doc__)
     parser.add_argument("--rounds", type=int, default=3, help="rounds of each measurement, 1 to 10 (default: 3)")
     parser.add_argument("--only", choices=list(parts), help="one part; gossip needs root, for network namespaces")

@@ -7,6 +7,7 @@ namespace Trefoil.Storage;
 internal sealed class SnapshotFolder(IDisk disk, string path) : IDisposable
 {
     private const string Unfinished = ".part";
+    private const int FreeBytes = 8 << 20;
 
     private static long _serial; // shared, so that two exports to one path do not write one file
 
@@ -47,8 +48,8 @@ internal sealed class SnapshotFolder(IDisk disk, string path) : IDisposable
     public void Publish(SnapshotData data)
     {
         // Windows renames a file that is open, but does not replace it.
-        var isOpen = _open.Keys.Any(file => file.Path == path);
-        if (isOpen)
+        var old = _open.Keys.FirstOrDefault(file => file.Path == path && !file.IsReplaced);
+        if (old is not null)
         {
             disk.Rename(path, _aside);
             disk.SyncDirectory(_directory);
@@ -57,9 +58,10 @@ internal sealed class SnapshotFolder(IDisk disk, string path) : IDisposable
         disk.Rename(data.File.Path, path);
         data.File.Path = path;
         disk.SyncDirectory(_directory);
-        if (isOpen)
+        if (old is not null)
         {
             disk.Delete(_aside);
+            old.IsReplaced = true;
         }
     }
 
@@ -88,17 +90,24 @@ internal sealed class SnapshotFolder(IDisk disk, string path) : IDisposable
             return;
         }
 
-        file.Content.Dispose();
+        using var content = file.Content;
         try
         {
             if (file.Path != path)
             {
                 disk.Delete(file.Path);
             }
+
+            // Freeing a gigabyte at once can hold up every sync on the disk for a second.
+            while (file.IsReplaced && !_isDisposed && content.Length > FreeBytes)
+            {
+                content.Truncate(content.Length - FreeBytes);
+                content.Sync();
+            }
         }
         catch (IOException)
         {
-            // Recover deletes it at the next start.
+            // Closing frees a replaced file, and the next start deletes an unfinished one.
         }
     }
 
@@ -108,6 +117,8 @@ internal sealed class SnapshotFolder(IDisk disk, string path) : IDisposable
         public IDiskFile Content => content;
 
         public required string Path { get; set; }
+
+        public bool IsReplaced { get; set; }
 
         public void Dispose() => close(this);
     }

@@ -6,6 +6,8 @@ namespace Trefoil.Storage;
 /// <summary>Reading back what was written, for an owner that keeps little of it in memory.</summary>
 public sealed partial class Wal
 {
+    private byte[] _window = []; // kept between reads, because it may be a large object
+
     /// <summary>Gives written records from an LSN on to a visitor, in order, until they are about so many bytes; at least one, if there is one. Returns the LSN to go on at.</summary>
     /// <remarks>Only for a log that is never truncated. It reads the segment up to the place: keep segments short where this is called often.</remarks>
     /// <exception cref="DiskFailure">What was written cannot be read, or is damaged.</exception>
@@ -36,27 +38,15 @@ public sealed partial class Wal
         }
 
         using var file = _disk.Open(PathOf(segment.Name), create: false);
-        var reader = new WalReader(file, SnapshotData.BlockBytes);
-        last = Math.Min(last, segment.LiveLast);
-
-        // A group voids earlier records from its first LSN on. So start at the last group that could have the first
-        // record, and stop before a record that is voided later.
-        var (start, next, valid) = (0L, 0UL, last);
-        foreach (var (header, offset) in Groups(segment, reader, SegmentHeader.Size))
+        var reader = new WalReader(file, _window, WalIndex.Spacing);
+        foreach (var (header, _) in Groups(segment, reader, segment.Index.End))
         {
-            if (header.First <= from)
-            {
-                (start, valid) = (offset, last);
-            }
-            else if (header.First < next)
-            {
-                valid = Math.Min(valid, header.First - 1);
-            }
-
-            next = header.First + (ulong)header.Count;
+            segment.Index.Add(header);
         }
 
-        Read(segment, reader, start, from, valid, ref bytes, visitor);
+        var (start, valid) = segment.Index.Find(from);
+        Read(segment, reader, start, from, Math.Min(Math.Min(last, valid), segment.LiveLast), ref bytes, visitor);
+        _window = reader.Window;
     }
 
     private IEnumerable<(GroupHeader Header, long Offset)> Groups(WalSegment segment, WalReader reader, long offset)

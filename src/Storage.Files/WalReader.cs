@@ -1,13 +1,16 @@
 namespace Trefoil.Storage;
 
 /// <summary>Reads a segment through a window, so that small groups do not cost a system call each.</summary>
-internal sealed class WalReader(IDiskFile file, int windowBytes = 256 << 10)
+internal sealed class WalReader(IDiskFile file, byte[]? window = null, int windowBytes = 256 << 10)
 {
-    private byte[] _window = [];
+    private byte[] _window = window ?? [];
     private long _start;
     private int _count;
 
     public long Length { get; } = file.Length;
+
+    /// <summary>Its buffer, for the next reader.</summary>
+    public byte[] Window => _window;
 
     /// <summary>Up to <paramref name="count"/> bytes at the offset, fewer at the end of the file; valid until the next call.</summary>
     public ReadOnlySpan<byte> Peek(long offset, int count)

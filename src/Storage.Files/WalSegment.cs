@@ -13,6 +13,9 @@ internal sealed class WalSegment(ulong number, ulong liveLast)
     /// <summary>No record above this LSN is both in this segment or an older one and still valid.</summary>
     public ulong LiveLast { get; set; } = liveLast;
 
+    /// <summary>Filled by <see cref="Wal.ReadValid"/>.</summary>
+    public WalIndex Index => field ??= new();
+
     public string Name => NameOf(Number);
 
     public static string NameOf(ulong number) => number.ToString("x16", CultureInfo.InvariantCulture) + Extension;

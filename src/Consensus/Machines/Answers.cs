@@ -9,6 +9,11 @@ internal sealed class Answers(MachineContext node, ApplyQueue queue, Proposer pr
         ? "this node waits for a majority of the voters to confirm the outcomes of its commands"
         : null;
 
+    /// <summary>A request waits for the next entries here, or may wait for their verdict elsewhere.</summary>
+    public bool IsUrgent => proposer.IsWaiting || reads.IsWaiting || !IsEager;
+
+    private bool IsEager => node.State.CommonCode == (node.Config.Version, node.Config.Build);
+
     public void Take(MachineInput.Worked done)
     {
         if (!queue.Finish(done))
@@ -39,7 +44,7 @@ internal sealed class Answers(MachineContext node, ApplyQueue queue, Proposer pr
         }
 
         var before = node.Outcomes.Difference;
-        node.Outcomes.Follow(node.State.Verdict, node.State.CommonCode == (node.Config.Version, node.Config.Build));
+        node.Outcomes.Follow(node.State.Verdict, IsEager);
         if (before is null && node.Outcomes.Difference is { } difference)
         {
             node.Note($"{difference}. This process serves nothing until it has recovered", isWarning: true);

@@ -6,6 +6,9 @@ internal sealed class ApplyQueue(MachineContext node)
 {
     private const int MaxOutstandingBytes = 1 << 20;
 
+    /// <summary>Entries that no request waits for are gathered for this long, which saves thread switches.</summary>
+    private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(10);
+
     private readonly Queue<MachineWork> _outstanding = [];
     private MachineWork.Restore? _nextRestore;
     private int _restores; // outstanding ones
@@ -13,6 +16,7 @@ internal sealed class ApplyQueue(MachineContext node)
     private bool _isReading;
     private bool _isCatchingUp;
     private TimeSpan _progressAt;
+    private TimeSpan _gatherUntil;
     private (ulong Index, TimeSpan At) _goal;
 
     /// <summary>The last entry that was handed out.</summary>
@@ -36,6 +40,11 @@ internal sealed class ApplyQueue(MachineContext node)
     public bool HasState => Epoch > 0 && !IsRestoring && RestoreError is null;
 
     public bool MayRead => HasState && !_isReading;
+
+    public TimeSpan Deadline => MayApply ? _gatherUntil : TimeSpan.MaxValue;
+
+    private bool MayApply =>
+        HasState && Handed < node.State.Index && _bytes < MaxOutstandingBytes && !node.Outcomes.IsFull;
 
     /// <summary>Why the state machine cannot serve requests in time; null if it can.</summary>
     public string? Problem =>
@@ -67,7 +76,7 @@ internal sealed class ApplyQueue(MachineContext node)
     }
 
     /// <summary>Hands out a restore that waits, or committed entries.</summary>
-    public void Flush()
+    public void Flush(bool isUrgent)
     {
         // A snapshot in progress may share data with the state that a restore replaces.
         if (_nextRestore is { } restore && !IsCapturing)
@@ -76,12 +85,13 @@ internal sealed class ApplyQueue(MachineContext node)
             Hand(restore);
         }
 
-        while (HasState && Handed < node.State.Index && _bytes < MaxOutstandingBytes && !node.Outcomes.IsFull)
+        while (MayApply && (isUrgent || node.Now >= _gatherUntil || node.Outcomes.NeedsVerdict))
         {
             var entries = node.Raft.Read(Handed + 1, node.State.Index, MaxOutstandingBytes);
             var bytes = entries.Sum(MachineConfig.SizeOf);
             (Handed, _bytes, LogBytes) = (entries[^1].Index, _bytes + bytes, LogBytes + bytes);
             Hand(new MachineWork.Apply(entries, bytes));
+            _gatherUntil = Handed == node.State.Index ? node.Now + Gathering : node.Now;
         }
 
         if (Applied >= _goal.Index)

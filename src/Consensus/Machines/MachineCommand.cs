@@ -56,7 +56,7 @@ internal abstract record MachineCommand
 
     public byte[] Encode()
     {
-        var writer = new ByteWriter();
+        var writer = new ByteWriter(64 + ((this as Batch)?.Items.Sum(item => item.Command.Length + 16) ?? 0));
         switch (this)
         {
             case Batch batch:

@@ -36,7 +36,7 @@ internal sealed class MachineLog(
 
             // What is committed is durable on a quorum, so it need not wait for this node's next sync.
             answers.Release();
-            queue.Flush();
+            queue.Flush(answers.IsUrgent);
             if (ready.MustSync)
             {
                 node.Effects.Add(new MachineEffect.Persist(RaftStorageFormat.ToWrite(ready)));
@@ -49,7 +49,7 @@ internal sealed class MachineLog(
 
         lease.Follow();
         answers.Release();
-        queue.Flush();
+        queue.Flush(answers.IsUrgent);
     }
 
     /// <summary>Call it last in a round: the entries are in the files only once its effects are performed.</summary>

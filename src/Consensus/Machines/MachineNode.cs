@@ -72,7 +72,8 @@ internal sealed class MachineNode
 
     public MachineConfig Config => _node.Config;
 
-    public TimeSpan Deadline => Raft.Deadline < _nextHousekeeping ? Raft.Deadline : _nextHousekeeping;
+    public TimeSpan Deadline =>
+        new(Math.Min(Raft.Deadline.Ticks, Math.Min(_queue.Deadline.Ticks, _nextHousekeeping.Ticks)));
 
     private bool HasGroup => !Identity.Group.IsNone;
 

@@ -3,7 +3,9 @@ namespace Trefoil.Consensus.Machines;
 /// <summary>Sends this node's commands to the leader in batches, until its own state has applied them.</summary>
 internal sealed class Proposer(MachineContext node)
 {
-    private const int BatchBytes = 256 << 10;
+    /// <summary>An entry should not be a large object, which only a full garbage collection frees.</summary>
+    private const int BatchBytes = 40 << 10;
+
     private const int Overhead = 256;
     private const long MaxPendingBytes = 64 << 20;
 
@@ -13,6 +15,8 @@ internal sealed class Proposer(MachineContext node)
     private (ulong Term, ulong Leader) _sentTo;
     private ulong _joinedAt;
     private TimeSpan _progressAt;
+
+    public bool IsWaiting => _pending.Count > 0;
 
     public void Add(object token, byte[] command)
     {

@@ -15,6 +15,8 @@ internal sealed class Reads(MachineContext node, ReadIndexes indexes, ApplyQueue
     private (ulong Term, ulong Leader) _askedOf;
     private TimeSpan _askedAt;
 
+    public bool IsWaiting => _reads.Count > 0;
+
     public void Add(object token) => _reads.Add(new(token, node.RequestDeadline, 0));
 
     public void Confirm(ulong confirmed, ulong index)

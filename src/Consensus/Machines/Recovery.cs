@@ -107,7 +107,7 @@ internal sealed class Recovery(MachineContext node, ApplyQueue queue, Compaction
     private void Restore(MachineWork.Restore restore)
     {
         queue.Restore(restore);
-        queue.Flush();
+        queue.Flush(isUrgent: true);
         (_epoch, _isExhausted) = (queue.Epoch, false);
     }
 

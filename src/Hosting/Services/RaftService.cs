@@ -116,7 +116,9 @@ internal sealed class RaftService(
         {
             Raft = RaftConfig.WithElectionTimeout(options.ElectionTimeout) with
             {
-                MaxInflightBytes = 4 << 20,
+                // Small messages, so that catching up leaves no large objects for a full garbage collection.
+                MaxMessageBytes = 40 << 10,
+                MaxInflightBytes = 2 << 20,
                 SnapshotChunkBytes = SnapshotData.BlockBytes,
                 SnapshotWindow = 16,
             },
