@@ -10,6 +10,7 @@ from servers import free_port
 
 MEBIBYTES = 1024
 DEADLINE = 300
+QUIET_SECONDS = 30  # Less than it takes the log to reach the size of the state.
 
 Status = dict[str, float]
 
@@ -74,7 +75,9 @@ def measure(program: list[str]) -> dict[str, Status]:
         group.sort(key=lambda process: not process.ask()["leader"])
         group[0].ask("fill")
         group[0].ask("load")
-        phases = {"snapshots": watch(group, lambda status: status["snapshots"] >= 2)}
+        phases = {"snapshots": watch(group, lambda status: status["snapshots"] >= 1)}
+        quiet_until = time.monotonic() + QUIET_SECONDS
+        phases["between snapshots"] = watch(group, lambda _: time.monotonic() > quiet_until)
         group.append(start(str(free_port())))
         phases["joining"] = watch(group, is_healthy)
         group[1].kill()

@@ -37,5 +37,5 @@ internal sealed class RaftFiles(RaftStore log, SnapshotFolder snapshots)
     }
 
     /// <summary>Any thread.</summary>
-    public SnapshotWriter CreateSnapshot(Snapshot head) => snapshots.Create(RaftStorageFormat.ToStored(head));
+    public RaftSnapshotWriter CreateSnapshot(Snapshot head) => snapshots.Create(RaftStorageFormat.ToStored(head));
 }

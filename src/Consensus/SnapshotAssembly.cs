@@ -11,7 +11,7 @@ namespace Trefoil.Consensus;
 internal sealed class SnapshotAssembly(RaftMessage.SnapshotChunk first, RaftFiles? files)
 {
     private readonly ByteWriter _bytes = new();
-    private readonly SnapshotWriter? _file = files?.CreateSnapshot(HeadOf(first));
+    private readonly RaftSnapshotWriter? _file = files?.CreateSnapshot(HeadOf(first));
 
     public ulong Index => first.Index;
 

@@ -42,7 +42,7 @@ internal sealed class RecordedMachine(Subject subject, History history, string n
 
     public void Read(object token) => ((Call)token).Seen = Latest;
 
-    public Action<SnapshotWriter> Capture()
+    public Action<RaftSnapshotWriter> Capture()
     {
         var (number, write) = (history.Captured.Count, MachineSnapshots.Capture(_machine));
         history.Captured.Add(Latest);

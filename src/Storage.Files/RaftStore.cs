@@ -136,6 +136,9 @@ public sealed class RaftStore : IDisposable
     /// <summary>The lowest <see cref="RaftWrite.KeepFrom"/> that deletes a file; null if none does.</summary>
     internal ulong? NextTrim => _wal.SegmentCount > 1 ? _wal.LsnAfter(1) : null;
 
+    /// <inheritdoc cref="Wal.CloseDropped"/>
+    internal void CloseDroppedWith(Action<IDisposable> close) => _wal.CloseDropped = close;
+
     /// <summary>Reads about so many bytes of entries, and at least one if it is stored.</summary>
     internal List<StoredEntry> Read(ulong from, ulong last, int bytes)
     {

@@ -49,7 +49,7 @@ internal sealed class SnapshotData(SnapshotFolder.Handle file, long start, long 
             : throw new DiskFailure($"The snapshot '{file.Path}' is damaged near offset {offset}: suspect the disk.");
     }
 
-    public void CopyTo(SnapshotWriter target, long from, CancellationToken cancellation = default)
+    public void CopyTo(RaftSnapshotWriter target, long from, CancellationToken cancellation = default)
     {
         var block = new byte[BlockBytes];
         for (var offset = from - (from % BlockBytes); offset < length; offset += BlockBytes)

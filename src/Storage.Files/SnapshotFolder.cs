@@ -37,7 +37,7 @@ internal sealed class SnapshotFolder(IDisk disk, string path) : IDisposable
     public (StoredSnapshot? Snapshot, string? Refusal) Open() =>
         disk.Exists(path) ? SnapshotFile.Open(Track(path, create: false)) : default;
 
-    public SnapshotWriter Create(StoredSnapshot head)
+    public RaftSnapshotWriter Create(StoredSnapshot head)
     {
         var file = Track($"{path}.{Interlocked.Increment(ref _serial)}{Unfinished}", create: true);
         file.Content.Truncate(0);

@@ -72,6 +72,9 @@ public sealed partial class Wal : IDisposable
     /// <summary>Files that the log consists of.</summary>
     public int SegmentCount => _segments.Count;
 
+    /// <summary>Gets each file that <see cref="DropBefore"/> has deleted. Closing it is what takes the time.</summary>
+    internal Action<IDisposable>? CloseDropped { get; set; }
+
     /// <summary>Opens or creates the log in a directory, giving what it holds to <paramref name="visitor"/> first.</summary>
     /// <remarks>If the result is a refusal, what the visitor was given is a prefix of the log and must not be used.</remarks>
     public static WalOpenResult Open(IDisk disk, string directory, WalOptions options, WalVisitor visitor)
@@ -185,8 +188,10 @@ public sealed partial class Wal : IDisposable
             // Durably one after the other: a disk that forgot the first deletion and not the second would leave a gap.
             Guard(() =>
             {
+                var held = CloseDropped is null ? null : _disk.Open(PathOf(_segments[0].Name), create: false);
                 _disk.Delete(PathOf(_segments[0].Name));
                 _disk.SyncDirectory(_directory);
+                CloseDropped?.Invoke(held!);
             });
             FirstLsn = Math.Max(FirstLsn, Math.Min(_segments[0].LiveLast + 1, NextLsn));
             _segments.RemoveAt(0);

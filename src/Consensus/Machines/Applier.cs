@@ -9,7 +9,7 @@ namespace Trefoil.Consensus.Machines;
 /// <param name="createFile">Begins the file of a snapshot.</param>
 /// <param name="background">Runs a job on a third thread, and gives its result to the node.</param>
 internal sealed class Applier(
-    IMachine machine, MachineIdentity identity, Func<Snapshot, SnapshotWriter> createFile,
+    IMachine machine, MachineIdentity identity, Func<Snapshot, RaftSnapshotWriter> createFile,
     Action<Func<MachineInput.Written>> background)
 {
     private ReplicatedState _state = new();

@@ -59,6 +59,7 @@ internal sealed class Compaction(MachineContext node, ApplyQueue queue)
             _written = null;
         }
 
+        Want(node.State.UncheckedThrough);
         if (IsDue())
         {
             _epoch = queue.Epoch;

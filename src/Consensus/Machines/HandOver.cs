@@ -10,6 +10,7 @@ internal sealed class HandOver(MachineContext node, Reports reports)
     private TimeSpan? _jobsDeadline;
     private TimeSpan? _stopBegan;
     private TimeSpan _ledAt;
+    private OutcomeDigest? _served; // when its leader services had ended
 
     /// <summary>It takes no lease.</summary>
     public bool IsResigning { get; private set; }
@@ -44,6 +45,7 @@ internal sealed class HandOver(MachineContext node, Reports reports)
         }
 
         _ledAt = node.Raft.LeaderId != 0 ? node.Now : _ledAt;
+        _served ??= IsStopping ? node.Outcomes.Latest : null;
         MayStop = IsStopping && (hasLeft || !HasDuties());
     }
 
@@ -59,7 +61,7 @@ internal sealed class HandOver(MachineContext node, Reports reports)
     {
         var group = node.Raft.Configuration;
         var live = group.Incoming.Count(id => id == node.Id || node.Peers.ContainsKey(id));
-        if (node.Self is null || node.Peers.Count == 0 || 2 * live <= group.Incoming.Count)
+        if (node.Self is null || 2 * live <= group.Incoming.Count)
         {
             return false;
         }
@@ -80,7 +82,10 @@ internal sealed class HandOver(MachineContext node, Reports reports)
             return false;
         }
 
-        return !node.IsStopping(node.Id) || (group.IsVoter(node.Id) && node.Peers.Keys.Any(MayTakeVote));
+        // The next version must find in the log which outcomes this one has served.
+        var lacksVerdict = node.Trouble is null && node.State.Verdict.Index < _served?.Index;
+        var hasHeir = group.IsVoter(node.Id) && node.Peers.Keys.Any(MayTakeVote);
+        return lacksVerdict || hasHeir || !node.IsStopping(node.Id);
     }
 
     private bool MayTakeVote(ulong id) => node.State.Members.ContainsKey(id)

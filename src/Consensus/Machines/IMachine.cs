@@ -11,7 +11,7 @@ internal interface IMachine
     void Read(object token);
 
     /// <summary>Fixes the present state. The result writes it, on another thread.</summary>
-    Action<SnapshotWriter> Capture();
+    Action<RaftSnapshotWriter> Capture();
 
     /// <summary>Replaces the state with the data from this offset on.</summary>
     void Restore(SnapshotData snapshot, long offset);

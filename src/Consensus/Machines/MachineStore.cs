@@ -105,6 +105,9 @@ internal sealed class MachineStore : IDisposable
         }
     }
 
+    /// <inheritdoc cref="RaftStore.CloseDroppedWith"/>
+    public void CloseDroppedWith(Action<IDisposable> close) => _log!.CloseDroppedWith(close);
+
     /// <summary>Marks a clean stop, so that later damage is not taken for a torn tail.</summary>
     public void Seal(ulong commit) => _log!.Seal(commit);
 

@@ -31,6 +31,9 @@ internal sealed class ReplicatedState
 
     public GroupStage Stage { get; private set; }
 
+    /// <summary>The end of the entries from level 3. They have no verdicts, so a snapshot should cover them.</summary>
+    public ulong UncheckedThrough { get; private set; }
+
     /// <summary>The lowest version among the members, when all of them last had a profile.</summary>
     public int Version { get; private set; }
 
@@ -166,7 +169,9 @@ internal sealed class ReplicatedState
                 Members[admit.Member].Address = admit.Address;
                 break;
             case MachineCommand.Remove remove: Members.Remove(remove.Member); break;
-            case MachineCommand.Raise: Stage = GroupStage.Level4; break;
+            case MachineCommand.Raise:
+                (Stage, UncheckedThrough) = (GroupStage.Level4, Stage == GroupStage.Level3 ? Index : 0);
+                break;
             case MachineCommand.Declare declare when Members.TryGetValue(declare.Member, out var session):
                 session.Profile = declare.Profile;
                 break;

@@ -41,7 +41,7 @@ internal sealed class HostedMachine(IStateMachine? machine) : IMachine
 
     public void Read(object token) => ((IRequest)token).Run();
 
-    public Action<SnapshotWriter> Capture() => MachineSnapshots.Capture(machine);
+    public Action<RaftSnapshotWriter> Capture() => MachineSnapshots.Capture(machine);
 
     public void Restore(SnapshotData snapshot, long offset)
     {

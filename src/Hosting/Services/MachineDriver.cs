@@ -59,6 +59,7 @@ internal sealed class MachineDriver : IFrameReader, IDisposable
         _applying = new("state-machine", Fail);
         _writing = new("snapshot", Fail);
         _applier = node.CreateApplier(machine, write => _writing.Post(() => Post(write())));
+        store.CloseDroppedWith(file => _writing.Post(file.Dispose));
         transport.Unreachable = at => _thread.Post(new MachineInput.Unreachable(at));
         transport.Unreadable = (what, peer) => warn($"{peer} sent {what}, which this release cannot read");
     }

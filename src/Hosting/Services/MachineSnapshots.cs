@@ -5,7 +5,7 @@ namespace Trefoil.Hosting.Services;
 /// <summary>Connects both kinds of state machine to the files of snapshots.</summary>
 internal static class MachineSnapshots
 {
-    public static Action<SnapshotWriter> Capture(IStateMachine? machine)
+    public static Action<RaftSnapshotWriter> Capture(IStateMachine? machine)
     {
         if (machine is IStreamingStateMachine streaming)
         {
@@ -63,7 +63,7 @@ internal static class MachineSnapshots
         public override void Write(ReadOnlySpan<byte> buffer) => throw new NotSupportedException();
     }
 
-    private sealed class Output(SnapshotWriter file) : Sequential
+    private sealed class Output(RaftSnapshotWriter file) : Sequential
     {
         public override bool CanWrite => true;
 

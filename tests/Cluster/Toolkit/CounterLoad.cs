@@ -20,6 +20,9 @@ internal sealed class CounterLoad : IAsyncDisposable
         from isAdd in new[] { true, true, false }
         select Task.Run(() => RunAsync(process, isAdd)));
 
+    /// <summary>The calls that a process has answered with an error.</summary>
+    public ConcurrentQueue<string> Errors { get; } = [];
+
     /// <summary>Until each of these has answered additions that began after now.</summary>
     public Task AwaitAddsAsync(IEnumerable<SampleProcess> processes)
     {
@@ -79,6 +82,11 @@ internal sealed class CounterLoad : IAsyncDisposable
             catch (Exception error) when (error is HttpRequestException or OperationCanceledException
                 or System.Net.Sockets.SocketException)
             {
+                if (error is HttpRequestException { StatusCode: { } status })
+                {
+                    Errors.Enqueue($"{status} at {process.Port}");
+                }
+
                 mayHaveRun &= error is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
             }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -17,7 +18,7 @@ internal sealed class Members : IAsyncDisposable
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("trefoil-toolkit-").FullName;
 
-    public int[] Ports { get; } = [.. Enumerable.Range(0, 4).Select(_ => Harness.Ports.Take(2))];
+    public int[] Ports { get; } = [.. Enumerable.Range(0, 8).Select(_ => Harness.Ports.Take(2))];
 
     /// <summary>Settings are <c>Name=value</c>. With <paramref name="raft"/> the host gets a data directory.</summary>
     public async Task<Member> StartAsync(int index, Action<ClusterBuilder>? raft, params string[] settings)
@@ -33,8 +34,12 @@ internal sealed class Members : IAsyncDisposable
         return member;
     }
 
+    public Task<Member[]> StartAsync(Range indexes, Action<ClusterBuilder> raft, params string[] settings) =>
+        Task.WhenAll(Ports[indexes].Select(port => StartAsync(Array.IndexOf(Ports, port), raft, settings)));
+
     public async ValueTask DisposeAsync()
     {
+        _all.ForEach(member => member.Hooks.Open());
         await Task.WhenAll(_all.Select(member => member.StopAsync()));
         Directory.Delete(Folder, recursive: true);
     }
@@ -49,6 +54,7 @@ internal sealed class Member : ILoggerProvider, ILogger
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddCommandLine(settings).AddInMemoryCollection();
+        builder.Services.AddSingleton(Hooks);
         builder.Logging.AddProvider(this);
         var cluster = builder.Services.AddTrefoilCluster(Configuration = builder.Configuration);
         raft?.Invoke(cluster);
@@ -59,6 +65,10 @@ internal sealed class Member : ILoggerProvider, ILogger
 
     public IConfigurationRoot Configuration { get; }
 
+    public Hooks Hooks { get; } = new();
+
+    public string Log => string.Join('\n', _log);
+
     public T Get<T>()
         where T : notnull => Host.Services.GetRequiredService<T>();
 
@@ -67,8 +77,29 @@ internal sealed class Member : ILoggerProvider, ILogger
             ? $"{entry.Status}: {entry.Description}"
             : "";
 
+    public Task<string> BecomesAsync(string health) => Eventually.See(
+        "the health", health, HealthAsync, seen => seen.Contains(health, StringComparison.Ordinal),
+        SeededNodes.Deadline);
+
+    public long Gauge(string name)
+    {
+        var (factory, seen) = (Get<IMeterFactory>(), 0L);
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Scope == factory && instrument.Name == name)
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>((_, value, _, _) => seen = value);
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return seen;
+    }
+
     public Task LogsAsync(string text) => Eventually.See(
-        "the log", text, () => Task.FromResult(string.Join('\n', _log)),
+        "the log", text, () => Task.FromResult(Log),
         log => log.Contains(text, StringComparison.Ordinal), SeededNodes.Deadline);
 
     public async Task StopAsync()

@@ -52,6 +52,9 @@ public sealed class MembershipTests
     [InlineData("Name=é", "Name must be")]
     [InlineData("ProbeInterval=500", "written as 00:00:01.5")]
     [InlineData("Voters=2", "Voters must be 1, 3, 5 or 7")]
+    [InlineData("Version=-1", "Version must be 0 or more")]
+    [InlineData("Version=1", "call AddRaft")]
+    [InlineData("HandOverTimeout=20", "written as 00:00:01.5")]
     [InlineData("DataDir=x", "call AddRaft")]
     [InlineData("Tags:big=...", "Tags take 609 bytes")]
     public async Task A_wrong_setting_stops_the_start_and_names_the_remedy(string settings, string message)

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Trefoil.Cluster.Harness;
@@ -96,13 +95,14 @@ public sealed class ReplicationTests
         var stopping = new TaskCompletionSource();
         member.Get<IHostApplicationLifetime>().ApplicationStopping.Register(stopping.SetResult);
 
-        await Assert.ThrowsAsync<TimeoutException>(async () =>
-        {
-            for (var i = 0; i < 20; i++)
-            {
-                await member.AppendAsync('!', MiB);
-            }
-        });
+        // The proposals are made while the state machine is busy, so that they are open when the snapshot fails.
+        member.Hooks.Close("read");
+        var read = member.Get<IReplicated<Journal>>().ReadAsync(_ => member.Hooks.Pass("read"), Cancellation);
+        await member.Hooks.ReachedAsync();
+        var appends = Task.WhenAll(Enumerable.Range(0, 20).Select(_ => member.AppendAsync('!', MiB)));
+        member.Hooks.Open();
+        await read;
+        await Assert.ThrowsAsync<TimeoutException>(() => appends);
 
         await stopping.Task.WaitAsync(SeededNodes.Deadline, Cancellation);
         Assert.Equal("Unhealthy: Raft has failed: The state machine failed: no snapshot", await member.HealthAsync());
@@ -127,22 +127,7 @@ public sealed class ReplicationTests
     }
 
     private static Task VotersAsync(Member member, long expected) => Eventually.Equals(
-        "trefoil.raft.voters", $"{expected}", () =>
-        {
-            var (factory, voters) = (member.Get<IMeterFactory>(), 0L);
-            using var listener = new MeterListener();
-            listener.InstrumentPublished = (instrument, _) =>
-            {
-                if (instrument.Meter.Scope == factory && instrument.Name == "trefoil.raft.voters")
-                {
-                    listener.EnableMeasurementEvents(instrument);
-                }
-            };
-            listener.SetMeasurementEventCallback<long>((_, value, _, _) => voters = value);
-            listener.Start();
-            listener.RecordObservableInstruments();
-            return Task.FromResult($"{voters}");
-        },
+        "trefoil.raft.voters", $"{expected}", () => Task.FromResult($"{member.Gauge("trefoil.raft.voters")}"),
         SeededNodes.Deadline);
 
     /// <summary>Its first run fails.</summary>

@@ -8,6 +8,8 @@ internal sealed class SampleProcess(string[] command, int port, string[] argumen
 {
     private readonly ConcurrentQueue<ChildProcess> _runs = [];
 
+    public string[] Command { get; set; } = command;
+
     public int Port => port;
 
     public string Url => $"http://127.0.0.1:{port + 2}";
@@ -18,17 +20,19 @@ internal sealed class SampleProcess(string[] command, int port, string[] argumen
     public IEnumerable<string> Lines => _runs.SelectMany(run => run.Lines);
 
     /// <summary>Three processes with each other as seeds. Those with a folder get a data directory in it.</summary>
-    public static List<SampleProcess> Three(string[] command, string? folder)
+    public static List<SampleProcess> Three(string[] command, string? folder) => Many(3, command, folder);
+
+    public static List<SampleProcess> Many(int count, string[] command, string? folder)
     {
-        int[] ports = [Ports.Take(3), Ports.Take(3), Ports.Take(3)];
+        int[] ports = [.. Enumerable.Range(0, count).Select(_ => Ports.Take(3))];
         var seeds = $"--Cluster:Seeds={string.Join(',', ports.Select(port => $"127.0.0.1:{port}"))}";
         return [.. ports.Select(port => new SampleProcess(
             command, port, folder is null ? [seeds] : [seeds, $"--Cluster:DataDir={folder}/{port}"]))];
     }
 
     public void Start() => _runs.Enqueue(ChildProcess.Start(
-        command[0],
-        [.. command[1..], $"--Cluster:Port={port}", $"--urls={Url}", "--Logging:LogLevel:Microsoft=None", .. arguments]));
+        Command[0],
+        [.. Command[1..], $"--Cluster:Port={port}", $"--urls={Url}", "--Logging:LogLevel:Microsoft=None", .. arguments]));
 
     public Task PrintsAsync(string text) => _runs.Last().LogsAsync(text);
 

@@ -64,6 +64,32 @@ public sealed class SampleTests(ToolkitSamples samples) : IClassFixture<ToolkitS
         await load.CheckAsync();
     }
 
+    [Theory]
+    [Trait(Soak.Trait, "yes")]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task All_processes_are_replaced_under_load_by_starts_and_SIGTERM_alone(int atOnce)
+    {
+        _all = SampleProcess.Many(6, ["dotnet", samples.AssemblyOf("ReplicatedCounter")], $"{samples.Folder}/data");
+        var (old, fresh) = (_all[..3], _all[3..]);
+        old.ForEach(process => process.Start());
+        await using var load = new CounterLoad(_all);
+        await load.AwaitAddsAsync(old);
+
+        foreach (var (leaving, coming) in old.Chunk(atOnce).Zip(fresh.Chunk(atOnce)))
+        {
+            Array.ForEach(coming, process => process.Start());
+            await load.AwaitAddsAsync(coming);
+            Assert.All(await Task.WhenAll(leaving.Select(each => each.StopAsync())), code => Assert.Equal(0, code));
+        }
+
+        await load.AwaitAddsAsync(fresh);
+        fresh[0].Dispose();
+        await load.AwaitAddsAsync(fresh[1..]);
+        await load.CheckAsync();
+        Assert.Empty(load.Errors);
+    }
+
     [Fact]
     public async Task The_job_moves_to_another_process_with_a_higher_token_and_repeats_no_second()
     {

@@ -58,7 +58,8 @@ public sealed class SimulationTests
         Assert.All(
             [
                 "is killed", "loses power", "loses its disk", "pauses", "are cut off one way", "has left",
-                "becomes a learner", "becomes a voter", "stops replicating", "removing",
+                "becomes a learner", "becomes a voter", "stops replicating", "removing", "blocks for", "is stopping",
+                "moves to feature level 4",
             ],
             text => Assert.Contains(trace, line => line.Contains(text, StringComparison.Ordinal)));
     }

@@ -5,7 +5,7 @@ namespace Trefoil.Storage;
 /// <summary>Writes a <see cref="SnapshotFile"/> of any size in constant memory. One thread at a time.</summary>
 /// <param name="file">A temporary file, which <see cref="Dispose"/> deletes unless it was finished.</param>
 /// <param name="head">The snapshot without its data.</param>
-internal sealed class SnapshotWriter(SnapshotFolder.Handle file, StoredSnapshot head) : IDisposable
+internal sealed class RaftSnapshotWriter(SnapshotFolder.Handle file, StoredSnapshot head) : IDisposable
 {
     /// <summary>A sync of the WAL may wait for all unsynced data on its file system, so there must be little.</summary>
     private const int SyncBytes = 2 << 20;
