@@ -79,8 +79,9 @@ public static class ClusterBackup
         ArgumentException.ThrowIfNullOrEmpty(file);
         var path = Path.GetFullPath(TypedPath.Expand(file));
         var directory = Path.GetDirectoryName(path);
+        var tag = Path.GetRandomFileName();
         return Directory.Exists(directory) && !Directory.Exists(path)
-            ? new(new FileDisk(directory) { Access = access }, Path.GetFileName(path))
+            ? new(new FileDisk(directory) { Access = access }, Path.GetFileName(path)) { Tag = tag }
             : throw new IOException($"'{file}' must be a file in a directory that exists.");
     }
 

@@ -49,12 +49,13 @@ internal sealed class SnapshotData(SnapshotFolder.Handle file, long start, long 
             : throw new DiskFailure($"The snapshot '{file.Path}' is damaged near offset {offset}: suspect the disk.");
     }
 
-    public void CopyTo(RaftSnapshotWriter target, long from, CancellationToken cancellation = default)
+    /// <summary><paramref name="beforeBlock"/> may throw to stop it.</summary>
+    public void CopyTo(RaftSnapshotWriter target, long from, Action? beforeBlock = null)
     {
         var block = new byte[BlockBytes];
         for (var offset = from - (from % BlockBytes); offset < length; offset += BlockBytes)
         {
-            cancellation.ThrowIfCancellationRequested();
+            beforeBlock?.Invoke();
             target.Append(block.AsSpan()[(int)Math.Max(0, from - offset)..ReadBlocks(offset, block)]);
         }
     }

@@ -9,12 +9,14 @@ internal sealed class SnapshotFolder(IDisk disk, string path) : IDisposable
     private const string Unfinished = ".part";
     private const int FreeBytes = 8 << 20;
 
-    private static long _serial; // shared, so that two exports to one path do not write one file
-
     private readonly ConcurrentDictionary<Handle, bool> _open = [];
     private readonly string _directory = Path.GetDirectoryName(path) ?? "";
     private readonly string _aside = $"{path}.replaced";
+    private long _serial;
     private volatile bool _isDisposed;
+
+    /// <summary>Part of each temporary name, for a path that several writers may have.</summary>
+    public string Tag { get; init; } = "";
 
     /// <summary>Undoes what a crash has interrupted.</summary>
     public void Recover()
@@ -39,7 +41,7 @@ internal sealed class SnapshotFolder(IDisk disk, string path) : IDisposable
 
     public RaftSnapshotWriter Create(StoredSnapshot head)
     {
-        var file = Track($"{path}.{Interlocked.Increment(ref _serial)}{Unfinished}", create: true);
+        var file = Track($"{path}.{Tag}{Interlocked.Increment(ref _serial)}{Unfinished}", create: true);
         file.Content.Truncate(0);
         return new(file, head);
     }

@@ -22,7 +22,11 @@ internal sealed class Compaction(MachineContext node, ApplyQueue queue)
     /// <summary>Asks for a snapshot that includes this entry.</summary>
     public void Want(ulong index) => _wanted = Math.Max(_wanted, index);
 
-    public void Take(MachineInput.Written written) => _written = written;
+    public void Take(MachineInput.Written written)
+    {
+        queue.EndCapture();
+        _written = written;
+    }
 
     /// <summary>Takes over a snapshot that Raft and the store have.</summary>
     public void Replace(Snapshot snapshot)

@@ -18,9 +18,9 @@ internal sealed record MachineStatus(
 /// an <see cref="Applier"/>.</remarks>
 internal sealed class MachineNode
 {
-    private readonly Prng _random;
     private readonly MachineContext _node;
     private readonly Founding _founding;
+    private readonly Founder _founder;
     private readonly Proposer _proposer;
     private readonly ReadIndexes _indexes;
     private readonly Reads _reads;
@@ -41,8 +41,8 @@ internal sealed class MachineNode
     public MachineNode(MachineConfig config, MachineStart start, HostPort address, Prng random)
     {
         var raft = config.Raft with { Id = start.Identity.Node.Low, MaxSnapshotBytes = long.MaxValue };
-        _random = random;
-        _node = new(config with { Raft = raft }, start, address, new(raft, start.Restore, random.Fork(), TimeSpan.Zero));
+        config = config with { Raft = raft };
+        _node = new(config, start, address, new(raft, start.Restore, random.Fork(), TimeSpan.Zero));
         _founding = new(_node);
         _proposer = new(_node);
         _indexes = new(_node);
@@ -59,6 +59,7 @@ internal sealed class MachineNode
         _loans = new(_node, _queue, _compaction);
         _recovery = new(_node, _queue, _compaction);
         _log = new(_node, _queue, _compaction, _answers, _proposer, _indexes, _lease);
+        _founder = new(_node, _founding, _queue, _log, random);
         Raft.UseFiles(start.Files, start.Snapshot);
         if (start.Snapshot is { } snapshot)
         {
@@ -105,7 +106,8 @@ internal sealed class MachineNode
             case MachineInput.Peers peers: SetPeers(peers.Alive); break;
             case MachineInput.Export export: _loans.Export(export.Token); break;
             case MachineInput.Worked worked: _answers.Take(worked); break;
-            case MachineInput.Written written: TakeSnapshot(written); break;
+            case MachineInput.Written { Snapshot: { Index: 1 } first }: _founder.Take(first); break;
+            case MachineInput.Written written: _compaction.Take(written); break;
             case MachineInput.StepDown: _handOver.Stop(); break;
             case MachineInput.JobsEnded ended:
                 _handOver.JobsEnded(ended.Serial);
@@ -160,60 +162,13 @@ internal sealed class MachineNode
         _node.ForgetOldAddresses();
         _reports.ForgetOld();
         _proposer.Tick();
-        if (!HasGroup)
-        {
-            SeekGroup();
-        }
-
+        _founder.Tick();
         _verdicts.Tick(isRegular: true);
         _changes.Tick();
         _membership.Tick();
         _lease.Renew();
         _handOver.TransferLeadership();
         _compaction.CloseUnused();
-    }
-
-    private void SeekGroup()
-    {
-        if (_founding.Tick() is { } voters && !_queue.IsCapturing)
-        {
-            var stage = _node.OldPeers.Count == 0 && voters.All(_node.HasLevel4) ? GroupStage.Level4 : GroupStage.Level3;
-            var members = voters.Select(id => (id, _node.AddressOf(id) ?? _node.Address));
-            _queue.Capture(ReplicatedState.First(term: 1, stage, members));
-        }
-
-        _node.Broadcast(_founding.Hello);
-    }
-
-    private void TakeSnapshot(MachineInput.Written written)
-    {
-        var snapshot = written.Snapshot;
-        var isFirst = snapshot.Index == 1;
-        _queue.EndCapture();
-        if (!isFirst)
-        {
-            _compaction.Take(written);
-        }
-        else if (!HasGroup && _founding.Tick() is { } voters && Configuration.Of(voters) == snapshot.Configuration)
-        {
-            Found(snapshot);
-        }
-        else
-        {
-            _node.Release(snapshot);
-        }
-    }
-
-    private void Found(Snapshot snapshot)
-    {
-        _node.Effects.Add(new MachineEffect.Persist(RaftStorageFormat.FirstWrite(snapshot)));
-        _node.Save(MachineStore.AsFounder(Identity));
-        _node.State = ReplicatedState.Read(snapshot).State;
-        _node.Raft = new(_node.Config.Raft, new(1, 0, 1, snapshot, [], null), _random.Fork(), _node.Now);
-        Raft.UseFiles(_node.Files, snapshot);
-        _log.Restore(snapshot);
-        _node.Note($"founded the group {Identity.Group} with {snapshot.Configuration.Incoming.Count} voters");
-        Raft.Campaign(_node.Now);
     }
 
     private void SetPeers(IReadOnlyList<(ulong Id, HostPort Address, bool HasLevel4)> alive)

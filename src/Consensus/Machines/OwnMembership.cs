@@ -5,6 +5,7 @@ internal sealed class OwnMembership(MachineContext node, GroupChanges changes, H
 {
     private readonly List<(object Token, TimeSpan Deadline)> _leaving = [];
     private TimeSpan _nextHello;
+    private TimeSpan _patientUntil;
     private int? _warnedOfVoters;
 
     public bool HasLeft { get; private set; }
@@ -15,7 +16,7 @@ internal sealed class OwnMembership(MachineContext node, GroupChanges changes, H
 
     public void Leave(object token)
     {
-        _leaving.Add((token, node.RequestDeadline + (node.IsLeader ? node.Config.HandOverTimeout : TimeSpan.Zero)));
+        _leaving.Add((token, node.RequestDeadline));
         PursueLeaving();
     }
 
@@ -59,9 +60,12 @@ internal sealed class OwnMembership(MachineContext node, GroupChanges changes, H
 
     private void PursueLeaving()
     {
+        // The timeout begins once the leader services have ended.
+        _patientUntil = handOver.IsIdle ? _patientUntil : node.RequestDeadline;
         foreach (var (token, deadline) in _leaving.ToList())
         {
-            if (HasLeft || IsLast || node.Now >= deadline)
+            var hasTimedOut = node.Now >= deadline && node.Now >= _patientUntil;
+            if (HasLeft || IsLast || hasTimedOut)
             {
                 _leaving.Remove((token, deadline));
                 node.Answer(token, HasLeft ? Outcome.Done([])

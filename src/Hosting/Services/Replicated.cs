@@ -65,7 +65,7 @@ internal sealed class Replicated<TMachine>(RaftService raft, HostedMachine hoste
         {
             using var source = snapshot.File!;
             using var copy = target.Create(RaftStorageFormat.ToStored(snapshot));
-            source.CopyTo(copy, from: 0, cancellationToken);
+            source.CopyTo(copy, from: 0, cancellationToken.ThrowIfCancellationRequested);
             target.Publish(copy.Finish());
         }
     }

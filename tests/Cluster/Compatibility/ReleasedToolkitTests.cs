@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using Trefoil.Cluster.Toolkit;
+using Trefoil.Hosting;
 using Xunit;
 
 namespace Trefoil.Cluster.Compatibility;
@@ -31,6 +32,20 @@ public sealed class ReleasedToolkitTests
         var texts = await Task.WhenAll(all.Select(member => member.ReadAsync()));
         Assert.All(texts, text => Assert.Equal(Large + Small, text));
         Assert.Equal(Large + Small + "z", await all[0].AppendAsync('z'));
+    }
+
+    [Fact]
+    public async Task The_newest_directory_of_0_3_0_founds_a_new_group()
+    {
+        await using var members = new Members();
+        var folder = members.Folder;
+        Release.Extract("toolkit-0.3.0", folder);
+
+        var newest = Enumerable.Range(0, 3).MaxBy(
+            index => ClusterBackup.Export($"{folder}/{index}", new Journal(), $"{folder}/{index}.export"));
+        ClusterBackup.Import($"{folder}/{newest}.export", $"{folder}/3");
+
+        Assert.Equal(Large + Small, await (await members.StartAsync(3, Journal.Add, "Voters=1")).ReadAsync());
     }
 
     private static Task<Member[]> StartAsync(Members members, params string[] settings) =>

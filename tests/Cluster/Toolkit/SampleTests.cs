@@ -88,6 +88,7 @@ public sealed class SampleTests(ToolkitSamples samples) : IClassFixture<ToolkitS
         await load.AwaitAddsAsync(fresh[1..]);
         await load.CheckAsync();
         Assert.Empty(load.Errors);
+        Assert.DoesNotContain(old.SelectMany(each => each.Lines), line => line.Contains("before the hand-over"));
     }
 
     [Fact]
