@@ -10,7 +10,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     [
         typeof(Backup.S3DisasterTests), typeof(Backup.DisasterTests), typeof(Dashboard.BrowserTests),
         typeof(Shards.ScalingTests), typeof(Shards.OperatingTests), typeof(Shards.LossTests),
-        typeof(Toolkit.SampleTests),
+        typeof(Toolkit.SampleTests), typeof(Compatibility.MixedToolkitTests),
         typeof(Backup.ObjectStoreTests), typeof(Assertions.SharedClaimsTests), typeof(Scenarios.RedisCliReplicaTests),
         typeof(Lifecycle.RemovalTests), typeof(Lifecycle.RestartTests), typeof(Docs.ExampleTests),
         typeof(Security.TlsClientTests), typeof(Managed.MachineLossTests), typeof(Observability.ClusterMetricsTests),

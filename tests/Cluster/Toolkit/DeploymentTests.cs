@@ -16,7 +16,8 @@ public sealed class DeploymentTests
         await using var members = new Members();
         var old = await members.StartAsync(0..voters, Locks.Add, $"Voters={voters}");
         await old[0].DoAsync("lock A");
-        var fresh = await members.StartAsync(voters..(voters + replaced), Locks.Add, $"Voters={voters}", "Bootstrap=false");
+        var fresh = await members.StartAsync(
+            voters..(voters + replaced), Locks.Add, $"Voters={voters}", "Bootstrap=false");
         await fresh.HoldersAsync();
 
         foreach (var member in old[..replaced])

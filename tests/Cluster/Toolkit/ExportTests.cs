@@ -53,7 +53,8 @@ public sealed class ExportTests
         async Task<long> ImportAsync(int index)
         {
             ClusterBackup.Import(file, $"{members.Folder}/{index}", "second");
-            var group = await members.StartAsync(index..(index + 1), Locks.AddWithJob, "Voters=1", "Name=second", "Seeds=");
+            var group = await members.StartAsync(
+                index..(index + 1), Locks.AddWithJob, "Voters=1", "Name=second", "Seeds=");
             return (await group.LeaderAsync()).Token();
         }
     }

@@ -31,7 +31,8 @@ public sealed class WaitingTests
         using var cancel = new CancellationTokenSource();
         var cancelled = member.Locks().WaitAsync(_ => false, cancel.Token);
         var stopped = member.Locks().WaitAsync(_ => false, Cancellation);
-        var failed = member.Locks().WaitAsync(each => each.Holder == "A" ? throw new FormatException() : false, Cancellation);
+        var failed = member.Locks().WaitAsync(
+            each => each.Holder == "A" ? throw new FormatException() : false, Cancellation);
         await member.HolderAsync();
 
         await cancel.CancelAsync();
