@@ -83,4 +83,4 @@ def measure(program: list[str]) -> dict[str, Status]:
         group[1].kill()
         group[1].start()
         phases["restart"] = watch(group, is_healthy)
-        return phases
+    return phases

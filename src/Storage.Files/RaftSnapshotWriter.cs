@@ -15,6 +15,7 @@ internal sealed class RaftSnapshotWriter(SnapshotFolder.Handle file, StoredSnaps
     private readonly List<uint> _sums = [0];
     private long _written;
     private bool _isFinished;
+    private bool _isWriting; // stays true after an error, which the caller may have swallowed
 
     public void Append(ReadOnlySpan<byte> bytes)
     {
@@ -34,7 +35,7 @@ internal sealed class RaftSnapshotWriter(SnapshotFolder.Handle file, StoredSnaps
     /// <summary>Syncs the file, which the result then owns.</summary>
     public SnapshotData Finish()
     {
-        if (_block.Length > 0)
+        if (_block.Length > 0 || _isWriting)
         {
             WriteBlock();
         }
@@ -55,6 +56,12 @@ internal sealed class RaftSnapshotWriter(SnapshotFolder.Handle file, StoredSnaps
 
     private void WriteBlock()
     {
+        if (_isWriting)
+        {
+            throw new DiskFailure($"An earlier write of the snapshot '{file.Path}' has failed.");
+        }
+
+        _isWriting = true;
         file.Content.Write(_start + _written, _block.Written);
         _sums.Add(Crc32C.Of(_block.Written, _sums[^1]));
         _written += _block.Length;
@@ -63,5 +70,7 @@ internal sealed class RaftSnapshotWriter(SnapshotFolder.Handle file, StoredSnaps
         {
             file.Content.Sync();
         }
+
+        _isWriting = false;
     }
 }

@@ -14,6 +14,7 @@ internal sealed class Applier(
 {
     private ReplicatedState _state = new();
     private ulong[] _skipped = [];
+    private long _commands;
 
     public MachineInput.Worked Run(MachineWork work)
     {
@@ -32,13 +33,12 @@ internal sealed class Applier(
 
     private void Apply(IReadOnlyList<Entry> entries, MachineInput.Worked done)
     {
-        var (version, hasCommands) = (_state.Version, false);
+        var before = (_commands, _state.Version);
         foreach (var entry in entries)
         {
             if (_state.Apply(entry) is not null)
             {
                 Apply((MachineCommand.Batch)MachineCommand.Of(entry), done);
-                hasCommands = true;
             }
 
             if (_state.Digest.Index == entry.Index)
@@ -48,7 +48,7 @@ internal sealed class Applier(
         }
 
         _state.Rejected.Clear(); // Only Raft's thread needs them.
-        if (hasCommands || version != _state.Version)
+        if (before != (_commands, _state.Version))
         {
             machine.Changed(_state.Version);
         }
@@ -82,6 +82,7 @@ internal sealed class Applier(
 
     private Outcome Apply(ReadOnlySpan<byte> command, MachineInput.Worked done)
     {
+        _commands++;
         if (_state.Stage == GroupStage.Level3)
         {
             return machine.Apply(command);

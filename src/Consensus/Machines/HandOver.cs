@@ -9,7 +9,6 @@ internal sealed class HandOver(MachineContext node, Reports reports)
     private long _serial;
     private TimeSpan? _jobsDeadline;
     private TimeSpan? _stopBegan;
-    private TimeSpan _ledAt;
     private OutcomeDigest? _served; // when its leader services had ended
 
     /// <summary>It takes no lease.</summary>
@@ -44,7 +43,6 @@ internal sealed class HandOver(MachineContext node, Reports reports)
             node.Note("a leader service has not ended within HandOverTimeout, so the next may run beside it", true);
         }
 
-        _ledAt = node.Raft.LeaderId != 0 ? node.Now : _ledAt;
         _served ??= IsStopping ? node.Outcomes.Latest : null;
         MayStop = IsStopping && (hasLeft || !HasDuties());
     }
@@ -60,8 +58,7 @@ internal sealed class HandOver(MachineContext node, Reports reports)
     private bool HasDuties()
     {
         var group = node.Raft.Configuration;
-        var live = group.Incoming.Count(id => id == node.Id || node.Peers.ContainsKey(id));
-        if (node.Self is null || 2 * live <= group.Incoming.Count)
+        if (node.Self is null)
         {
             return false;
         }
@@ -69,7 +66,7 @@ internal sealed class HandOver(MachineContext node, Reports reports)
         // Until the new voters have a leader, they may not know that they no longer need the old ones.
         if (node.Raft.LeaderId == 0)
         {
-            return node.Now - _ledAt < 2 * node.Config.Raft.ElectionTimeoutMax;
+            return CanElect(group.Incoming) && (!group.IsJoint || CanElect(group.Outgoing));
         }
 
         if (group.IsJoint || Successor() != 0)
@@ -87,6 +84,9 @@ internal sealed class HandOver(MachineContext node, Reports reports)
         var hasHeir = group.IsVoter(node.Id) && node.Peers.Keys.Any(MayTakeVote);
         return lacksVerdict || hasHeir || !node.IsStopping(node.Id);
     }
+
+    private bool CanElect(IReadOnlyList<ulong> voters) =>
+        2 * voters.Count(id => id == node.Id || node.Peers.ContainsKey(id)) > voters.Count;
 
     private bool MayTakeVote(ulong id) => node.State.Members.ContainsKey(id)
         ? !node.Raft.Configuration.IsVoter(id) && !node.IsStopping(id)

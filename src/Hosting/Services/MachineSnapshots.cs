@@ -10,7 +10,7 @@ internal static class MachineSnapshots
         if (machine is IStreamingStateMachine streaming)
         {
             var write = streaming.CaptureSnapshot();
-            return file => write(new Output(file));
+            return file => SynchronousCall.Run(write, new Output(file));
         }
 
         // The array may be the state itself, which later commands change.
@@ -22,7 +22,7 @@ internal static class MachineSnapshots
     {
         if (machine is IStreamingStateMachine streaming)
         {
-            streaming.Restore(new Input(snapshot, offset));
+            SynchronousCall.Run(streaming.Restore, new Input(snapshot, offset));
         }
         else if (snapshot.Length > Array.MaxLength)
         {
@@ -32,6 +32,27 @@ internal static class MachineSnapshots
         {
             machine.Restore(snapshot.Read(offset, (int)(snapshot.Length - offset)).Span);
         }
+    }
+
+    /// <summary>Refuses an <c>async void</c> function, which would return with a part of the snapshot.</summary>
+    private sealed class SynchronousCall : SynchronizationContext
+    {
+        public static void Run(Action<Stream> call, Stream stream)
+        {
+            var before = Current;
+            SetSynchronizationContext(new SynchronousCall());
+            try
+            {
+                call(stream);
+            }
+            finally
+            {
+                SetSynchronizationContext(before);
+            }
+        }
+
+        public override void OperationStarted() => throw new InvalidOperationException(
+            "A function that writes or restores a snapshot must not be async. It has its own thread, so let it block.");
     }
 
     private abstract class Sequential : Stream

@@ -70,7 +70,9 @@ public sealed class SampleTests(ToolkitSamples samples) : IClassFixture<ToolkitS
     [InlineData(3)]
     public async Task All_processes_are_replaced_under_load_by_starts_and_SIGTERM_alone(int atOnce)
     {
-        _all = SampleProcess.Many(6, ["dotnet", samples.AssemblyOf("ReplicatedCounter")], $"{samples.Folder}/data");
+        // The load begins before a process has joined, which is slow on a busy machine.
+        string[] command = ["dotnet", samples.AssemblyOf("ReplicatedCounter"), "--Cluster:RequestTimeout=00:00:25"];
+        _all = SampleProcess.Many(6, command, $"{samples.Folder}/data");
         var (old, fresh) = (_all[..3], _all[3..]);
         old.ForEach(process => process.Start());
         await using var load = new CounterLoad(_all);

@@ -59,6 +59,14 @@ public sealed class UpgradeSimulationTests
         Assert.Contains("After a restore", Assert.Throws<SimulationException>(() => simulation.Run(seeds: 5)).Message);
     }
 
+    [Fact]
+    public void An_async_snapshot_is_refused()
+    {
+        var simulation = new StateMachineSimulation<Register>(() => new() { IsAsync = true }, Any);
+
+        Assert.Contains("must not be async", Assert.Throws<SimulationException>(() => simulation.Run(seeds: 1)).Message);
+    }
+
     private static byte[] Any(Random random) => [(byte)random.Next(40)];
 
     private static Register Throwing() => new() { Zero = _ => throw new NotSupportedException("unknown command") };
@@ -71,6 +79,8 @@ public sealed class UpgradeSimulationTests
 
         public bool CapturesLate { get; init; }
 
+        public bool IsAsync { get; init; }
+
         public long Value { get; private set; }
 
         public byte[] Apply(ReadOnlySpan<byte> command) =>
@@ -79,7 +89,9 @@ public sealed class UpgradeSimulationTests
         public Action<Stream> CaptureSnapshot()
         {
             var value = Value;
-            return stream => stream.Write(BitConverter.GetBytes(CapturesLate ? Value : value));
+            return IsAsync
+                ? async stream => await stream.WriteAsync(BitConverter.GetBytes(value))
+                : stream => stream.Write(BitConverter.GetBytes(CapturesLate ? Value : value));
         }
 
         public void Restore(Stream snapshot) => Value = new BinaryReader(snapshot).ReadInt64();

@@ -91,6 +91,18 @@ public sealed class RaftFilesTests
     }
 
     [Fact]
+    public void A_snapshot_cannot_be_finished_after_a_failed_write()
+    {
+        var disk = new MemoryDisk();
+        using var folder = new SnapshotFolder(disk, Snapshot);
+        using var writer = folder.Create(new(1, 1, default, default));
+        disk.FailAt(0);
+
+        Assert.Throws<IOException>(() => writer.Append(new byte[200_000]));
+        Assert.Throws<DiskFailure>(writer.Finish);
+    }
+
+    [Fact]
     public void A_power_failure_at_any_step_leaves_the_old_snapshot_or_the_new()
     {
         for (var seed = 0; seed < 200; seed++)
