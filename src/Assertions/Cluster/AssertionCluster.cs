@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Assertions.Store;
 using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
@@ -18,6 +19,9 @@ public sealed class AssertionCluster : IDisposable
 
     /// <summary>How long to wait for a range update. Updates are pushed, so they take milliseconds.</summary>
     private static readonly TimeSpan NewsTimeout = TimeSpan.FromSeconds(1);
+
+    private static readonly Invalid DiskFull =
+        new(ProblemCodes.DiskFull, "", "the disk is full: nothing was stored. Delete data or free disk space, then retry");
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<(HostPort Peer, NodeId KeptFor), RecordSender> _senders = new();
@@ -89,9 +93,17 @@ public sealed class AssertionCluster : IDisposable
     {
         var count = CopyCount.For(map, level, range);
         var full = count.Serving.Count(LacksRoom);
-        return full == 0 || count.Serving.Count - full >= Math.Max(count.Needed, map.MinCopies) ? null : new(
-            ProblemCodes.DiskFull, "", "the disk is full: nothing was stored. Delete data or free disk space, then retry");
+        return full == 0 || count.Serving.Count - full >= Math.Max(count.Needed, map.MinCopies) ? null : DiskFull;
     }
+
+    /// <summary>Why this node's store did not take a write. Its disk can fill before it hears that the others'
+    /// have.</summary>
+    internal Invalid RefusalOf(PostResult result) => result switch
+    {
+        PostResult.Full when !_service.Pump.Room.AdmitsWrites => DiskFull,
+        PostResult.Full => new(ProblemCodes.Busy, "", "the write queue is full: nothing was stored, retry in a second"),
+        _ => new(ProblemCodes.Stopping, "", "the server is shutting down: nothing was stored"),
+    };
 
     /// <summary>The time (Unix ms) through which this node has everything that other owners accepted.</summary>
     public long OthersThroughMs { set => _service.OthersThroughMs = value; }

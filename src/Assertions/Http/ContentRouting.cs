@@ -71,7 +71,7 @@ internal sealed class ContentRouting(AssertionCluster cluster)
         }
 
         var outcome = await cluster.Writer.WriteAsync(exchange.Map, level, writes, exchange.TimeLeft, exchange.Aborted);
-        return outcome.Result is PostResult.Stored ? (null, outcome) : (NotTaken(outcome.Result), null);
+        return outcome.Result is PostResult.Stored ? (null, outcome) : (cluster.RefusalOf(outcome.Result), null);
     }
 
     /// <summary>Null if enough owners of each range have room on their disks.</summary>
@@ -84,9 +84,4 @@ internal sealed class ContentRouting(AssertionCluster cluster)
     public static Invalid Missing(AckLevel level, RangeWrite write) => new(
         ProblemCodes.CopiesMissing, "?ack",
         $"ack={AckLevels.NameOf(level)} needs more than the {write.Copies.Count} copies that were made in time ({string.Join(", ", write.Copies)}); replication continues, and retrying is safe");
-
-    /// <summary>Why a post was not taken.</summary>
-    public static Invalid NotTaken(PostResult result) => result is PostResult.Full
-        ? new Invalid(ProblemCodes.Busy, "", "the write queue is full: nothing was stored, retry in a second")
-        : new Invalid(ProblemCodes.Stopping, "", "the server is shutting down: nothing was stored");
 }

@@ -1,5 +1,4 @@
 using Trefoil.Assertions.Cluster;
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
@@ -37,7 +36,7 @@ internal sealed class ModelWriter(AssertionService service, AssertionCluster clu
             (clock, all) => all.Add(model = new(prefix, version, clock(), body)));
         if (result is not PostResult.Stored)
         {
-            return (null, [], ContentRouting.NotTaken(result));
+            return (null, [], cluster.RefusalOf(result));
         }
 
         // Not cancelled with the request: the model is stored, so the others should have it soon.

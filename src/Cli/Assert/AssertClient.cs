@@ -11,6 +11,9 @@ internal sealed class AssertClient : IDisposable
 {
     private const int BusyAttempts = 10;
 
+    /// <summary>A node whose disk has just filled passes the next writes to the other owners.</summary>
+    private const int FullDiskAttempts = 3;
+
     /// <summary>A node may be indexing a large load.</summary>
     private static readonly TimeSpan CatchUpTime = TimeSpan.FromMinutes(2);
 
@@ -27,6 +30,7 @@ internal sealed class AssertClient : IDisposable
             AttemptTimeout = TimeSpan.FromSeconds(60),
             Retries = (failure, attempt, elapsed) =>
                 (failure.Code == "busy" && attempt < BusyAttempts)
+                || (failure.Code == "disk_full" && attempt < FullDiskAttempts)
                     || (failure.Code == "not_caught_up" && elapsed < CatchUpTime)
                     ? TimeSpan.FromSeconds(1)
                     : null,

@@ -118,7 +118,12 @@ public sealed class FullDiskTests
     {
         var lines = Enumerable.Range(16 * _written, 16).Select(n =>
             $$"""{"subject":"large/{{n}}","predicate":"p","object":{"Text":"{{Noise(64_000)}}"},"confidence":1}""");
-        var (status, body) = await PostAsync($"{node.Api}/v1/assertions:batch", string.Join('\n', lines));
+        var batch = string.Join('\n', lines);
+
+        // If the other disks fill first, a write is stored here but lacks its copies. Clients repeat it.
+        var (status, body) = await Eventually.See(
+            "a batch", "its copies, or a refusal", () => PostAsync($"{node.Api}/v1/assertions:batch", batch),
+            answer => !answer.Body.Contains("copies_missing"), Deadline);
         _claims.AddRange(status != 200 ? [] : body.Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => JsonElement.Parse(line).GetProperty("id").GetString()!));
         return Count(status == 200 ? null : $"{status} {body}");
