@@ -21,6 +21,10 @@ Console.WriteLine($"members: {second.Cluster.Topology.Nodes.Count}");
 
 // The gateway of either node takes every request to who keeps the subject.
 using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port + 8}") };
+
+// After a third of the timeout the gateway asks another node, which may have the claim by then and answer OK, not
+// Created.
+http.DefaultRequestHeaders.Add("X-Request-Timeout", "60");
 using var claim = new StringContent("""{"subject":"drug/aspirin","predicate":"treats","object":{"Text":"pain"},"confidence":0.9}""", Encoding.UTF8, "application/json");
 using var posted = await http.PostAsync(new Uri("/v1/assertions?ack=quorum", UriKind.Relative), claim);
 Console.WriteLine($"posted: {posted.StatusCode}");

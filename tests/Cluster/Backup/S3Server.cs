@@ -37,7 +37,7 @@ internal sealed class S3Server : IAsyncDisposable
     {
         var identities = Path.Combine(_directory, "identities.json");
         File.WriteAllText(identities, Identities);
-        _process = Tool.Start("weed", [
+        _process = Tool.StartServer("weed", [
             "-logtostderr", "server", "-s3", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", $"-dir={_directory}",
             $"-s3.config={identities}", "-s3.port.iceberg=0", "-master.peers=none", "-master.electionTimeout=100ms",
             "-master.heartbeatInterval=20ms", "-master.volumeSizeLimitMB=256", "-volume.minFreeSpace=0",

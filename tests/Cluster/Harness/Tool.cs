@@ -114,6 +114,15 @@ internal static class Tool
         return Process.Start(start)!;
     }
 
+    /// <summary>As <see cref="StartNode"/>, for another server. A shell kills its session when its input closes.</summary>
+    public static Process StartServer(string program, params string[] arguments)
+    {
+        const string UntilInputCloses = "(read -r; kill -KILL 0) <&0 &>/dev/null & exec \"$@\"";
+        var start = Prepare([], program, ["bash", "-c", UntilInputCloses, "bash", program, .. arguments]);
+        start.FileName = "setsid";
+        return Process.Start(start)!;
+    }
+
     private static ProcessStartInfo Prepare(Dictionary<string, string> variables, string program, string[] arguments)
     {
         Assert.True(

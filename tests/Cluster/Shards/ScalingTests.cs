@@ -20,10 +20,12 @@ public sealed class ScalingTests(ITestOutputHelper output)
         await StartAsync(nodes.All.Take(3));
         await nodes.AwaitEvenAsync();
         await using var keys = new SpreadKeys(nodes.All.Take(3));
-        var (clients, since) = (await StockClients.InClusterModeAsync(nodes[0].Port), Stopwatch.GetTimestamp());
+        var clients = await StockClients.InClusterModeAsync(nodes[0].Port);
         try
         {
+            // ioredis connects again if its first request takes a second, which is before the cluster changes.
             await BeatAsync();
+            var since = Stopwatch.GetTimestamp();
             foreach (var joining in nodes.All.Skip(3).Chunk(2))
             {
                 await StartAsync(joining);

@@ -30,9 +30,9 @@ internal sealed class SampleProcess(string[] command, int port, string[] argumen
             command, port, folder is null ? [seeds] : [seeds, $"--Cluster:DataDir={folder}/{port}"]))];
     }
 
-    public void Start() => _runs.Enqueue(ChildProcess.Start(
+    public void Start() => _runs.Enqueue(new(Tool.StartServer(
         Command[0],
-        [.. Command[1..], $"--Cluster:Port={port}", $"--urls={Url}", "--Logging:LogLevel:Microsoft=None", .. arguments]));
+        [.. Command[1..], $"--Cluster:Port={port}", $"--urls={Url}", "--Logging:LogLevel:Microsoft=None", .. arguments])));
 
     public Task PrintsAsync(string text) => _runs.Last().LogsAsync(text);
 
