@@ -32,7 +32,7 @@ internal static class ReliabilityBench
 
     /// <summary>
     /// Scores the lenses on a folder with answer.csv (question,worker,answer) and truth.csv (question,truth), each with
-    /// a header and whole numbers as answers. The fit does not see the truth.
+    /// a header and numbers as answers. The fit does not see the truth.
     /// </summary>
     public static void PrintScores(string folder)
     {
@@ -41,7 +41,7 @@ internal static class ReliabilityBench
         {
             workers.TryAdd(row[1], workers.Count);
             return Claim(i, row[0], "label", workers[row[1]],
-                ClaimObject.Integer(long.Parse(row[2], CultureInfo.InvariantCulture)));
+                ValueOf(row[2]));
         }).ToLookup(claim => claim.Assertion.Subject.ToString());
         var model = new LearnedModel("", 1, 0, ReliabilityFit.Of(claims.SelectMany(question => question)));
         var truths = Rows(folder, "truth.csv").Where(row => claims.Contains(row[0])).ToArray();
@@ -52,12 +52,20 @@ internal static class ReliabilityBench
             {
                 var answer = Lens.Resolve([.. claims[row[0]]], new LensOptions { Lens = lens, Model = model });
                 var truth = double.Parse(row[1], CultureInfo.InvariantCulture);
-                return Math.Abs((answer.Estimate ?? answer.Winner!.Object.AsInteger) - truth);
+                var value = answer.Estimate ?? double.Parse($"{answer.Winner!.Object}", CultureInfo.InvariantCulture);
+                return (Size: Math.Abs(value - truth), Truth: truth);
             }).ToArray();
-            var right = 100.0 * errors.Count(error => error == 0) / errors.Length;
-            Console.WriteLine($"  {lens,-12}{right,6:0.00} % right, mean error {errors.Average():0.00}");
+            var right = 100.0 * errors.Count(error => error.Size == 0) / errors.Length;
+            var off = 100.0 * errors.Count(error => error.Size > Math.Abs(error.Truth) / 1000) / errors.Length;
+            var mean = errors.Average(error => error.Size);
+            Console.WriteLine(
+                $"  {lens,-12}{right,6:0.00} % right, {off,6:0.00} % off by over 0.1 %, mean error {mean:0.00}");
         }
     }
+
+    private static ClaimObject ValueOf(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out var whole)
+        ? ClaimObject.Integer(whole)
+        : ClaimObject.Number(double.Parse(text, CultureInfo.InvariantCulture));
 
     private static IEnumerable<string[]> Rows(string folder, string file) =>
         File.ReadLines(Path.Combine(folder, file)).Skip(1).Where(line => line.Length > 0)

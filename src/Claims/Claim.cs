@@ -37,6 +37,10 @@ public sealed record Claim(string Subject, string Predicate, ClaimValue Value, d
     /// <summary>Any text that makes an otherwise equal claim a new one.</summary>
     public string? Nonce { get; init; }
 
+    /// <summary>The author's time in Unix microseconds, which <c>SetAsync</c> fills in. A claim that has it replaces
+    /// its author's earlier ones about the subject and predicate.</summary>
+    public long? SetAt { get; init; }
+
     /// <summary>The agent's signature of the id, in hex.</summary>
     public string? Signature { get; init; }
 

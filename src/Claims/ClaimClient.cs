@@ -16,6 +16,7 @@ public sealed class ClaimClient : IDisposable
 
     private readonly HttpClient _http;
     private readonly ClaimClientOptions _options;
+    private readonly UpdateClock _clock = new(TimeProvider.System);
 
     /// <summary>Connects when it is first used.</summary>
     /// <param name="addresses">Nodes or gateways, such as <c>localhost:18180</c> or <c>https://a:18180</c>.</param>
@@ -55,7 +56,18 @@ public sealed class ClaimClient : IDisposable
     {
         var target = "/v1/assertions" + NodeLink.Query(("ack", _options.Ack));
         var stored = await CallAsync(target, Write(claim), cancellation).ConfigureAwait(false);
-        return new(stored.Text("id")!, stored.Flag("created"), stored.Flag("retracted"));
+        return new(stored.Text("id")!, stored.Flag("created"), stored.Flag("retracted"))
+        {
+            Replaced = stored.Flag("replaced"),
+        };
+    }
+
+    /// <summary>Stores a claim that replaces this agent's earlier ones about its subject and predicate. It needs a
+    /// key.</summary>
+    public Task<Receipt> SetAsync(Claim claim, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(claim);
+        return PutAsync(claim with { SetAt = _clock.Next(Link.Session.Milliseconds) }, cancellation);
     }
 
     /// <summary>Stores claims in batches. If one is refused it throws, and others may be stored.</summary>
@@ -103,10 +115,11 @@ public sealed class ClaimClient : IDisposable
             .FirstOrDefaultAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>Resolves each subject and predicate of a query, and fetches pages as they are needed.</summary>
+    /// <remarks>If the node cannot resolve some of them, it throws after the last of the others.</remarks>
     public IAsyncEnumerable<Answer> QueryAsync(ClaimQuery query, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(query);
-        return PagesAsync("/v1/query", query.Parameters, cancellation);
+        return ResolvedAsync(PagesAsync("/v1/query", query.Parameters, cancellation), cancellation);
     }
 
     /// <summary>The contested subjects and predicates under a prefix, the most conflicting first.</summary>
@@ -157,6 +170,27 @@ public sealed class ClaimClient : IDisposable
 
     internal Task<JsonElement> CallAsync(string target, string? body, CancellationToken cancellation) =>
         Link.SendAsync(target, body is null ? null : new(Encoding.UTF8.GetBytes(body)), Parse, cancellation);
+
+    private static async IAsyncEnumerable<Answer> ResolvedAsync(
+        IAsyncEnumerable<Answer> answers, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        ClaimException? first = null;
+        await foreach (var answer in answers.WithCancellation(cancellation).ConfigureAwait(false))
+        {
+            if (ClaimException.Of(answer) is { } unresolved)
+            {
+                first ??= unresolved;
+                continue;
+            }
+
+            yield return answer;
+        }
+
+        if (first is not null)
+        {
+            throw first;
+        }
+    }
 
     private static Uri UrlOf(string address)
     {

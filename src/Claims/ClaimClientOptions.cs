@@ -58,6 +58,13 @@ public sealed record ClaimQuery
     /// <summary>Whether each answer's JSON says which rule decided.</summary>
     public bool Explain { get; init; }
 
+    /// <summary>Whether texts are equal that differ only in Unicode form, case or white space, and numbers only in
+    /// type.</summary>
+    public bool Normalize { get; init; }
+
+    /// <summary>Whether claims that their authors have replaced count too.</summary>
+    public bool History { get; init; }
+
     internal (string, string?)[] Parameters =>
     [
         ("subject", Subject), ("prefix", Prefix ?? (Subject is null ? "" : null)), ("predicate", Predicate),
@@ -66,7 +73,7 @@ public sealed record ClaimQuery
         ("trust", Trust is { Count: > 0 }
             ? string.Join(',', Trust.Select(each => $"{each.Key}:{Text((decimal)each.Value)}"))
             : null),
-        ("explain", Explain ? "true" : null),
+        ("explain", Explain ? "true" : null), ("normalize", Normalize ? "on" : null), ("history", History ? "on" : null),
     ];
 
     private static string? Text(decimal? number) => number?.ToString(System.Globalization.CultureInfo.InvariantCulture);

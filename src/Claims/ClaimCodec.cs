@@ -3,7 +3,7 @@ using Blake3;
 
 namespace Trefoil.Claims;
 
-/// <summary>The canonical body of a claim, version 1, and its hash.</summary>
+/// <summary>The canonical body of a claim, and its hash.</summary>
 internal static class ClaimCodec
 {
     public static readonly string[] Types = ["Text", "Number", "Integer", "Boolean", "Reference"];
@@ -35,8 +35,9 @@ internal static class ClaimCodec
         ];
         using var body = new MemoryStream();
         using var writer = new BinaryWriter(body);
-        writer.Write("trefoil.assertion.v1\0\u0001"u8);
-        foreach (var field in fields)
+        writer.Write("trefoil.assertion.v1\0"u8);
+        writer.Write((byte)(claim.SetAt is null ? 1 : 2));
+        foreach (var field in claim.SetAt is null ? fields : [.. fields, Integer(claim.SetAt)])
         {
             writer.Write7BitEncodedInt(field.Length);
             writer.Write(field);

@@ -19,6 +19,19 @@ public sealed class ClaimException : Exception
     /// <summary>Whether another attempt or another node may succeed.</summary>
     internal bool IsTransient => Status is 0 or 421 or 502 or 503 or 504 || Code == "rate_limited";
 
+    /// <summary>Why the node could not resolve one subject and predicate of a page; null if it could.</summary>
+    internal static ClaimException? Of(Answer answer)
+    {
+        if (answer.Json.Flag("tooManyClaims"))
+        {
+            return new(422, "too_many_claims", $"{answer.Subject} has too many claims under {answer.Predicate}: use the recency lens");
+        }
+
+        return answer.Json.Flag("noModel")
+            ? new(404, "no_model", $"no model applies to {answer.Subject}: run 'trefoil assert learn'")
+            : null;
+    }
+
     /// <summary>Reads a problem. <paramref name="where"/> begins the message.</summary>
     internal static ClaimException Of(int status, byte[] body, string where)
     {

@@ -38,6 +38,7 @@ internal static class ClaimJson
             [.. claim.Parents.Select(parent => new JsonObject { ["id"] = parent.Id, ["kind"] = parent.Kind })]),
         ["lifecycle"] = claim.Lifecycle,
         ["nonce"] = claim.Nonce,
+        ["setAt"] = claim.SetAt,
         ["signature"] = claim.Signature,
     });
 
@@ -63,6 +64,7 @@ internal static class ClaimJson
             : json.List("parents", parent => new ClaimParent(parent.Text("id")!, parent.Text("kind")!)),
         Lifecycle = json.Text("lifecycle"),
         Nonce = json.Text("nonce"),
+        SetAt = json.Find("setAt")?.GetInt64(),
         Signature = json.Text("signature"),
     };
 

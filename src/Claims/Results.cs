@@ -6,7 +6,11 @@ namespace Trefoil.Claims;
 /// <param name="Id">The hash of its content.</param>
 /// <param name="Created">False if it was there already, perhaps from an attempt that was retried.</param>
 /// <param name="Retracted">It was retracted before, and stays so.</param>
-public sealed record Receipt(string Id, bool Created, bool Retracted);
+public sealed record Receipt(string Id, bool Created, bool Retracted)
+{
+    /// <summary>Its author has set a later value, which stays current. Batches do not report this.</summary>
+    public bool Replaced { get; init; }
+}
 
 /// <summary>A claim, and what has happened to it.</summary>
 public sealed class StoredClaim

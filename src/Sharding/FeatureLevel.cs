@@ -97,6 +97,9 @@ internal static class FeatureLevel
     /// <summary>Notes in the records of keys, and the preamble and checkpoints that resume unanswered commands.</summary>
     public const int Receipts = 4;
 
+    /// <summary>Claims with <c>setAt</c>, models of format 2, and erasure across nodes.</summary>
+    public const int ChangingClaims = 4;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 4;
 

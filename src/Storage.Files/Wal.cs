@@ -198,6 +198,16 @@ public sealed partial class Wal : IDisposable
         }
     }
 
+    /// <summary>Ends the newest segment, so that <see cref="DropBefore"/> can delete all records so far.</summary>
+    internal void StartSegment()
+    {
+        Commit(sync: true, _mark);
+        if (_end > SegmentHeader.Size)
+        {
+            Roll();
+        }
+    }
+
     /// <summary>Durably voids all records, waiting ones too, and restarts the log at <paramref name="nextLsn"/>.</summary>
     public void Reset(ulong nextLsn, ulong mark = 0)
     {

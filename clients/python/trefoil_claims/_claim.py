@@ -20,7 +20,7 @@ STATES = ("Proposed", "UnderReview", "Approved", "Deprecated", "Rejected")
 LINKS = ("refines", "refutes", "supersedes")
 OPTIONAL = {"source_class": "sourceClass", "source_hash": "sourceHash", "source_uri": "sourceUri", "agent": "agent",
             "asserted_at": "assertedAt", "valid_from": "validFrom", "valid_to": "validTo", "lifecycle": "lifecycle",
-            "nonce": "nonce", "signature": "signature"}
+            "nonce": "nonce", "set_at": "setAt", "signature": "signature"}
 
 
 @dataclass(frozen=True)
@@ -57,6 +57,7 @@ class Claim:
     parents: Sequence[Parent] = ()
     lifecycle: str | None = None
     nonce: str | None = None
+    set_at: int | None = None  # Unix microseconds. `set` fills it in.
     signature: str | None = None
 
     def compute_id(self) -> str:
@@ -70,7 +71,9 @@ class Claim:
             integer(self.asserted_at), integer(self.valid_from), integer(self.valid_to),
             b"".join(link + kind for link, kind in parents), name(self.lifecycle, STATES, "lifecycle"),
             (self.nonce or "").encode()]
-        return blake3(b"trefoil.assertion.v1\0\1" + b"".join(varint(len(each)) + each for each in fields)).hex()
+        version, fields = (b"\1", fields) if self.set_at is None else (b"\2", [*fields, integer(self.set_at)])
+        body = version + b"".join(varint(len(each)) + each for each in fields)
+        return blake3(b"trefoil.assertion.v1\0" + body).hex()
 
     def verify(self) -> bool:
         """Whether its agent has signed exactly this content. It needs no server."""

@@ -4,9 +4,11 @@ import itertools
 import json
 import re
 import ssl
+import threading
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import closing
+from dataclasses import replace
 from typing import Any
 from urllib.parse import quote, urlencode
 
@@ -34,6 +36,7 @@ class ClaimClient:
         login = base64.b64encode(f"{user}:{password}".encode()).decode()
         headers = {} if password is None else {"Authorization": f"Basic {login}"}
         self._link, self._key, self._ack = NodeLink(addresses, headers, timeout, ssl_context), key, ack
+        self._set_at, self._set_lock = 0, threading.Lock()
 
     def __enter__(self) -> "ClaimClient":
         return self
@@ -55,7 +58,13 @@ class ClaimClient:
 
     def put(self, claim: Claim) -> Receipt:
         stored = self._link.send(target("/v1/assertions", ack=self._ack), self._write(claim), parse)
-        return Receipt(stored["id"], stored["created"], stored.get("retracted", False))
+        return Receipt(stored["id"], stored["created"], stored.get("retracted", False), stored.get("replaced", False))
+
+    def set(self, claim: Claim) -> Receipt:
+        """Stores a claim that replaces this agent's earlier ones about its subject and predicate. It needs a key."""
+        with self._set_lock:
+            set_at = self._set_at = max(self._set_at + 1, time.time_ns() // 1000, parse_token(self.session)[0] * 1000)
+        return self.put(replace(claim, set_at=set_at))
 
     def put_all(self, claims: Iterable[Claim]) -> list[Receipt]:
         """Stores claims in batches. If one is refused it raises, and others may be stored."""
@@ -87,14 +96,19 @@ class ClaimClient:
     def query(self, *, subject: str | None = None, prefix: str | None = None, predicate: str | None = None,
               lens: str | None = None, as_of: int | None = None, valid_at: int | None = None,
               min_tier: str | None = None, lifecycle: Sequence[str] | None = None, decay: bool = False,
-              trust: Mapping[str, float] | None = None, explain: bool = False) -> Iterator[Answer]:
-        """Resolves each subject and predicate, and fetches pages as they are needed. Times are Unix milliseconds."""
-        return self._pages(
+              trust: Mapping[str, float] | None = None, explain: bool = False, normalize: bool = False,
+              history: bool = False) -> Iterator[Answer]:
+        """Resolves each subject and predicate, and fetches pages as they are needed. Times are Unix milliseconds.
+
+        If the node cannot resolve some of them, it raises after the last of the others.
+        """
+        return resolved(self._pages(
             "/v1/query", subject=subject, prefix="" if prefix is None and subject is None else prefix,
             predicate=predicate, lens=lens, asOf=as_of, validAt=valid_at, minTier=min_tier,
             lifecycle=None if lifecycle is None else ",".join(lifecycle), decay="on" if decay else None,
             trust=",".join(f"{agent}:{share:.6f}" for agent, share in trust.items()) if trust else None,
-            explain="true" if explain else None)
+            explain="true" if explain else None, normalize="on" if normalize else None,
+            history="on" if history else None))
 
     def contested(self, prefix: str | None = None, predicate: str | None = None) -> Iterator[Answer]:
         """The contested subjects and predicates under a prefix, the most conflicting first."""
@@ -162,6 +176,21 @@ class ClaimClient:
 def target(route: str, **parameters: object) -> str:
     query = urlencode({key: value for key, value in parameters.items() if value is not None}, quote_via=quote)
     return f"{route}?{query}" if query else route
+
+
+def resolved(answers: Iterator[Answer]) -> Iterator[Answer]:
+    first = None
+    for answer in answers:
+        if answer.json.get("tooManyClaims"):
+            message = f"{answer.subject} has too many claims under {answer.predicate}: use the recency lens"
+            first = first or ClaimError(422, "too_many_claims", message)
+        elif answer.json.get("noModel"):
+            message = f"no model applies to {answer.subject}: run 'trefoil assert learn'"
+            first = first or ClaimError(404, "no_model", message)
+        else:
+            yield answer
+    if first:
+        raise first
 
 
 def checked(claim_id: str) -> str:

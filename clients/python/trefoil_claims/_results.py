@@ -10,6 +10,7 @@ class Receipt:
     id: str
     created: bool
     retracted: bool
+    replaced: bool = False  # Its author has set a later value, which stays current. Batches do not report this.
 
 
 @dataclass(frozen=True)

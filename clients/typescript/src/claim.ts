@@ -34,6 +34,8 @@ export interface Claim {
   parents?: Parent[];
   lifecycle?: State;
   nonce?: string;
+  /** Unix microseconds. `set` fills it in. */
+  setAt?: number;
   signature?: string;
 }
 
@@ -95,10 +97,11 @@ export function computeId(claim: Claim): string {
     hex(claim.sourceHash ?? "", "sourceHash"), Buffer.from(claim.sourceUri ?? ""),
     hex(claim.agent ?? "00".repeat(32), "agent"), integer(claim.assertedAt), integer(claim.validFrom),
     integer(claim.validTo), Buffer.concat(parents.sort(Buffer.compare)), name(claim.lifecycle, states, "lifecycle"),
-    Buffer.from(claim.nonce ?? ""),
+    Buffer.from(claim.nonce ?? ""), ...(claim.setAt === undefined ? [] : [integer(claim.setAt)]),
   ];
   const body = fields.flatMap((field) => [Uint8Array.from(varint(field.length)), field]);
-  return Buffer.from(blake3(Buffer.concat([Buffer.from("trefoil.assertion.v1\0\x01"), ...body]))).toString("hex");
+  const version = Uint8Array.of(claim.setAt === undefined ? 1 : 2);
+  return Buffer.from(blake3(Buffer.concat([Buffer.from("trefoil.assertion.v1\0"), version, ...body]))).toString("hex");
 }
 
 /** It includes the id, so the node refuses a claim that it would read differently. */

@@ -38,9 +38,13 @@ export interface Query {
   /** The trust in agents, from 0 to 1. */
   trust?: Record<string, number>;
   explain?: boolean;
+  /** Texts are equal if they differ only in Unicode form, case or white space, and numbers if only in type. */
+  normalize?: boolean;
+  /** Claims that their authors have replaced count too. */
+  history?: boolean;
 }
 
-type WireReceipt = { id: string; status?: number; created?: boolean; retracted?: boolean };
+type WireReceipt = { id: string; status?: number; created?: boolean; retracted?: boolean; replaced?: boolean };
 
 const batchLines = 1000;
 const batchChars = 1 << 20;
@@ -64,8 +68,26 @@ function json<T>(text: string): T {
   }
 }
 
-const receipt = ({ id, status, created = status === 201, retracted = false }: WireReceipt): Receipt =>
-  ({ id, created, retracted });
+const receipt = ({ id, status, created = status === 201, retracted = false, replaced }: WireReceipt): Receipt =>
+  ({ id, created, retracted, ...(replaced && { replaced }) });
+
+/** All clients of a process share it, because the clock has only milliseconds. */
+let lastSetAt = 0;
+
+async function* resolved(answers: AsyncIterable<Answer>): AsyncGenerator<Answer, void> {
+  let first: ClaimError | undefined;
+  for await (const answer of answers) {
+    if (answer.json["tooManyClaims"]) {
+      const message = `${answer.subject} has too many claims under ${answer.predicate}: use the recency lens`;
+      first ??= new ClaimError(422, "too_many_claims", message);
+    } else if (answer.json["noModel"]) {
+      first ??= new ClaimError(404, "no_model", `no model applies to ${answer.subject}: run 'trefoil assert learn'`);
+    } else {
+      yield answer;
+    }
+  }
+  if (first) throw first;
+}
 
 /**
  * Writes and reads claims through any of several nodes, and reads its own writes.
@@ -98,6 +120,12 @@ export class ClaimClient {
     return receipt(await this.#ask(target("/v1/assertions", { ack: this.#options.ack }), this.#write(claim)));
   }
 
+  /** Stores a claim that replaces this agent's earlier ones about its subject and predicate. It needs a key. */
+  set(claim: Claim): Promise<Receipt> {
+    lastSetAt = Math.max(lastSetAt + 1, Date.now() * 1000, parseToken(this.session).ms * 1000);
+    return this.put({ ...claim, setAt: lastSetAt });
+  }
+
   /** Stores claims in batches. If one is refused it rejects, and others may be stored. */
   async putAll(claims: Iterable<Claim>): Promise<Receipt[]> {
     const receipts: Receipt[] = [];
@@ -127,13 +155,16 @@ export class ClaimClient {
     return (await this.query({ subject, predicate, lens }).next()).value ?? undefined;
   }
 
-  /** Resolves each subject and predicate, and fetches pages as they are needed. */
+  /**
+   * Resolves each subject and predicate, and fetches pages as they are needed.
+   * If the node cannot resolve some of them, it rejects after the last of the others.
+   */
   query({ trust = {}, ...query }: Query = {}): AsyncGenerator<Answer, void> {
-    return this.#pages("/v1/query", {
+    return resolved(this.#pages("/v1/query", {
       ...query,
       prefix: query.prefix ?? (query.subject === undefined ? "" : undefined),
       trust: Object.entries(trust).map(([agent, share]) => `${agent}:${share.toFixed(6)}`).join() || undefined,
-    });
+    }));
   }
 
   /** The contested subjects and predicates under a prefix, the most conflicting first. */

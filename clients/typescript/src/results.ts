@@ -5,6 +5,8 @@ export interface Receipt {
   /** False if the claim was there already, perhaps from an attempt that was retried. */
   created: boolean;
   retracted: boolean;
+  /** Its author has set a later value, which stays current. Batches do not report this. */
+  replaced?: boolean;
 }
 
 export interface StoredClaim {

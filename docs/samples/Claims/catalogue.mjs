@@ -11,7 +11,7 @@ for await (const { subject, predicate } of client.contested("catalogue")) {
 
 for await (const line of createInterface({ input: process.stdin })) {
   const [item, count = ""] = line.split(" ");
-  await client.put({ subject: `stock/${item}`, predicate: "count", value: BigInt(count), confidence: 1 });
+  await client.set({ subject: `stock/${item}`, predicate: "count", value: BigInt(count), confidence: 1 });
   const stock = await client.ask(`stock/${item}`, "count");
   console.log(`stock/${item} count ${stock?.value}`);
 }

@@ -10,6 +10,6 @@ for contested in client.contested("catalogue"):
         print(best.subject, best.predicate, best.value, flush=True)
 
 for item, count in map(str.split, sys.stdin):
-    client.put(Claim(f"stock/{item}", "count", int(count), confidence=1))
+    client.set(Claim(f"stock/{item}", "count", int(count), confidence=1))
     if stock := client.ask(f"stock/{item}", "count"):
         print(stock.subject, stock.predicate, stock.value, flush=True)

@@ -24,7 +24,8 @@ public static partial class AssertionEngine
         ArgumentNullException.ThrowIfNull(wanted);
         var changes = new List<KeyChange>();
         Invalid? refusal = null;
-        var next = reader.Visit(selection, wanted.After, wanted.Limits.Page(wanted.Limits.Compared), key =>
+        var history = wanted.Limits.Page(wanted.Limits.Compared) with { Scope = null };
+        var next = reader.Visit(selection, wanted.After, history, key =>
         {
             var own = WithModel(options, key, wanted);
             refusal ??= TooMany(selection, key, wanted.Limits) ?? NoModel(selection, key, own);

@@ -17,19 +17,32 @@ public static partial class AssertionEngine
     {
         ArgumentNullException.ThrowIfNull(reader);
         ArgumentNullException.ThrowIfNull(selection);
+        ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(wanted);
         var answers = new List<KeyAnswer>();
         Invalid? refusal = null;
-        var next = reader.Visit(selection, wanted.After, wanted.Limits.Page(wanted.Limit), key =>
+        var limits = wanted.Limits.Page(wanted.Limit) with { Scope = ScopeOf(options) };
+        var next = reader.Visit(selection, wanted.After, limits, key =>
         {
             var own = WithModel(options, key, wanted);
             refusal ??= TooMany(selection, key, wanted.Limits) ?? NoModel(selection, key, own);
-            var answer = key.IsComplete && !own.LacksModel ? Lens.Resolve(key.Claims, own) : null;
+            var answer = key.IsComplete && !own.LacksModel ? Resolve(key, own) : null;
             answers.Add(new KeyAnswer(key.Key, answer) { LacksModel = own.LacksModel });
             return true;
         }, wanted.Ended);
         page = new LensPage(answers, next);
         return refusal;
+    }
+
+    private static ClaimScope? ScopeOf(LensOptions options) => options.History ? null : new(options.AsOfMs)
+    {
+        Settles = options.Lens == LensKind.Recency ? claim => CandidateFilter.CountsFully(claim, options) : null,
+    };
+
+    private static LensAnswer Resolve(KeyCandidates key, LensOptions options)
+    {
+        var answer = Lens.Resolve(key.Claims, options);
+        return key.IsLatestOnly ? answer with { IsLatestOnly = true, ConflictPpm = 0, Verdict = null, Decisions = [] } : answer;
     }
 
     private static LensOptions WithModel(LensOptions options, KeyCandidates key, PageRequest wanted) =>
@@ -47,5 +60,5 @@ public static partial class AssertionEngine
         "",
         $"{key.Key.Subject} has more claims under {key.Key.Predicate} than a query may read: "
         + $"{limits.Candidates} (max_claims_per_answer), or {limits.Bytes} bytes of them (max_answer_size); "
-        + "/v1/feed has them all");
+        + "the recency lens gives the latest, and /v1/feed has them all");
 }

@@ -45,7 +45,8 @@ public sealed record EngineLimits
     /// <summary>Agents whose votes on one assertion are taken.</summary>
     public int Voters { get; init; } = 10_000;
 
-    internal PageLimits Page(int keys) => new(keys, Candidates) { Bytes = Bytes, Passed = Passed };
+    internal PageLimits Page(int keys) =>
+        new(keys, Candidates) { Bytes = Bytes, Passed = Passed, Scope = ClaimScope.Current };
 
-    internal PageLimits Place => new(KeysOfPlace, ClaimsOfPlace) { Bytes = BytesOfPlace };
+    internal PageLimits Place => new(KeysOfPlace, ClaimsOfPlace) { Bytes = BytesOfPlace, Scope = ClaimScope.Current };
 }

@@ -29,6 +29,21 @@ internal readonly record struct SignaturePolicy(bool IsRequired)
             $"{at} is more than {WindowMs / 1000} s from this node's time, {nowMs} ms since 1970; "
             + "check the clock and sign again");
 
+    /// <summary>Refuses an update that would replace others' claims, or that no correct clock could replace
+    /// soon.</summary>
+    public static Invalid? CheckUpdate(Assertion update, long nowMs)
+    {
+        if (update.Agent.IsAnonymous)
+        {
+            return new(InvalidCodes.MissingField, "/agent", "set replaces an author's own claims, so it needs an agent: use a key");
+        }
+
+        return update.SetAtMicros / 1000 <= nowMs + WindowMs ? null : new(
+            InvalidCodes.TimeOutOfRange, "/setAt",
+            $"{update.SetAtMicros} is more than {WindowMs / 1000} s ahead of this node's time, "
+            + $"{nowMs * 1000} microseconds since 1970; check the clock");
+    }
+
     /// <summary>Refuses an unsigned write that names an agent.</summary>
     public Invalid? CheckUnsigned(AgentKey agent) => !IsRequired || agent.IsAnonymous ? null : new Invalid(
         RefusalCodes.SignatureRequired, "/signature",

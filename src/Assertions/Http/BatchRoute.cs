@@ -92,7 +92,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             var end = rest.Span.IndexOf((byte)'\n');
             var text = end < 0 ? rest : rest[..end];
             rest = end < 0 ? default : rest[(end + 1)..];
-            var invalid = AssertionJson.TryRead(text.Span, scratch, out var posted) ?? service.Signatures.Check(posted!);
+            var invalid = AssertionJson.TryRead(text.Span, scratch, out var posted) ?? service.Check(posted!);
             lines.Add(new BatchLine { Text = text, Posted = invalid is null ? posted : null, Refusal = invalid });
         }
 

@@ -4,6 +4,7 @@ using Trefoil.Assertions.Learning;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Reliability;
 using Trefoil.Assertions.Store;
+using Trefoil.Sharding;
 
 namespace Trefoil.Assertions.Http;
 
@@ -69,7 +70,9 @@ internal sealed class ModelRoutes(AssertionService service, AssertionCluster clu
 
     public async Task LearnAsync(Exchange exchange)
     {
-        if ((PrefixOf(exchange, out var prefix) ?? service.ModelProblem) is { } invalid)
+        var badFlag = Parameters.Flag(exchange, "normalize", out var normalizes);
+        var lowLevel = normalizes ? service.ChangeProblem("learning with normalize") : service.ModelProblem;
+        if ((PrefixOf(exchange, out var prefix) ?? badFlag ?? lowLevel) is { } invalid)
         {
             await exchange.RefuseAsync(invalid);
             return;
@@ -134,11 +137,13 @@ internal sealed class ModelRoutes(AssertionService service, AssertionCluster clu
     private async Task<(ReliabilityModel? Model, Invalid? Refusal)> FitAsync(
         Exchange exchange, PrefixScan scan, CancellationToken ended)
     {
+        Parameters.Flag(exchange, "normalize", out var normalizes);
+        var learnsRules = service.Level() >= FeatureLevel.ChangingClaims;
         var fit = new ReliabilityFit();
         var tooMany = CannotLearn($"the prefix has more than {ReliabilityFit.MaxClaims} claims: learn longer prefixes");
         var refusal = await _writer.PrepareAsync(exchange.TimeLeft, ended) ?? await scan.RunAsync(() =>
         {
-            fit = new ReliabilityFit();
+            fit = new ReliabilityFit { Normalizes = normalizes, LearnsRules = learnsRules };
             return claims => claims.All(fit.Add) ? null : tooMany;
         }, ended);
         if (refusal is not null)

@@ -18,6 +18,7 @@ internal static class RouteTable
         var contested = new ContestedRoute(service!);
         var operation = new OperationRoutes(api!);
         var models = new ModelRoutes(service!, cluster!, stopping);
+        var erasure = new ErasureRoutes(service!, cluster!);
         var feed = new FeedRoute(service!, cluster!, new(metrics, stopping));
         return
         [
@@ -40,7 +41,7 @@ internal static class RouteTable
             new("POST", "/v1/lifecycle", Need.ReviewClaims, About.Content, write.StepAsync),
             new("GET", "/v1/models", Need.ReadClaims, About.Models, models.ListAsync, "prefix"),
             new("GET", "/v1/models/agents", Need.ReadClaims, About.Models, models.ShowAsync, "prefix"),
-            new("POST", ModelRoutes.LearnPath, Need.WriteClaims, About.Models, models.LearnAsync, "prefix"),
+            new("POST", ModelRoutes.LearnPath, Need.WriteClaims, About.Models, models.LearnAsync, "prefix", "normalize"),
             new("POST", "/v1/models/forget", Need.WriteClaims, About.Models, models.ForgetAsync, "prefix"),
             new("GET", "/v1/keys", Need.Login, About.Node, operation.ByNodeAsync, "pattern", "limit", "cursor", "db") { IsAlwaysOpen = true },
             new("GET", "/v1/keys/value", Need.Login, About.Node, operation.ByNodeAsync, "key", "ref", "limit", "cursor", "db") { IsAlwaysOpen = true },
@@ -53,6 +54,9 @@ internal static class RouteTable
             new("POST", "/v1/admin/merge", Need.Admin, About.Node, clusters.MergeAsync, "left", "right"),
             new("POST", "/v1/admin/retract", Need.AdminClaims, About.Content, write.RetractForAllAsync),
             new("POST", "/v1/admin/redact", Need.AdminClaims, About.Content, write.RedactAsync),
+            erasure.Preview,
+            new("POST", "/v1/admin/erase", Need.AdminClaims, About.Content, erasure.EraseAsync, "subject", "prefix") { IsBlind = true },
+            new("POST", "/v1/admin/purge", Need.AdminClaims, About.Content, erasure.PurgeAsync) { IsBlind = true },
             new("POST", "/v1/backup/{path}", Need.Admin, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true, IsBulk = true },
             new("POST", "/v1/restore/{path}", Need.Admin, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true, IsBulk = true },
             new("GET", "/v1/overview", Need.Metrics, About.Node, operation.ByNodeAsync, "since") { IsAlwaysOpen = true },

@@ -27,7 +27,7 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
             return;
         }
 
-        if ((AssertionJson.TryRead(body.Span, out var posted) ?? service.Signatures.Check(posted!)
+        if ((AssertionJson.TryRead(body.Span, out var posted) ?? service.Check(posted!)
             ?? ClaimRights.OnSubject(exchange, posted!.Assertion.Subject.Span)) is { } invalid)
         {
             await exchange.RefuseAsync(invalid);
@@ -158,9 +158,12 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
         var created = ((PostResult.Stored)outcome.Result).Outcomes[0] == RecordOutcome.Created;
         ClaimState? known;
         Invalid? gone;
+        bool isReplaced;
         using (var reader = service.Read())
         {
             gone = AssertionEngine.Find(reader, posted.Id, out known);
+            var mayBeOld = !created || posted.Assertion.SetAtMicros is not null;
+            isReplaced = mayBeOld && known is not null && KeyRead.IsReplaced(reader, known);
         }
 
         if (gone is not null)
@@ -174,6 +177,11 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
         {
             json.WriteString("id", posted.Id.ToString());
             json.WriteBoolean("created", created);
+            if (isReplaced)
+            {
+                json.WriteBoolean("replaced", true);
+            }
+
             WriteStored(json, write.Copies, created ? outcome.At : known!.Ingested, known!.IsRetracted);
         });
     }

@@ -18,6 +18,10 @@ internal static class ModelJson
         json.WriteNumber("claims", learned.Model.Claims);
         json.WriteNumber("questions", learned.Model.Questions);
         json.WriteNumber("agents", learned.Model.Agents.Count);
+        if (learned.Model.Normalizes)
+        {
+            json.WriteBoolean("normalize", true);
+        }
     }
 
     /// <summary>All agents, the most reliable first.</summary>

@@ -20,6 +20,12 @@ internal sealed class ReliabilityFit
 
     public int Count => _rows.Count;
 
+    /// <inheritdoc cref="ReliabilityModel.Normalizes"/>
+    public bool Normalizes { get; init; }
+
+    /// <summary>False while the cluster's feature level has no <see cref="ReliabilityModel.Rules"/>.</summary>
+    public bool LearnsRules { get; init; } = true;
+
     public static ReliabilityModel Of(IEnumerable<ClaimState> claims)
     {
         var fit = new ReliabilityFit();
@@ -48,11 +54,12 @@ internal sealed class ReliabilityFit
             _agents.Add(assertion.Agent, agent = _agents.Count);
         }
 
+        var value = Normalizes ? NormalForm.Of(assertion.Object) : assertion.Object.Canonical;
         _rows.Add(new Observation
         {
             Predicate = ValueTable.Fingerprint(assertion.Predicate.Span),
             Subject = ValueTable.Fingerprint(assertion.Subject.Span),
-            Value = ValueTable.Fingerprint(assertion.Object.Canonical.Span),
+            Value = ValueTable.Fingerprint(value.Span),
             Number = assertion.Object.Kind switch
             {
                 ObjectKind.Number => assertion.Object.AsNumber,
@@ -74,7 +81,7 @@ internal sealed class ReliabilityFit
             var rows = LatestOfEachAgent();
             cancel.ThrowIfCancellationRequested();
             var agents = KeepBusiestAgents(rows);
-            var questions = new Questions(rows, agents.Length);
+            var questions = new Questions(rows, agents.Length, LearnsRules);
             var numbers = new NumberFit(agents.Length);
             numbers.Run(rows, questions.OfNumbers, cancel);
             var labels = new LabelFit(questions, numbers.Hits);
@@ -85,7 +92,11 @@ internal sealed class ReliabilityFit
                 AccuracyPpm(labels.Accuracy[^1]),
                 [.. agents.Select((agent, i) => new AgentReliability(
                     agent.Key, agent.Claims, AccuracyPpm(labels.Accuracy[i]), (uint)(numbers.Precision[i] * Ppm.One)))],
-                [.. questions.Tables.Select(table => table.ToTable()).OrderBy(table => table.Predicate)]);
+                [.. questions.Tables.Select(table => table.ToTable()).OrderBy(table => table.Predicate)])
+            {
+                Normalizes = Normalizes,
+                Rules = questions.Rules,
+            };
         }
         finally
         {

@@ -22,6 +22,11 @@ internal static class CandidateFilter
         }
 
         var known = Known(claims, options.AsOfMs);
+        if (!options.History)
+        {
+            Updates.RemoveReplaced(known);
+        }
+
         var candidates = new List<LensClaim>(known.Count);
         var excluded = new List<(ClaimState State, ExclusionReason Reason)>();
         var heard = options.Lens == LensKind.Reliability ? new SortedSet<AgentKey>() : null;
@@ -45,7 +50,11 @@ internal static class CandidateFilter
             var confidence = options.Decay
                 ? Decay.Of(assertion.ConfidencePpm, assertion.EffectiveClass, now!.Value - state.Ingested.PhysicalMs)
                 : assertion.ConfidencePpm;
-            candidates.Add(new LensClaim(state, confidence) { TrustPpm = options.CandidateTrust.In(assertion.Agent) });
+            candidates.Add(new LensClaim(state, confidence)
+            {
+                TrustPpm = options.CandidateTrust.In(assertion.Agent),
+                Compared = options.ComparesNormalForms ? NormalForm.Of(assertion.Object) : assertion.Object.Canonical,
+            });
         }
 
         if (options.Lens is LensKind.Mean or LensKind.Median
@@ -58,6 +67,11 @@ internal static class CandidateFilter
 
         return (candidates, [.. excluded.Select(one => new Exclusion(one.State.Id, one.Reason))]);
     }
+
+    /// <summary>Whether a claim is a candidate with full trust, so that the recency lens prefers no earlier
+    /// one.</summary>
+    public static bool CountsFully(ClaimState claim, LensOptions options) =>
+        Excludes(claim, options) is null && options.CandidateTrust.In(claim.Assertion.Agent) == Ppm.One;
 
     private static bool IsNoNumber(LensClaim claim) => !Averages.IsNumber(claim.Object);
 

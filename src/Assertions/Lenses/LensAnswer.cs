@@ -42,6 +42,10 @@ public sealed record LensAnswer
     /// <summary>The mean or median, where a lens averages numbers. No claim needs to state it.</summary>
     public double? Estimate { get; init; }
 
+    /// <summary>Only the latest of too many claims were read. The winner is right, but the number of candidates and the
+    /// conflict are unknown.</summary>
+    public bool IsLatestOnly { get; init; }
+
     /// <summary>With explain, for reliability, mean and median: how much each candidate counted.</summary>
     internal IReadOnlyList<ClaimWeight> Weights { get; init; } = [];
 

@@ -28,9 +28,7 @@ public static class LensAnswerJson
             json.WriteNumber("estimate", estimate);
         }
 
-        json.WriteNumber("candidates", answer.Candidates);
-        json.WriteNumber("confidence", Ppm.ToDecimal(answer.ConfidencePpm));
-        json.WriteNumber("conflict", Ppm.ToDecimal(answer.ConflictPpm));
+        WriteMeasures(json, answer);
         if (answer.Verdict is { } verdict)
         {
             json.WriteString("verdict", Verdicts[(int)verdict]);
@@ -93,6 +91,20 @@ public static class LensAnswerJson
         json.WriteEndArray();
     }
 
+    private static void WriteMeasures(Utf8JsonWriter json, LensAnswer answer)
+    {
+        if (answer.IsLatestOnly)
+        {
+            json.WriteBoolean("latestOnly", true);
+            json.WriteNumber("confidence", Ppm.ToDecimal(answer.ConfidencePpm));
+            return;
+        }
+
+        json.WriteNumber("candidates", answer.Candidates);
+        json.WriteNumber("confidence", Ppm.ToDecimal(answer.ConfidencePpm));
+        json.WriteNumber("conflict", Ppm.ToDecimal(answer.ConflictPpm));
+    }
+
     /// <summary>The question as it was understood, without what is at its default.</summary>
     private static void WriteOptions(Utf8JsonWriter json, LensOptions options)
     {
@@ -116,10 +128,20 @@ public static class LensAnswerJson
         }
 
         WriteTime(json, "decayedTo", options.Decay ? options.AsOfMs ?? options.NowMs : null);
+        WriteSwitch(json, "normalize", options.ComparesNormalForms);
+        WriteSwitch(json, "history", options.History);
         if (options.Trust.Count > 0)
         {
             // Not for whom and how much: that may be a thousand agents, in each of a thousand answers.
             json.WriteNumber("trustGivenFor", options.Trust.Count);
+        }
+    }
+
+    private static void WriteSwitch(Utf8JsonWriter json, string name, bool isOn)
+    {
+        if (isOn)
+        {
+            json.WriteBoolean(name, true);
         }
     }
 

@@ -16,6 +16,9 @@ public sealed record LensClaim(ClaimState State, uint ConfidencePpm)
 
     internal AgentKey Agent => State.Assertion.Agent;
 
+    /// <summary>Claims state the same value if these bytes are equal.</summary>
+    internal ReadOnlyMemory<byte> Compared { get; init; } = State.Assertion.Object.Canonical;
+
     /// <summary>The <see cref="LensOptions.CandidateTrust"/> in the claim's agent.</summary>
     internal uint TrustPpm { get; init; } = Ppm.One;
 

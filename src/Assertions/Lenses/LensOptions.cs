@@ -29,6 +29,13 @@ public sealed record LensOptions
     /// <summary>The answer tells which rules decided, on which ids, and what was left out and why.</summary>
     public bool Explain { get; init; }
 
+    /// <summary>Texts are equal if they differ only in Unicode form, case or white space, and numbers if only in
+    /// type.</summary>
+    public bool Normalize { get; init; }
+
+    /// <summary>Claims that their authors have replaced count too.</summary>
+    public bool History { get; init; }
+
     /// <summary>Weighs agents in every lens. Except in authority and layered, 0 excludes an agent's claims.</summary>
     public AgentTrust Trust { get; init; } = AgentTrust.Full;
 
@@ -38,6 +45,8 @@ public sealed record LensOptions
 
     /// <summary>Needed by <see cref="LensKind.Reliability"/>, and ignored by the other lenses.</summary>
     internal LearnedModel? Model { get; init; }
+
+    internal bool ComparesNormalForms => Normalize || (Lens == LensKind.Reliability && Model?.Model.Normalizes == true);
 
     internal bool LacksModel => Lens == LensKind.Reliability && Model is null;
 }

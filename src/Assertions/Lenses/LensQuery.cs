@@ -13,7 +13,8 @@ public sealed class LensQuery
 
     private const int MaxShown = 64;
 
-    private static readonly string[] Known = ["lens", "asOf", "validAt", "minTier", "lifecycle", "decay", "trust", "explain"];
+    private static readonly string[] Known =
+        ["lens", "asOf", "validAt", "minTier", "lifecycle", "decay", "trust", "explain", "normalize", "history"];
 
     private int _given;
 
@@ -99,12 +100,20 @@ public sealed class LensQuery
             default:
                 var isOn = Model.Names.IndexOf(utf8, Switches);
                 invalid = isOn >= 0 ? null : Unknown(name, value, Switches);
-                Options = name == "decay" ? Options with { Decay = isOn % 2 == 0 } : Options with { Explain = isOn % 2 == 0 };
+                Options = Switched(name, isOn % 2 == 0);
                 break;
         }
 
         return invalid;
     }
+
+    private LensOptions Switched(string name, bool isOn) => name switch
+    {
+        "decay" => Options with { Decay = isOn },
+        "normalize" => Options with { Normalize = isOn },
+        "history" => Options with { History = isOn },
+        _ => Options with { Explain = isOn },
+    };
 
     private static Invalid? Tier(string name, string value, ReadOnlySpan<byte> utf8, out SourceClass tier)
     {

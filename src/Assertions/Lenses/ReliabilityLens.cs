@@ -25,28 +25,20 @@ internal static class ReliabilityLens
     {
         var model = answer.Options.Model!.Model;
         return AreNumbers(candidates, model)
-            ? OfNumbers(answer, candidates, model)
+            ? ReliableNumber.Of(answer, candidates, model)
             : OfValues(answer, candidates, groups, model);
     }
 
-    private static LensAnswer OfNumbers(LensAnswer answer, IReadOnlyList<LensClaim> candidates, ReliabilityModel model)
-    {
-        var weight = ValueGroups.WeightOf(candidates);
-        var weighed = candidates.Select(claim =>
-        {
-            var agent = model.Find(claim.Agent, out _);
-            return (Claim: claim, Weight: weight(claim) * agent.PrecisionPpm, agent.AccuracyPpm);
-        }).ToArray();
-        var averages = new Averages(weighed.Select(one => (one.Claim, one.Weight)));
-        var winner = averages.Median().Claim;
-        return answer with
-        {
-            Winner = winner,
-            Estimate = averages.Mean().Value,
-            Decisions = [new Decision(DecisionAbout.Claim, DecisionRule.Median, [winner.Id])],
-            Weights = [.. weighed.Select(one => new ClaimWeight(one.Claim, one.Weight / Ppm.One, one.AccuracyPpm))],
-        };
-    }
+    /// <summary>The evidence of a claim in an open set of values, in units of 1 /
+    /// <see cref="ValueTable.Bit"/>.</summary>
+    public static long EvidenceOf(uint accuracyPpm) =>
+        Log(accuracyPpm) - Log(Ppm.One - accuracyPpm) + Log(ReliabilityModel.WrongValues);
+
+    /// <summary>A value's index in a table; negative if it has none of the value's spellings.</summary>
+    private static int PlaceOf(ValueGroup group, ValueTable table, ReliabilityModel model) => group.Claims
+        .Select(claim => ValueTable.Fingerprint(model.Normalizes ? claim.Compared.Span : claim.Object.Canonical.Span))
+        .Select(fingerprint => Array.BinarySearch(table.Values, fingerprint))
+        .FirstOrDefault(place => place >= 0, -1);
 
     private static LensAnswer OfValues(
         LensAnswer answer,
@@ -65,9 +57,7 @@ internal static class ReliabilityLens
         var weights = new List<ClaimWeight>(candidates.Count);
         foreach (var (i, group) in groups.Index())
         {
-            var place = table is null
-                ? -1
-                : Array.BinarySearch(table.Values, ValueTable.Fingerprint(group.Object.Canonical.Span));
+            var place = table is null ? -1 : PlaceOf(group, table, model);
             if (place < 0)
             {
                 place = scores.Count;

@@ -8,8 +8,8 @@ namespace Trefoil.Assertions.Lenses;
 /// <param name="WeightPpm">Sum of the claims' confidences, each times the trust in its agent.</param>
 public sealed record ValueGroup(IReadOnlyList<LensClaim> Claims, int Agents, long WeightPpm)
 {
-    /// <summary>The value.</summary>
-    public ClaimObject Object => Claims[0].Object;
+    /// <summary>The value, as <see cref="Speaker"/> spells it.</summary>
+    public ClaimObject Object => Speaker.Object;
 
     /// <summary>Part of all weight, rounded half up, in parts per million; of the number of claims if no claim has any confidence.</summary>
     public uint SharePpm { get; init; }

@@ -40,7 +40,7 @@ internal static class ValueGroups
     public static Func<LensClaim, long> WeightOf(IReadOnlyList<LensClaim> claims) =>
         claims.Any(claim => claim.WeightPpm > 0) ? claim => claim.WeightPpm : claim => claim.TrustPpm;
 
-    private static int Compare(LensClaim a, LensClaim b) => a.Object.Canonical.Span.SequenceCompareTo(b.Object.Canonical.Span);
+    private static int Compare(LensClaim a, LensClaim b) => a.Compared.Span.SequenceCompareTo(b.Compared.Span);
 
     private static ValueGroup Group(LensClaim[] claims, AgentTrust trust)
     {

@@ -57,6 +57,10 @@ public sealed record Assertion
     /// <summary>Makes an otherwise equal claim another one; empty if not stated.</summary>
     public Utf8Text Nonce { get; init; }
 
+    /// <summary>The author's time in microseconds since 1970. If given, the claim is an update: it replaces the same
+    /// author's earlier claims about this subject and predicate.</summary>
+    public long? SetAtMicros { get; init; }
+
     /// <summary>The stated class, else the one of the subject's scheme, else Expert.</summary>
     public SourceClass EffectiveClass => StatedClass ?? SourceClasses.Of(Subject);
 

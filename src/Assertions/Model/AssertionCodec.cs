@@ -8,11 +8,13 @@ namespace Trefoil.Assertions.Model;
 /// Version 1: the byte 1, then fourteen fields in the order of <see cref="WriteChecked"/>, each a length (LEB128, shortest form) and
 /// that many bytes. A field of length 0 was not stated. Integers are little-endian; parents are 33 bytes each (id, kind)
 /// sorted by id. What does not encode back to the same bytes is refused, so an id has exactly one body.
-/// Another version would be another first byte and another tag; version 1 stays readable.
+/// An update has the first byte 2 and a fifteenth field. It fits into the slack of <see cref="MaxBytes"/>.
 /// </remarks>
 public static class AssertionCodec
 {
     public const byte Version = 1;
+
+    internal const byte UpdateVersion = 2;
 
     /// <summary>Hashed before the body, so that no other hash of this system can be taken for an id.</summary>
     public static ReadOnlySpan<byte> DomainTag => "trefoil.assertion.v1\0"u8;
@@ -46,7 +48,7 @@ public static class AssertionCodec
     /// <summary>Appends the canonical body of an assertion that is known to fulfil the rules.</summary>
     internal static void WriteChecked(ByteWriter writer, Assertion assertion)
     {
-        writer.Byte(Version);
+        writer.Byte(assertion.SetAtMicros is null ? Version : UpdateVersion);
         writer.Bytes(assertion.Subject.Span);
         writer.Bytes(assertion.Predicate.Span);
         writer.Bytes(assertion.Object.Canonical.Span);
@@ -69,7 +71,14 @@ public static class AssertionCodec
 
         Optional(writer, (byte?)assertion.StatedLifecycle);
         writer.Bytes(assertion.Nonce.Span);
+        if (assertion.SetAtMicros is not null)
+        {
+            Optional(writer, assertion.SetAtMicros);
+        }
     }
+
+    /// <summary>Whether a body has <see cref="Assertion.SetAtMicros"/>.</summary>
+    internal static bool IsUpdate(ReadOnlySpan<byte> canonical) => canonical is [UpdateVersion, ..];
 
     /// <summary>BLAKE3-256 of the tag and the body. It does not look into the body.</summary>
     public static AssertionId IdOf(ReadOnlySpan<byte> canonical)
@@ -106,9 +115,9 @@ public static class AssertionCodec
             return Malformed("", $"a body has 1 to {MaxBytes} bytes");
         }
 
-        if (bytes[0] != Version)
+        if (bytes[0] is not (Version or UpdateVersion))
         {
-            return new Invalid(InvalidCodes.EncodingVersion, "", $"the body is of version {bytes[0]}; this server knows version {Version}");
+            return new Invalid(InvalidCodes.EncodingVersion, "", $"the body is of version {bytes[0]}; this server knows versions 1 and 2");
         }
 
         var reader = new FieldReader(canonical[1..]);
@@ -132,6 +141,7 @@ public static class AssertionCodec
             Parents = reader.Parents("/parents"),
             StatedLifecycle = (Lifecycle?)reader.OptionalByte("/lifecycle"),
             Nonce = reader.Text("/nonce"),
+            SetAtMicros = IsUpdate(bytes) ? reader.Int64("/setAt") : null,
         };
         var invalid = reader.End() ?? AssertionRules.Check(decoded);
         assertion = invalid is null ? decoded : null;

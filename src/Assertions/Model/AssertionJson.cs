@@ -45,6 +45,7 @@ public static partial class AssertionJson
         }
 
         WriteText(json, "nonce", assertion.Nonce);
+        WriteTime(json, "setAt", assertion.SetAtMicros);
     }
 
     /// <summary>Writes an assertion as a JSON object that <c>TryRead</c> reads back to the same id.</summary>

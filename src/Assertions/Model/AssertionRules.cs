@@ -19,6 +19,7 @@ public static class AssertionRules
             ?? Time(assertion.ValidFromMs, "/validFrom")
             ?? Time(assertion.ValidToMs, "/validTo")
             ?? Validity(assertion)
+            ?? SetAt(assertion.SetAtMicros)
             ?? Parents(assertion.Parents)
             ?? Range(assertion.StatedLifecycle is { } state && (int)state >= Lifecycles.Count, "/lifecycle", "lifecycle state")
             ?? OptionalName(assertion.Nonce.Span, "/nonce", Assertion.MaxNonceBytes);
@@ -52,6 +53,10 @@ public static class AssertionRules
         ms is < -Assertion.MaxTimeMs or > Assertion.MaxTimeMs
             ? new Invalid(InvalidCodes.TimeOutOfRange, field, $"{ms} ms since 1970 is more than a hundred million days away")
             : null;
+
+    private static Invalid? SetAt(long? micros) => micros is < 0 or >= 1L << 53
+        ? new Invalid(InvalidCodes.TimeOutOfRange, "/setAt", $"setAt is in microseconds since 1970, and cannot be {micros}")
+        : null;
 
     private static Invalid? Validity(Assertion assertion) =>
         assertion.ValidFromMs >= assertion.ValidToMs

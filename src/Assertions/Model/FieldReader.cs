@@ -59,6 +59,9 @@ internal struct FieldReader(ReadOnlyMemory<byte> rest)
     public uint UInt32(string field) =>
         Exactly(4, field).Span is { IsEmpty: false } bytes ? BinaryPrimitives.ReadUInt32LittleEndian(bytes) : 0;
 
+    public long Int64(string field) =>
+        Exactly(8, field).Span is { IsEmpty: false } bytes ? BinaryPrimitives.ReadInt64LittleEndian(bytes) : 0;
+
     public byte? OptionalByte(string field) => Optional(1, field).Span is [var value] ? value : null;
 
     public long? OptionalInt64(string field) =>

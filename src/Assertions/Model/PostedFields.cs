@@ -22,12 +22,13 @@ internal struct PostedFields
     private ParentLink[]? _parents;
     private Lifecycle? _lifecycle;
     private Utf8Text _nonce;
+    private long? _setAt;
 
     /// <summary>In the order of the cases of ReadField.</summary>
     private static readonly FieldTable Known = new(
         4,
         "subject", "predicate", "object", "confidence", "sourceClass", "sourceHash", "sourceUri", "agent", "assertedAt",
-        "validFrom", "validTo", "parents", "lifecycle", "nonce", "id", "signature");
+        "validFrom", "validTo", "parents", "lifecycle", "nonce", "setAt", "id", "signature");
 
     private static readonly FieldTable Link = new(2, "id", "kind");
 
@@ -72,6 +73,7 @@ internal struct PostedFields
         Parents = _parents ?? [],
         StatedLifecycle = _lifecycle,
         Nonce = _nonce,
+        SetAtMicros = _setAt,
     };
 
     private Invalid? ReadField(ref JsonFields fields, int index, string field) => index switch
@@ -90,7 +92,8 @@ internal struct PostedFields
         11 => Parents(ref fields, field),
         12 => State(ref fields, field),
         13 => NotEmpty(ref fields, field, out _nonce),
-        14 => Claimed(ref fields, field),
+        14 => Time(ref fields, field, out _setAt),
+        15 => Claimed(ref fields, field),
         _ => fields.Hex(field, Ed25519.SignatureSize, Ed25519.SignatureSize, out Signature),
     };
 

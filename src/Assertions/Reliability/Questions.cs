@@ -16,7 +16,8 @@ internal sealed class Questions
 
     /// <param name="rows">Sorted by question. Within an open question they are sorted by value afterwards.</param>
     /// <param name="agents">The number of agents in the model.</param>
-    public Questions(Span<Observation> rows, int agents)
+    /// <param name="learnsRules">Whether the model may have <see cref="Rules"/>.</param>
+    public Questions(Span<Observation> rows, int agents, bool learnsRules)
     {
         var predicates = Runs(rows, .., (a, b) => a.Predicate == b.Predicate);
         foreach (var predicate in predicates.OrderByDescending(run => run.End.Value - run.Start.Value))
@@ -31,10 +32,7 @@ internal sealed class Questions
                 continue;
             }
 
-            foreach (var question in questions)
-            {
-                Add(rows[question], question);
-            }
+            Add(rows, questions, learnsRules && Rules.Count < ReliabilityModel.MaxTables);
         }
 
         var room = ReliabilityModel.MaxMatrixBytes;
@@ -52,24 +50,66 @@ internal sealed class Questions
 
     public List<TableFit> Tables { get; } = [];
 
+    public List<NumberRule> Rules { get; } = [];
+
     public List<Range> OfNumbers { get; } = [];
 
     public List<Range> Open { get; } = [];
 
-    private void Add(Span<Observation> claims, Range question)
+    private static bool AreMostlyNumbers(ReadOnlySpan<Observation> claims)
     {
         var numbers = 0;
-        foreach (ref var claim in claims)
+        foreach (ref readonly var claim in claims)
         {
             numbers += double.IsNaN(claim.Number) ? 0 : 1;
         }
 
-        if (2 * numbers > claims.Length)
+        return 2 * numbers > claims.Length;
+    }
+
+    /// <summary>Adds the questions of a predicate without a table.</summary>
+    private void Add(Span<Observation> rows, List<Range> questions, bool learnsRule)
+    {
+        List<Range> numeric = [];
+        foreach (var question in questions)
         {
-            OfNumbers.Add(question);
-            return;
+            if (AreMostlyNumbers(rows[question]))
+            {
+                numeric.Add(question);
+                continue;
+            }
+
+            AddOpen(rows[question], question);
         }
 
+        var rule = learnsRule ? NumberRule.Learn(rows, numeric) : null;
+        Rules.AddRange(rule is { } learned ? [learned] : []);
+        foreach (var question in numeric)
+        {
+            if (rule is { IsFact: true })
+            {
+                AddFact(rows[question], question);
+                continue;
+            }
+
+            Outliers.Clamp(rows[question], rule?.Scale ?? 0);
+            OfNumbers.Add(question);
+        }
+    }
+
+    /// <summary>A fact is right or wrong, as a text is. The type of its number does not matter.</summary>
+    private void AddFact(Span<Observation> claims, Range question)
+    {
+        foreach (ref var claim in claims)
+        {
+            claim.Value = double.IsNaN(claim.Number) ? claim.Value : BitConverter.DoubleToUInt64Bits(claim.Number);
+        }
+
+        AddOpen(claims, question);
+    }
+
+    private void AddOpen(Span<Observation> claims, Range question)
+    {
         claims.Sort((a, b) => (a.Value, a.Agent).CompareTo((b.Value, b.Agent)));
         Open.Add(question);
     }

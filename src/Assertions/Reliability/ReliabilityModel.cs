@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Reliability;
 
-/// <summary>How far each agent can be believed. Immutable, and made of integers, so all nodes resolve alike.</summary>
+/// <summary>How far each agent can be believed. Immutable, and copied as bytes, so all nodes resolve alike.</summary>
 internal sealed class ReliabilityModel
 {
     /// <summary>No encoded model is larger.</summary>
@@ -27,6 +27,10 @@ internal sealed class ReliabilityModel
     public const int WrongValues = 10;
 
     private const byte Format = 1;
+
+    /// <summary>Appends <see cref="Normalizes"/> and <see cref="Rules"/>. Only a model that has either uses
+    /// it.</summary>
+    private const byte ExtendedFormat = 2;
 
     private readonly AgentReliability[] _agents;
     private readonly AgentKey[] _keys;
@@ -54,6 +58,20 @@ internal sealed class ReliabilityModel
     /// <summary>Ordered by key.</summary>
     public IReadOnlyList<AgentReliability> Agents => _agents;
 
+    /// <summary>It was learned from the <see cref="NormalForm"/> of values, so its lens compares those.</summary>
+    public bool Normalizes { get; init; }
+
+    /// <summary>For at most <see cref="MaxTables"/> predicates.</summary>
+    public IReadOnlyList<NumberRule> Rules { get; init; } = [];
+
+    public static bool IsExtended(ReadOnlySpan<byte> encoded) => encoded is [ExtendedFormat, ..];
+
+    public NumberRule? RuleOf(Utf8Text predicate)
+    {
+        var fingerprint = ValueTable.Fingerprint(predicate.Span);
+        return Rules.Where(rule => rule.Predicate == fingerprint).Select(rule => (NumberRule?)rule).FirstOrDefault();
+    }
+
     /// <summary>An agent and its index, which is negative if the agent is unknown.</summary>
     public AgentReliability Find(AgentKey agent, out int index)
     {
@@ -67,7 +85,7 @@ internal sealed class ReliabilityModel
     public byte[] Encode()
     {
         var writer = new ByteWriter();
-        writer.Byte(Format);
+        writer.Byte(Normalizes || Rules.Count > 0 ? ExtendedFormat : Format);
         writer.UInt32((uint)Claims);
         writer.UInt32((uint)Questions);
         writer.UInt32(UnknownAccuracyPpm);
@@ -82,6 +100,17 @@ internal sealed class ReliabilityModel
 
         writer.Varint((ulong)_tables.Length);
         Array.ForEach(_tables, table => table.Write(writer));
+        if (IsExtended(writer.Written))
+        {
+            writer.Bool(Normalizes);
+            writer.Varint((ulong)Rules.Count);
+            foreach (var rule in Rules)
+            {
+                writer.UInt64(rule.Predicate);
+                writer.UInt64(BitConverter.DoubleToUInt64Bits(rule.Scale));
+            }
+        }
+
         return writer.ToArray();
     }
 
@@ -90,7 +119,7 @@ internal sealed class ReliabilityModel
     {
         model = null;
         var reader = new ByteReader(bytes);
-        if (bytes.Length > MaxBytes || reader.Byte() != Format)
+        if (bytes.Length > MaxBytes || reader.Byte() is not (Format or ExtendedFormat))
         {
             return false;
         }
@@ -108,14 +137,25 @@ internal sealed class ReliabilityModel
             tables.Add(ValueTable.Read(ref reader, agents.Count));
         }
 
-        var read = new ReliabilityModel(claims, questions, unknown, [.. agents], [.. tables]);
+        var normalizes = IsExtended(bytes) && reader.Bool();
+        var rules = new NumberRule[IsExtended(bytes) ? reader.Count(MaxTables) : 0];
+        foreach (ref var rule in rules.AsSpan())
+        {
+            rule = new(reader.UInt64(), BitConverter.UInt64BitsToDouble(reader.UInt64()));
+        }
+
+        var read = new ReliabilityModel(claims, questions, unknown, [.. agents], [.. tables])
+        {
+            Normalizes = normalizes,
+            Rules = rules,
+        };
         model = reader.Ended && read.IsValid ? read : null;
         return model is not null;
     }
 
     private bool IsValid =>
         Claims >= 0 && Questions >= 0 && UnknownAccuracyPpm is > 0 and < Ppm.One
-        && ValueTable.Ascends(_keys) && ValueTable.Ascends(_predicates)
+        && ValueTable.Ascends(_keys) && ValueTable.Ascends(_predicates) && Rules.All(rule => rule.Scale >= 0)
         && _agents.All(agent => agent is
         {
             Claims: >= 0, AccuracyPpm: > 0 and < Ppm.One, PrecisionPpm: > 0 and <= AgentReliability.MaxPrecisionPpm,

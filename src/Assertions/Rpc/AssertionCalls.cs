@@ -206,9 +206,9 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
     }
 
     /// <summary>Gossip carries no signature, so it cannot name an agent where one is required.</summary>
-    private Invalid? CheckAuthor(ReadOnlyMemory<byte> body) => service.Signatures.IsRequired
-        ? AssertionCodec.TryDecode(body, out var claim) ?? service.Signatures.CheckUnsigned(claim!.Agent)
-        : null;
+    private Invalid? CheckAuthor(ReadOnlyMemory<byte> body) =>
+        AssertionCodec.TryDecode(body, out var claim)
+            ?? service.Signatures.CheckUnsigned(claim!.Agent) ?? service.CheckUpdate(claim!);
 
     private bool Contains(AssertionId id)
     {

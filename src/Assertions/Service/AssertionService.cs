@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Reliability;
 using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
@@ -56,6 +57,9 @@ public sealed class AssertionService : IDisposable
         $"models need feature level {FeatureLevel.Models}: run 'trefoil cluster upgrade'");
 
     internal ContestedIndexer Indexer { get; }
+
+    /// <summary>Null unless a node hosts this service.</summary>
+    internal IClaimPurger? Purger { get; set; }
 
     /// <summary>Why the cluster cannot list contested subjects; null if it can.</summary>
     internal Invalid? IndexProblem => Level() >= FeatureLevel.ContestedIndex ? null : new(
@@ -200,7 +204,24 @@ public sealed class AssertionService : IDisposable
     }
 
     /// <summary>The refusal of a record that a store of this cluster must not hold yet.</summary>
-    internal Invalid? CheckLevel(Record record) => record is Record.Learned ? ModelProblem : null;
+    internal Invalid? CheckLevel(Record record) => record switch
+    {
+        Record.Claim claim when AssertionCodec.IsUpdate(claim.Body.Span) => ChangeProblem("set"),
+        Record.Learned model when ReliabilityModel.IsExtended(model.Body.Span) => ChangeProblem("this model"),
+        Record.Learned => ModelProblem,
+        _ => null,
+    };
+
+    /// <summary>Why a feature of <see cref="FeatureLevel.ChangingClaims"/> cannot be used; null if it can.</summary>
+    internal Invalid? ChangeProblem(string feature) => Level() >= FeatureLevel.ChangingClaims ? null : new(
+        ProblemCodes.FeatureLevel, "",
+        $"{feature} needs feature level {FeatureLevel.ChangingClaims}: run 'trefoil cluster upgrade'");
+
+    /// <summary>The refusal of a client's claim; null if it may be stored.</summary>
+    internal Invalid? Check(PostedAssertion posted) => Signatures.Check(posted) ?? CheckUpdate(posted.Assertion);
+
+    internal Invalid? CheckUpdate(Assertion claim) =>
+        claim.SetAtMicros is null ? null : ChangeProblem("set") ?? SignaturePolicy.CheckUpdate(claim, NowMs);
 
     private HybridTime Next() => _last = _clock();
 

@@ -96,6 +96,9 @@ public sealed class AssertionPump : IDisposable
         return fits ? _writer.PostAsync(new Post(records, bytes), Full, Closed) : Task.FromResult(Full);
     }
 
+    /// <inheritdoc cref="AssertionStore.EmptyLog"/>
+    internal Task<PostResult> EmptyLogAsync() => _writer.PostAsync(new Post([], 0) { EmptiesLog = true }, Full, Closed);
+
     /// <summary>Takes no more posts, commits those that wait, ends the thread.</summary>
     public void Dispose() => _writer.Dispose();
 
@@ -113,6 +116,11 @@ public sealed class AssertionPump : IDisposable
         }
 
         _store.Commit();
+        if (group.Exists(post => post.EmptiesLog))
+        {
+            _store.EmptyLog();
+        }
+
         if (hasRedacted)
         {
             Redacted?.Invoke();
@@ -137,6 +145,8 @@ public sealed class AssertionPump : IDisposable
         : PendingWrite<PostResult>(new WriteSize(bytes, records.Count))
     {
         public IReadOnlyList<Record> Records { get; } = records;
+
+        public bool EmptiesLog { get; init; }
 
         public RecordOutcome[] Outcomes { get; } = new RecordOutcome[records.Count];
     }

@@ -1,7 +1,5 @@
 using Trefoil.Assertions.Model;
-using Trefoil.Assertions.Records;
 using Trefoil.Primitives;
-using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Store;
 
@@ -76,6 +74,27 @@ public sealed partial class AssertionReader
         return ids;
     }
 
+    /// <summary>The ids of all claims of a selection's subjects, replaced ones too. Each says if it is its
+    /// subject's first.</summary>
+    internal IEnumerable<(AssertionId Id, bool IsFirst)> IdsUnder(KeySelection selection)
+    {
+        (bool IsWanted, (byte[] From, byte[] To) Keys)[] parts =
+            [(selection.IncludesSelf, Own(selection.Path.Span, default)), (selection.IncludesBelow, Below(selection.Path.Span))];
+        foreach (var (_, (from, to)) in parts.Where(part => part.IsWanted))
+        {
+            using var cursor = _snapshot.Scan(from, to);
+            for (byte[] start = []; cursor.MoveNext();)
+            {
+                var isFirst = start.Length == 0 || !cursor.Key.StartsWith(start);
+                start = isFirst ? cursor.Key[..(cursor.Key.IndexOf((byte)0) + 1)].ToArray() : start;
+                if (Covers(start.AsSpan(1..^1)))
+                {
+                    yield return (AssertionId.Read(cursor.Key[^AssertionId.Size..]), isFirst);
+                }
+            }
+        }
+    }
+
     /// <summary>Where the claims of a path begin and end in the index; without a predicate, those of all.</summary>
     private (byte[] From, byte[] To) Own(ReadOnlySpan<byte> path, ReadOnlySpan<byte> predicate) => predicate.IsEmpty
         ? (StoreKeys.PathStart(_key, path, 0).ToArray(), StoreKeys.PathStart(_end, path, 1).ToArray())
@@ -125,7 +144,8 @@ public sealed partial class AssertionReader
             visit.StandAt(names, subject.Length);
             if (isWanted)
             {
-                stands = Take(cursor, visit);
+                var read = new KeyRead(this, visit.Key, visit.Limits, ended);
+                visit.Take(read.Read(cursor, _crowded, out stands), read.Bytes);
                 continue;
             }
 
@@ -133,33 +153,6 @@ public sealed partial class AssertionReader
             cursor.Seek(order < 0 ? StoreKeys.SubjectStart(_key, subject, visit.Predicate.Span, 0) : StoreKeys.PathStart(_key, subject, 1));
             stands = cursor.MoveNext();
         }
-    }
-
-    /// <summary>Takes the claims of the key that the cursor stands at, and leaves it at the next key; false if there is none.</summary>
-    private bool Take(OrderedCursor cursor, KeyVisit visit)
-    {
-        var (claims, bytes, key) = (new List<ClaimState>(), 0L, visit.Key);
-        var (stands, complete) = (true, true);
-        while (stands && cursor.Key[1..^StoreKeys.SubjectTail].SequenceEqual(visit.Names))
-        {
-            if (claims.Count >= visit.Limits.Claims || bytes >= visit.Limits.Bytes)
-            {
-                cursor.Seek(StoreKeys.SubjectStart(_key, key.Subject.Span, key.Predicate.Span, 1));
-                (stands, complete) = (cursor.MoveNext(), false);
-                break;
-            }
-
-            if (State(cursor) is { } state)
-            {
-                claims.Add(state);
-                bytes += PageLimits.SizeOf(state);
-            }
-
-            stands = cursor.MoveNext();
-        }
-
-        visit.Take(new KeyCandidates(key, claims, complete), bytes);
-        return stands;
     }
 
     /// <summary>How far a walk has come, and how much of what it may look at is left.</summary>
@@ -176,9 +169,6 @@ public sealed partial class AssertionReader
         public Utf8Text Predicate => predicate;
 
         public PageLimits Limits => limits;
-
-        /// <summary>Subject and predicate that it came to last, with a zero between them.</summary>
-        public ReadOnlySpan<byte> Names => _names.Written;
 
         public ClaimKey Key
         {

@@ -17,10 +17,11 @@ public sealed partial class AssertionReader : IDisposable
     private OrderedCursor? _acts;
 
     private readonly SubjectRule? _only;
+    private readonly CrowdedKeys? _crowded;
 
-    internal AssertionReader(IOrderedStore store, SubjectRule? only = null)
+    internal AssertionReader(IOrderedStore store, SubjectRule? only = null, CrowdedKeys? crowded = null)
     {
-        _only = only;
+        (_only, _crowded) = (only, crowded);
 
         // Before the snapshot: what is committed in between is seen, and given again to whoever asks for what came after.
         Through = store.AppliedLsn;
@@ -100,7 +101,7 @@ public sealed partial class AssertionReader : IDisposable
     }
 
     /// <summary>As <see cref="State(AssertionId)"/>, of the claim that a walk over the index of subjects stands at.</summary>
-    private ClaimState? State(OrderedCursor place)
+    internal ClaimState? State(OrderedCursor place)
     {
         var claim = RecordLookup.ReadClaim(place.Key, place.Value, out var hasActs);
         return ClaimState.Of(Load(claim.Id, new KnownClaim(claim, 0, hasActs)));

@@ -42,6 +42,7 @@ public sealed class AssertionStore : IDisposable
     {
         (_wal, _ordered, _options, _staged, _flushed, _unflushed) = (wal, ordered, options, staged, ordered.FlushedLsn, unflushed);
         Answers = new SyncAnswers(ordered, staged.Ranges);
+        PurgedAtStart = ordered.TryGet([StoreKeys.Purged], _record) ? (long)new ByteReader(_record.Written).UInt64() : 0;
     }
 
     /// <summary>Newest arrival that readers see, which is durable; 0 if there is none.</summary>
@@ -60,6 +61,9 @@ public sealed class AssertionStore : IDisposable
     internal ModelCatalog Models => _staged.Models;
 
     internal ContestedIndex Contested => _staged.Contested;
+
+    /// <summary>The redactions whose content had left the disk when the store was opened.</summary>
+    internal long PurgedAtStart { get; }
 
     /// <summary>Opens the WAL in <paramref name="directory"/>, such as <c>wal/assertions</c>, and replays it into the
     /// sorted store as recovered from disk. On success, the new instance owns both.</summary>
@@ -125,7 +129,7 @@ public sealed class AssertionStore : IDisposable
         {
             _record.Clear();
             _record.Byte(RecordFormat);
-            RecordCodec.Write(_record, record);
+            RecordCodec.Write(_record, _staged.ForLog(record));
             _wal.Append(_record.Written);
             _sinceTrim += _record.Length;
         }
@@ -156,7 +160,7 @@ public sealed class AssertionStore : IDisposable
 
     /// <summary>Opens a single-threaded reader as of the last commit; dispose it. <paramref name="only"/> filters the
     /// subjects in its lists and counts, unless it is null.</summary>
-    public AssertionReader Read(SubjectRule? only = null) => new(_ordered, only);
+    public AssertionReader Read(SubjectRule? only = null) => new(_ordered, only, _staged.Crowded);
 
     /// <summary>Flushes the sorted store and deletes the part of the WAL that it covers. Blocks on the disk.</summary>
     public void Flush()
@@ -165,6 +169,16 @@ public sealed class AssertionStore : IDisposable
         _failed = true;
         _ordered.Flush();
         Trim();
+        _failed = false;
+    }
+
+    /// <summary>Flushes the sorted store and deletes all records of the WAL. Nothing may be staged.</summary>
+    internal void EmptyLog()
+    {
+        Flush();
+        _failed = true;
+        _wal.StartSegment();
+        _wal.DropBefore(_ordered.FlushedLsn + 1);
         _failed = false;
     }
 

@@ -7,6 +7,7 @@ namespace Trefoil.Assertions.Store;
 internal readonly ref struct ClaimFields
 {
     private const int FieldsBetween = 8; // from the predicate to the parents
+    private const int AgentField = 4; // among those
     private const int ParentBytes = AssertionId.Size + 1;
 
     private ClaimFields(ReadOnlySpan<byte> subject, ReadOnlySpan<byte> predicate, ReadOnlySpan<byte> parents)
@@ -19,6 +20,8 @@ internal readonly ref struct ClaimFields
     public ReadOnlySpan<byte> Subject { get; }
 
     public ReadOnlySpan<byte> Predicate { get; }
+
+    public ReadOnlySpan<byte> Agent { get; private init; }
 
     /// <summary>33 bytes each: id and kind.</summary>
     private ReadOnlySpan<byte> Parents { get; }
@@ -37,14 +40,16 @@ internal readonly ref struct ClaimFields
         var subject = reader.Bytes(ConceptPath.MaxBytes);
         var predicate = reader.Bytes(Assertion.MaxPredicateBytes);
         reader.Bytes(ClaimObject.MaxBytes);
+        ReadOnlySpan<byte> agent = [];
         for (var field = 0; field < FieldsBetween; field++)
         {
-            reader.Bytes(Assertion.MaxSourceUriBytes);
+            var bytes = reader.Bytes(Assertion.MaxSourceUriBytes);
+            agent = field == AgentField ? bytes : agent;
         }
 
         var parents = reader.Bytes(Assertion.MaxParents * ParentBytes);
-        fields = new ClaimFields(subject, predicate, parents);
-        return !reader.Failed && version == AssertionCodec.Version;
+        fields = new ClaimFields(subject, predicate, parents) { Agent = agent };
+        return !reader.Failed && version is AssertionCodec.Version or AssertionCodec.UpdateVersion;
     }
 
     /// <summary>Subject and predicate, with a zero between them.</summary>

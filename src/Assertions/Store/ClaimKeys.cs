@@ -35,6 +35,9 @@ public sealed record KeySelection
     /// <summary>What lies below the path.</summary>
     public bool IncludesBelow { get; private init; }
 
+    internal bool Includes(ReadOnlySpan<byte> subject) =>
+        IncludesBelow ? ConceptPath.IsUnder(subject, Path.Span) : subject.SequenceEqual(Path.Span);
+
     /// <summary>Claims of exactly this subject.</summary>
     public static KeySelection Of(ConceptPath subject, Utf8Text predicate = default) =>
         new() { Path = subject.Text, Predicate = predicate, IncludesSelf = true };
@@ -48,7 +51,11 @@ public sealed record KeySelection
 /// <param name="Key">Subject and predicate.</param>
 /// <param name="Claims">At most as many as were asked for.</param>
 /// <param name="IsComplete">False if there are more: what is missing is younger.</param>
-public sealed record KeyCandidates(ClaimKey Key, IReadOnlyList<ClaimState> Claims, bool IsComplete);
+public sealed record KeyCandidates(ClaimKey Key, IReadOnlyList<ClaimState> Claims, bool IsComplete)
+{
+    /// <summary>The key has too many claims, and these are its latest: see <see cref="ClaimScope.Settles"/>.</summary>
+    internal bool IsLatestOnly { get; init; }
+}
 
 /// <summary>Some of the keys of a selection, in order.</summary>
 /// <param name="Keys">Perhaps none although there are more, where keys of other predicates are in the way.</param>

@@ -21,7 +21,7 @@ internal sealed class ContestedIndex(IOrderedStore store)
     /// <summary>If this share of all claims is new, one scan is faster than looking up their keys.</summary>
     private const int ScanShare = 8;
 
-    private static readonly PageLimits WholeKeys = new(StepSize, Lens.MaxClaims);
+    private static readonly PageLimits WholeKeys = new(StepSize, Lens.MaxClaims) { Scope = ClaimScope.Current };
     private static readonly LensOptions Skeptic = new() { Lens = LensKind.Skeptic };
 
     private readonly Lock _writing = new();
@@ -205,7 +205,8 @@ internal sealed class ContestedIndex(IOrderedStore store)
         using var reader = new AssertionReader(store);
         for (var read = 0; read < StepSize && left.TryDequeue(out var key);)
         {
-            var found = reader.Candidates(key.Subject, key.Predicate, Lens.MaxClaims);
+            var page = reader.Keys(KeySelection.Of(key.Subject, key.Predicate), null, WholeKeys);
+            var found = page.Keys is [var only] ? only : new KeyCandidates(key, [], IsComplete: true);
             Update(found);
             read += found.Claims.Count + 10; // a seek costs as much as ten claims
         }

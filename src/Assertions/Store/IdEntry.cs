@@ -1,3 +1,4 @@
+using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Primitives;
 
@@ -9,6 +10,7 @@ internal readonly ref struct IdEntry
 {
     private const byte ActsFlag = 1;
     private const byte ClaimFlag = 2;
+    private const byte UpdateFlag = 4;
 
     private IdEntry(bool hasActs, ulong arrival, HybridTime ingested, ReadOnlySpan<byte> names)
     {
@@ -25,6 +27,8 @@ internal readonly ref struct IdEntry
     /// <summary>When the claim was accepted.</summary>
     public HybridTime Ingested { get; }
 
+    public bool IsUpdate { get; private init; }
+
     /// <summary>Subject and predicate with a zero between them; empty if the claim has no body.</summary>
     public ReadOnlySpan<byte> Names { get; }
 
@@ -34,7 +38,8 @@ internal readonly ref struct IdEntry
     /// <param name="hasActs">There are records of other kinds.</param>
     public static void Write(ByteWriter writer, Record.Claim? claim, ulong arrival, bool hasActs)
     {
-        writer.Byte((byte)((claim is null ? 0 : ClaimFlag) | (hasActs ? ActsFlag : 0)));
+        var isUpdate = claim is not null && AssertionCodec.IsUpdate(claim.Body.Span);
+        writer.Byte((byte)((claim is null ? 0 : ClaimFlag) | (hasActs ? ActsFlag : 0) | (isUpdate ? UpdateFlag : 0)));
         if (claim is not null)
         {
             writer.UInt64(arrival);
@@ -57,7 +62,10 @@ internal readonly ref struct IdEntry
             (arrival, ingested) = (reader.UInt64(), HybridTime.Read(ref reader));
         }
 
-        entry = reader.Failed ? default : new IdEntry((flags & ActsFlag) != 0, arrival, ingested, bytes[^reader.Remaining..]);
+        entry = reader.Failed ? default : new IdEntry((flags & ActsFlag) != 0, arrival, ingested, bytes[^reader.Remaining..])
+        {
+            IsUpdate = (flags & UpdateFlag) != 0,
+        };
         return !reader.Failed;
     }
 }

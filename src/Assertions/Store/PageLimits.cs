@@ -31,6 +31,9 @@ public sealed record PageLimits
     /// <summary>How many keys of other predicates at most are passed over; a page that does may end without a key.</summary>
     public int Passed { get; init; } = DefaultPassed;
 
+    /// <summary>Which claims of a key are read. Null reads its whole history.</summary>
+    internal ClaimScope? Scope { get; init; }
+
     /// <summary>What a claim counts for: the texts of its body, and its votes and signatures, which nodes merge without a limit.</summary>
     internal static int SizeOf(ClaimState claim) =>
         claim.Assertion.Subject.Span.Length + claim.Assertion.Predicate.Length + claim.Assertion.Object.Canonical.Length + claim.Assertion.SourceUri.Length

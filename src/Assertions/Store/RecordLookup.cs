@@ -38,11 +38,21 @@ internal sealed class RecordLookup(IOrderedReader pairs)
     /// <summary>Length of the body in a claim's value.</summary>
     public static int BodyLengthOf(ReadOnlySpan<byte> value) => value.Length - 1;
 
-    /// <summary>The claim that stands at a place of the index of subjects.</summary>
-    public static Record.Claim ReadClaim(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out bool hasActs)
+    /// <summary>The time of acceptance and the id of the claim at a place of the index of subjects.</summary>
+    public static (HybridTime At, AssertionId Id) ReadPlace(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var reader = new ByteReader(key[^(StoreKeys.SubjectTail - 1)..]);
         var (at, id) = (HybridTime.Read(ref reader), AssertionId.Read(ref reader));
+        var isUpdate = value is [_, .. var body] && AssertionCodec.IsUpdate(body);
+        return (isUpdate ? at with { PhysicalMs = at.PhysicalMs & ~StoreKeys.UpdateOffsetMs } : at, id);
+    }
+
+    public static AgentKey AuthorOf(ReadOnlySpan<byte> value) => AgentKey.Read(ClaimFields.Read(value[1..]).Agent);
+
+    /// <summary>The claim that stands at a place of the index of subjects.</summary>
+    public static Record.Claim ReadClaim(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out bool hasActs)
+    {
+        var (at, id) = ReadPlace(key, value);
         if (value.Length is < 2 or > 1 + AssertionCodec.MaxBytes)
         {
             throw Damaged(new RecordKey(id, RecordKind.Assertion));
@@ -100,7 +110,7 @@ internal sealed class RecordLookup(IOrderedReader pairs)
         }
 
         _value.Clear();
-        var place = StoreKeys.Claim(_key, entry.Names, entry.Ingested, id);
+        var place = StoreKeys.Claim(_key, entry.Names, StoreKeys.PlaceTime(entry.Ingested, entry.IsUpdate), id);
         return pairs.TryGet(place, _value)
             ? new KnownClaim(ReadClaim(place, _value.Written, out _), entry.Arrival, entry.HasActs)
             : throw Damaged(new RecordKey(id, RecordKind.Assertion));

@@ -34,6 +34,9 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
 
     public ContestedIndex Contested { get; } = new(store);
 
+    /// <summary>Replaced after each redaction, which is the only way for a key to lose claims.</summary>
+    public CrowdedKeys Crowded { get; private set; } = new();
+
     /// <summary>The models, excluding staged records. Thread-safe.</summary>
     public ModelCatalog Models => _models;
 
@@ -65,6 +68,10 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
     public RecordOutcome Add(Record record, ulong arrival) =>
         record is Record.Claim claim ? AddClaim(claim, arrival) : AddAct(record, arrival);
 
+    /// <summary>A record that was just added, without its content if that is redacted.</summary>
+    public Record ForLog(Record added) =>
+        added is Record.Claim claim && _claims[claim.Id].Claim!.Body.IsEmpty ? RecordMerge.Redacted(claim) : added;
+
     /// <summary>Applies everything staged, up to this LSN, in one atomic write.</summary>
     public void Apply(ulong lsn)
     {
@@ -80,6 +87,7 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         _batch.Sort();
         _batch.AppliedLsn = lsn;
         Contested.Write(_batch, _redacted, () => Ranges.Write(_batch, _changes));
+        Crowded = _redacted.Count == 0 ? Crowded : new();
         _redacted.Clear();
         _models = _learned.Count == 0 ? _models : _models.With(_learned);
         _learned.Clear();
@@ -221,6 +229,11 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
             _batch.Delete(Place(claim));
         }
 
+        if (AssertionCodec.IsUpdate(claim.Body.Span))
+        {
+            IndexUpdate(claim, present);
+        }
+
         var fields = ClaimFields.Read(claim.Body.Span);
         for (var i = 0; i < fields.ParentCount; i++)
         {
@@ -236,9 +249,23 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         }
     }
 
+    private void IndexUpdate(Record.Claim update, bool present)
+    {
+        if (!present)
+        {
+            _batch.Delete(StoreKeys.Update(_key, update));
+            return;
+        }
+
+        _value.Clear();
+        update.Ingested.Write(_value);
+        _batch.Put(StoreKeys.Update(_key, update), _value.Written);
+    }
+
     private ReadOnlySpan<byte> Place(Record.Claim claim)
     {
         var fields = ClaimFields.Read(claim.Body.Span);
-        return StoreKeys.Claim(_key, fields.Subject, fields.Predicate, claim.Ingested, claim.Id);
+        var time = StoreKeys.PlaceTime(claim.Ingested, AssertionCodec.IsUpdate(claim.Body.Span));
+        return StoreKeys.Claim(_key, fields.Subject, fields.Predicate, time, claim.Id);
     }
 }

@@ -13,8 +13,10 @@ namespace Trefoil.Assertions.Store;
 /// i id(32)                                  → IdEntry             which claims are known, and where each stands
 /// l id(32) kind(1)                          → arrival(8) state    the learned models, from feature level 2
 /// m                                         → StoreCounts
+/// p                                         → count(8)            the purged redactions, from feature level 4
 /// r id(32) kind(1) [agent(32)]              → arrival(8) state    the acts on a claim; all of an assertion are neighbours
 /// s subject 0 predicate 0 time(24) id(32)   → flags(1) body       the claims; names have no byte 0
+/// u subject 0 predicate 0 author(32) rank(8) id(32) → time(24)    the updates, highest setAt first, from level 4
 /// </code>
 /// A claim stands where it is read: those that compete are neighbours, and a lens reads them in one walk. c and s hold exactly the claims that have
 /// a body; c can be derived from s, a and i from s and r. <see cref="Sync.SavedTrees"/> has t, and <see cref="ContestedKeys"/> w to z.
@@ -26,9 +28,15 @@ internal static class StoreKeys
     public const byte Ids = (byte)'i';
     public const byte Models = (byte)'l';
     public const byte Meta = (byte)'m';
+    public const byte Purged = (byte)'p';
     public const byte Acts = (byte)'r';
     public const byte Subjects = (byte)'s';
     public const byte Trees = (byte)'t';
+    public const byte Updates = (byte)'u';
+
+    /// <summary>Added to the time in an update's key. Updates then follow a key's other claims, and one seek skips
+    /// them.</summary>
+    public const long UpdateOffsetMs = 1L << 47;
 
     /// <summary>Bytes behind subject and predicate in a key of <see cref="Subjects"/>, their zero included.</summary>
     public const int SubjectTail = 1 + HybridTime.Size + AssertionId.Size;
@@ -85,6 +93,29 @@ internal static class StoreKeys
         PathStart(key, names, 0);
         at.Write(key);
         id.Write(key);
+        return key.Written;
+    }
+
+    /// <summary>The time under which a claim stands in <see cref="Subjects"/>.</summary>
+    public static HybridTime PlaceTime(HybridTime accepted, bool isUpdate) =>
+        isUpdate ? accepted with { PhysicalMs = accepted.PhysicalMs | UpdateOffsetMs } : accepted;
+
+    /// <summary>The milliseconds of <see cref="PlaceTime"/> in a key of <see cref="Subjects"/>.</summary>
+    public static long PlaceMs(ReadOnlySpan<byte> key) =>
+        (long)(BinaryPrimitives.ReadUInt64BigEndian(key[^(SubjectTail - 1)..]) >> 16);
+
+    /// <summary>The key of an update in <see cref="Updates"/>. Its body ends with its <c>setAt</c>.</summary>
+    public static ReadOnlySpan<byte> Update(ByteWriter key, Record.Claim update)
+    {
+        var fields = ClaimFields.Read(update.Body.Span);
+        var setAt = BinaryPrimitives.ReadInt64LittleEndian(update.Body.Span[^sizeof(long)..]);
+        key.Clear();
+        key.Byte(Updates);
+        fields.WriteNames(key);
+        key.Byte(0);
+        key.Raw(fields.Agent);
+        key.UInt64(BinaryPrimitives.ReverseEndianness((ulong)(long.MaxValue - setAt)));
+        update.Id.Write(key);
         return key.Written;
     }
 

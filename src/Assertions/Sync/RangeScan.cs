@@ -54,8 +54,7 @@ internal sealed class RangeScan(OrderedSnapshot snapshot, MetaRange map) : IDisp
 
             if (tree is not null)
             {
-                var place = new ByteReader(claims.Key[^(StoreKeys.SubjectTail - 1)..]);
-                var (at, id) = (HybridTime.Read(ref place), AssertionId.Read(ref place));
+                var (at, id) = RecordLookup.ReadPlace(claims.Key, claims.Value);
                 tree.Add(id, _digests.OfClaim(id, at, hasBody: true), subject, RecordDigests.SizeOf(RecordKind.Assertion, RecordLookup.BodyLengthOf(claims.Value)));
                 if (RecordLookup.HasActs(claims.Value))
                 {

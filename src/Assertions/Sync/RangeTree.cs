@@ -8,7 +8,8 @@ namespace Trefoil.Assertions.Sync;
 /// <param name="Records">Of all kinds.</param>
 /// <param name="Bytes">Of these records, as they are sent.</param>
 /// <param name="Root">Equal on two nodes if and only if their records are.</param>
-/// <param name="Middle">The subject near the middle of the bytes, where a split would cut; null if there is none to cut at.</param>
+/// <param name="Middle">The beginning of a subject near the middle of the bytes, where a split would cut; null if
+/// there is none to cut at.</param>
 public sealed record RangeSize(long Records, long Bytes, SetDigest Root, ReadOnlyMemory<byte>? Middle);
 
 /// <summary>How far a tree is.</summary>
@@ -27,8 +28,9 @@ internal enum TreeState
 /// <summary>The records of one range: their digests, their bytes, and where these are. Everything adds up.</summary>
 internal sealed class RangeTree
 {
-    private readonly SubjectSample _sample = new();
     private long _bytes;
+
+    public SubjectSample Sample { get; } = new();
 
     public DigestTree Digests { get; } = new();
 
@@ -37,14 +39,14 @@ internal sealed class RangeTree
     /// <summary>The changes of leaves that are not saved yet; null unless the tree is among the <see cref="SavedTrees"/>.</summary>
     public ByteWriter? Unsaved { get; set; }
 
-    public RangeSize Size => new(Digests.Count, _bytes, Digests.Root, _sample.Middle() is { } middle ? new ReadOnlyMemory<byte>(middle) : default(ReadOnlyMemory<byte>?));
+    public RangeSize Size => new(Digests.Count, _bytes, Digests.Root, Sample.Middle() is { } middle ? new ReadOnlyMemory<byte>(middle) : default(ReadOnlyMemory<byte>?));
 
     public void Add(AssertionId id, SetDigest digest, ReadOnlySpan<byte> subject, int bytes)
     {
         Digests.Add(RecordDigests.LeafOf(id), digest);
         Note(id, digest.Short);
         _bytes += bytes;
-        _sample.Add(subject, bytes);
+        Sample.Add(subject, bytes);
     }
 
     public void Remove(AssertionId id, SetDigest digest, int bytes)
@@ -64,7 +66,7 @@ internal sealed class RangeTree
     public void Unite(RangeTree other)
     {
         Digests.Unite(other.Digests);
-        _sample.Unite(other._sample);
+        Sample.Unite(other.Sample);
         _bytes += other._bytes;
     }
 
@@ -73,7 +75,7 @@ internal sealed class RangeTree
     {
         Digests.WriteLeaves(Unsaved = new ByteWriter());
         WriteChanges(writer);
-        _sample.Write(writer);
+        Sample.Write(writer);
         Unsaved = new ByteWriter();
     }
 
@@ -92,7 +94,7 @@ internal sealed class RangeTree
     {
         var tree = new RangeTree { State = TreeState.Complete, Unsaved = new ByteWriter() };
         tree.ReadChanges(ref reader);
-        tree._sample.Read(ref reader);
+        tree.Sample.Read(ref reader);
         return tree;
     }
 

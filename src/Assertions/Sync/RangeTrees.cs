@@ -133,6 +133,29 @@ public sealed class RangeTrees
         }
     }
 
+    /// <summary>Removes the subjects that have no claims any more from the samples, in memory and in the
+    /// store.</summary>
+    internal void ForgetRedactedSubjects()
+    {
+        lock (_building)
+        {
+            var gone = new SortedSet<byte[]>(SampledSubjects(), SubjectSample.Order);
+            gone.RemoveWhere(subject => subject.Length == 0 || HasClaims(subject));
+            lock (_gate)
+            {
+                foreach (var tree in _trees.Values)
+                {
+                    tree.Sample.Remove(gone);
+                }
+
+                var batch = new OrderedBatch();
+                Saved.Delete(batch);
+                Saved.Save(batch, _store.AppliedLsn, _map, _trees);
+                _store.Write(batch);
+            }
+        }
+    }
+
     /// <summary>Writes a batch and counts what it changes, as one step for whoever takes a snapshot to build from.</summary>
     internal void Write(OrderedBatch batch, RecordChanges changes)
     {
@@ -210,6 +233,20 @@ public sealed class RangeTrees
 
             return tree.State == TreeState.Complete ? null : $"Range {set.Id} is still being counted: try again.";
         }
+    }
+
+    private List<byte[]> SampledSubjects()
+    {
+        lock (_gate)
+        {
+            return [.. _trees.Values.SelectMany(tree => tree.Sample.Subjects)];
+        }
+    }
+
+    private bool HasClaims(byte[] subject)
+    {
+        using var claims = _store.Scan([StoreKeys.Subjects, .. subject, 0], [StoreKeys.Subjects, .. subject, 1]);
+        return claims.MoveNext();
     }
 
     private void Fill(Dictionary<ulong, RangeTree> targets)

@@ -64,6 +64,17 @@ internal sealed class SavedTrees(IOrderedStore store, long leastRecords)
         _trees = [];
     }
 
+    /// <summary>Deletes the checkpoint, and what is left of earlier ones that had more trees.</summary>
+    public void Delete(OrderedBatch batch)
+    {
+        Void();
+        using var cursor = store.Scan(KeyOf(Head, 0), KeyOf(Entry, 0));
+        while (cursor.MoveNext())
+        {
+            batch.Delete(cursor.Key);
+        }
+    }
+
     /// <summary>Adds the trees, as of the LSN that a batch brings the store to, to that batch.</summary>
     public void Save(OrderedBatch batch, ulong lsn, MetaRange map, Dictionary<ulong, RangeTree> trees)
     {

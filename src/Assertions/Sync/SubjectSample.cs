@@ -1,3 +1,4 @@
+using System.Text.Unicode;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Sync;
@@ -9,9 +10,15 @@ internal sealed class SubjectSample
     /// <summary>Subjects kept at most; half as many after thinning.</summary>
     public const int Most = 512;
 
+    public static readonly Comparer<byte[]> Order = Comparer<byte[]>.Create(Compare);
+
     private readonly List<byte[]> _subjects = [];
     private long _step = 256; // bytes: few records are enough for a middle
     private long _passed;
+
+    public IReadOnlyList<byte[]> Subjects => _subjects;
+
+    public void Remove(SortedSet<byte[]> subjects) => _subjects.RemoveAll(subjects.Contains);
 
     public void Add(ReadOnlySpan<byte> subject, long bytes)
     {
@@ -58,7 +65,8 @@ internal sealed class SubjectSample
         }
     }
 
-    /// <summary>The subject at the middle of the bytes, with others before it; null if there is none: then there is only one, or hardly any bytes.</summary>
+    /// <summary>The beginning of the subject at the middle of the bytes, with others before it; null if there is
+    /// none: then there is only one, or hardly any bytes.</summary>
     public byte[]? Middle()
     {
         if (_subjects.Count == 0)
@@ -73,7 +81,20 @@ internal sealed class SubjectSample
             middle++;
         }
 
-        return middle < _subjects.Count ? _subjects[middle] : null;
+        return middle < _subjects.Count ? Shortened(_subjects[middle]) : null;
+    }
+
+    /// <summary>The shortest beginning of a subject that is above the samples before it. The bound of a range outlives
+    /// an erasure, so it should tell as little of a name as it can.</summary>
+    private byte[] Shortened(byte[] subject)
+    {
+        var length = subject.AsSpan().CommonPrefixLength(_subjects.FindLast(other => Compare(other, subject) < 0)) + 1;
+        while (length < subject.Length && !Utf8.IsValid(subject.AsSpan(0, length)))
+        {
+            length++;
+        }
+
+        return subject[..length];
     }
 
     /// <summary>Every other one in their order, so that what is left is spread as they were.</summary>

@@ -33,6 +33,7 @@ internal static class AnswerText
             var winner = answer.Member("winner");
             var verdict = answer.Said("tooManyClaims") == "true" ? "too many claims"
                 : answer.Said("noModel") == "true" ? "no model: run 'trefoil assert learn'"
+                : answer.Said("latestOnly") == "true" ? "the latest of many"
                 : answer.Said("verdict");
             yield return Row(answer, winner, answer.Said("confidence"), answer.Said("candidates"), answer.Said("conflict"), verdict);
         }
@@ -55,7 +56,8 @@ internal static class AnswerText
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"{Screen.Safe(made.Said("subject"))} {Screen.Safe(made.Said("predicate"))} {Screen.Value(made.Member("object"))}\n");
         var lines = new List<(string Name, string Value)> { ("id", made.Said("id")) };
-        lines.AddRange(((string[])["confidence", "sourceUri", "sourceHash", "agent", "nonce"]).Select(name => (name, made.Said(name))));
+        lines.AddRange(((string[])["confidence", "sourceUri", "sourceHash", "agent", "nonce", "setAt"]).Select(
+            name => (name, made.Said(name))));
         lines.AddRange(((string[])["assertedAt", "validFrom", "validTo"]).Select(name => (name, Date(made.Said(name)))));
         lines.Add(("tier", claim.Said("tier")));
         lines.Add(("state", claim.Said("state")));

@@ -17,7 +17,8 @@ internal static class AssertCommand
     public static Command Build(TimeProvider time, Terminal terminal) =>
         new("assert", "Write and query assertions (claims, which may contradict each other).")
         {
-            Put(time),
+            Put(time, "put", "Write one claim. Prints its id and whether it is new.", updates: null),
+            Put(time, "set", "Write one claim that replaces your earlier ones about its subject and predicate. Needs --key.", new(time)),
             Get(time),
             Reading(time, "query", "Resolve claims with a lens. Prints one row per subject and predicate, or more for some lenses.", ReadVerbs.QueryAsync),
             Reading(time, "explain", "Resolve claims and show which rule decided between which claims.", ReadVerbs.ExplainAsync),
@@ -28,10 +29,12 @@ internal static class AssertCommand
             Vote(time),
             Act(time, "retract", "Permanently retract a claim, as its author.", [], (_, act, cancellation) => act.RetractAsync(cancellation)),
             Review(time),
+            Erase(time),
             Model(
                 time, "learn", "Learn from their agreement how reliable agents are, for the reliability lens.",
                 "Learn from, and apply to, the subjects under this path. '' means all.",
-                (verbs, prefix, cancellation) => verbs.LearnAsync(prefix!, cancellation)),
+                (verbs, prefix, cancellation) => verbs.LearnAsync(prefix!, cancellation),
+                normalize: LensOptions.Normalize()),
             Model(
                 time, "models", "List the learned models, or show one.", "Show the agents of this prefix's model.",
                 (verbs, prefix, cancellation) =>
@@ -44,17 +47,22 @@ internal static class AssertCommand
             Keygen(),
         };
 
-    private static Command Put(TimeProvider time)
+    private static Command Put(TimeProvider time, string name, string description, Claims.UpdateClock? updates)
     {
         var input = new Argument<string?>("from") { Description = "'-' reads the claim as a JSON object from stdin instead of flags.", HelpName = "-", Arity = ArgumentArity.ZeroOrOne };
         var (claim, json) = (new ClaimOptions(), Json("Print the raw JSON response."));
         var key = KeyFile.Option("Sign the claim with this private key, which becomes its agent.");
-        return Make(time, "put", "Write one claim. Prints its id and whether it is new.", [input, .. claim.All, key, json], async (parsed, client, cancellation) =>
+        return Make(time, name, description, [input, .. claim.All, key, json], async (parsed, client, cancellation) =>
         {
+            if (updates is not null && parsed.GetValue(key) is null)
+            {
+                return CliFailure.Usage("assert set: pass the author's --key, from `trefoil assert keygen FILE`.");
+            }
+
             var from = parsed.GetValue(input);
             if (from is not (null or "-") || (from is not null && claim.IsAnyGiven(parsed)))
             {
-                return CliFailure.Usage("assert put: use either - with a JSON object on stdin, or flags, but not both. See `trefoil assert put --help`.");
+                return CliFailure.Usage($"assert {name}: use either - with a JSON object on stdin, or flags, but not both. See `trefoil assert {name} --help`.");
             }
 
             var (body, problem) = from is null
@@ -65,14 +73,15 @@ internal static class AssertCommand
                 var named = Members.Parse(body).Said("agent");
                 if (AgentKey.TryParse(named, out var agent) && !agent.IsAnonymous && $"{agent}" != signer.Agent)
                 {
-                    return CliFailure.Usage($"assert put: the claim names agent {agent}, but --key is that of {signer.Agent}.");
+                    return CliFailure.Usage(
+                        $"assert {name}: the claim names agent {agent}, but --key is that of {signer.Agent}.");
                 }
 
-                body = signer.SignClaim(body);
+                body = signer.SignClaim(body, updates?.Next());
             }
 
             return body is null
-                ? CliFailure.Usage($"assert put: {problem} See `trefoil assert put --help`.")
+                ? CliFailure.Usage($"assert {name}: {problem} See `trefoil assert {name} --help`.")
                 : await PutVerb.RunAsync(client, body, parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output, cancellation);
         });
     }
@@ -105,13 +114,18 @@ internal static class AssertCommand
 
     private static Command Model(
         TimeProvider time, string name, string description, string prefixHelp,
-        Func<ModelVerbs, string?, CancellationToken, Task<CliFailure?>> run, bool needsPrefix = true)
+        Func<ModelVerbs, string?, CancellationToken, Task<CliFailure?>> run, bool needsPrefix = true,
+        Option<bool>? normalize = null)
     {
         var prefix = new Option<string?>("--prefix") { Description = prefixHelp, HelpName = "PATH" };
         prefix.Required = needsPrefix;
         var json = Json("Print the raw JSON response.");
-        return Make(time, name, description, [prefix, json], (parsed, client, cancellation) => run(
-            new(client, parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output),
+        Symbol[] own = normalize is null ? [prefix, json] : [prefix, normalize, json];
+        return Make(time, name, description, own, (parsed, client, cancellation) => run(
+            new(client, parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output)
+            {
+                Normalizes = normalize is not null && parsed.GetValue(normalize),
+            },
             parsed.GetValue(prefix), cancellation));
     }
 
@@ -177,6 +191,14 @@ internal static class AssertCommand
     {
         var verb = new ImportVerb(terminal);
         return Make(time, "import", "Import claims from a file. Rejected lines go to stderr and cause exit code 1; the rest are stored.", verb.Symbols, verb.RunAsync);
+    }
+
+    private static Command Erase(TimeProvider time)
+    {
+        var verb = new EraseVerb();
+        const string About =
+            "Permanently redact all claims of a subject or prefix, and wait until they have left the disks.";
+        return Make(time, "erase", About, verb.Symbols, verb.RunAsync);
     }
 
     private static Command Export(TimeProvider time)

@@ -19,6 +19,11 @@ internal static class ExplainText
         var text = new StringBuilder();
         var value = AnswerText.Result(answer, answer.Member("winner")) ?? "nothing";
         text.Append(CultureInfo.InvariantCulture, $"{Screen.Safe(answer.Said("subject"))} {Screen.Safe(answer.Said("predicate"))}: {value}\n");
+        if (answer.Said("latestOnly") == "true")
+        {
+            return $"{text}  lens recency: it is the latest claim that counts; there are too many to compare\n";
+        }
+
         text.Append(CultureInfo.InvariantCulture, $"  lens {Screen.Safe(answer.Said("lens"))}, {Claims(answer.Said("candidates"))}, confidence {answer.Said("confidence")}, conflict {answer.Said("conflict")}");
         text.Append(answer.Said("verdict") is { Length: > 0 } verdict ? $" ({Screen.Safe(verdict)})\n" : "\n");
         if (answer.Member("explain").Member("model") is { ValueKind: JsonValueKind.Object } model)

@@ -27,6 +27,9 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
     /// <summary>Signs the claims; if null, they are sent unchanged.</summary>
     public SigningKey? Key { get; init; }
 
+    /// <summary>If set, each claim becomes an update by <see cref="Key"/>, in the order of the lines.</summary>
+    public UpdateClock? Updates { get; init; }
+
     /// <summary>If set, receives the valid claims instead of the node.</summary>
     public TextWriter? DryRun { get; init; }
 
@@ -77,7 +80,13 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
         }
 
         _names.Check(claim);
-        var json = Key?.SignClaim(claim.Json) ?? claim.Json;
+        var json = Key?.SignClaim(claim.Json, Updates?.Next()) ?? claim.Json;
+        if (Updates is not null && json == claim.Json && AssertionJson.TryRead(json, out _) is null)
+        {
+            report.Refuse(claim.Line, "the claim names another agent, and --set replaces only the claims of --key");
+            return;
+        }
+
         if (DryRun is null)
         {
             _numbers.Add(claim.Line);

@@ -22,6 +22,12 @@ internal sealed class ImportVerb(Terminal terminal)
         KeyFile.Option(
             "Sign the claims that name this key's agent or none. The latter get the agent, and so a new id.");
 
+    private readonly Option<bool> _set = new("--set")
+    {
+        Description =
+            "Each claim replaces the earlier ones of --key about its subject and predicate, also those in the file.",
+    };
+
     private readonly Option<string?> _type = ParsedOption.Of(
         "--type", "TYPE", $"CSV: type of values whose row names none: {string.Join(", ", ClaimObject.All)}.",
         $"one of {string.Join(", ", ClaimObject.All)}", CsvClaims.TypeOf);
@@ -30,12 +36,17 @@ internal sealed class ImportVerb(Terminal terminal)
         "--confidence", "C", "CSV: confidence of rows that have none.", "a number from 0 to 1",
         text => decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value) && value <= 1 ? value : null);
 
-    public Symbol[] Symbols => [_file, _key, .. _input.Common, .. Own, .. _input.Csv];
+    public Symbol[] Symbols => [_file, _key, _set, .. _input.Common, .. Own, .. _input.Csv];
 
     private Option[] Own => [_type, _confidence, _input.Precision];
 
     public async Task<CliFailure?> RunAsync(ParseResult parsed, AssertClient client, CancellationToken cancellation)
     {
+        if (parsed.GetValue(_set) && parsed.GetValue(_key) is null)
+        {
+            return CliFailure.Usage("assert import: --set needs the author's --key, from `trefoil assert keygen FILE`.");
+        }
+
         var (opened, failure) = _input.Open(parsed, "assert import", parsed.GetRequiredValue(_file));
         using var file = opened;
         if (file is null)
@@ -46,7 +57,12 @@ internal sealed class ImportVerb(Terminal terminal)
         var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
         var (isJson, isDry) = (parsed.WantsJson(), _input.IsDryRun(parsed));
         var report = new InputReport(file, error, client.Time);
-        var run = new ImportRun(client, report) { Key = parsed.GetValue(_key), DryRun = !isDry ? null : isJson ? TextWriter.Null : output };
+        var run = new ImportRun(client, report)
+        {
+            Key = parsed.GetValue(_key),
+            Updates = parsed.GetValue(_set) ? new(client.Time) : null,
+            DryRun = !isDry ? null : isJson ? TextWriter.Null : output,
+        };
         failure = await report.RunAsync(
             "import", !isJson && !isDry && terminal.CanDraw, () => run.RunAsync(Claims(parsed, file, report, cancellation), cancellation));
         await (isDry && !isJson ? error : output).WriteLineAsync(isJson ? Json(run, report) : run.ToString());

@@ -52,8 +52,9 @@ internal static class KeyFile
     }
 
     /// <summary>Signs a JSON claim, and sets this key as its agent if it has none.</summary>
+    /// <remarks>With <paramref name="setAt"/> it becomes an update of that time.</remarks>
     /// <returns>The claim unchanged if it is invalid or names another agent; the node handles those cases.</returns>
-    public static byte[] SignClaim(this SigningKey key, byte[] json)
+    public static byte[] SignClaim(this SigningKey key, byte[] json, long? setAt = null)
     {
         var agent = AgentKey.Parse(key.Agent);
         if (AssertionJson.TryRead(json, out var posted) is not null
@@ -62,11 +63,12 @@ internal static class KeyFile
             return json;
         }
 
-        var claim = posted.Assertion with { Agent = agent };
+        var claim = posted.Assertion with { Agent = agent, SetAtMicros = setAt ?? posted.Assertion.SetAtMicros };
         var id = AssertionCodec.IdOf(AssertionCodec.Encode(claim));
         var members = Members.Parse(json).EnumerateObject()
-            .Where(member => member.Name is not ("id" or "agent" or "signature"))
-            .Select(member => $"\"{member.Name}\":{member.Value.GetRawText()}");
+            .Where(member => member.Name is not ("id" or "agent" or "setAt" or "signature"))
+            .Select(member => $"\"{member.Name}\":{member.Value.GetRawText()}")
+            .Concat(claim.SetAtMicros is { } time ? [$"\"setAt\":{time}"] : []);
         return Encoding.UTF8.GetBytes(
             $$"""{{{string.Join(',', members)}},"agent":"{{agent}}","signature":"{{key.Sign(id.ToArray())}}"}""");
     }

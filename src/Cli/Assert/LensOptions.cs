@@ -21,13 +21,29 @@ internal sealed class LensOptions
         ("trust", new("--trust") { Description = "Trust in agents from 0 (ignore) to 1 (default), such as KEY:0.5,anonymous:0.", HelpName = "TRUST" }),
     ];
 
-    public IEnumerable<Option> All => [_subject, _prefix, .. _lens.Select(lens => lens.Option)];
+    private readonly Option<bool>[] _switches =
+    [
+        Normalize(),
+        new("--history") { Description = "Also count the claims that their authors have replaced with set." },
+    ];
+
+    public IEnumerable<Option> All => [_subject, _prefix, .. _lens.Select(lens => lens.Option), .. _switches];
+
+    public static Option<bool> Normalize() => new("--normalize")
+    {
+        Description = "Ignore Unicode form, case and white space in texts, and the type of numbers.",
+    };
 
     /// <summary>The parameters of the URL.</summary>
     public IReadOnlyList<(string Name, string? Value)> Parameters(ParseResult parsed)
     {
         var (subject, prefix) = (parsed.GetValue(_subject), parsed.GetValue(_prefix));
-        return [("subject", subject), ("prefix", prefix ?? (subject is null ? "" : null)), .. _lens.Select(lens => (lens.Parameter, parsed.GetValue(lens.Option)))];
+        return
+        [
+            ("subject", subject), ("prefix", prefix ?? (subject is null ? "" : null)),
+            .. _lens.Select(lens => (lens.Parameter, parsed.GetValue(lens.Option))),
+            .. _switches.Select(option => (option.Name[2..], parsed.GetValue(option) ? "on" : null)),
+        ];
     }
 
     private static Option<string?> LensOption()

@@ -11,6 +11,9 @@ internal sealed class ModelVerbs(AssertClient client, bool json, TextWriter outp
 
     private static readonly string[] AgentHead = ["AGENT", "ACCURACY", "PRECISION", "CLAIMS"];
 
+    /// <summary>Only learn has this flag.</summary>
+    public bool Normalizes { get; init; }
+
     public async Task<CliFailure?> LearnAsync(string prefix, CancellationToken cancellation)
     {
         client.Patience = LearningPatience;
@@ -60,7 +63,7 @@ internal sealed class ModelVerbs(AssertClient client, bool json, TextWriter outp
     private async Task<CliFailure?> AskAsync(
         string route, string? prefix, byte[]? body, Func<JsonElement, string> text, CancellationToken cancellation)
     {
-        var target = route + AssertClient.Query([("prefix", prefix)]);
+        var target = route + AssertClient.Query([("prefix", prefix), ("normalize", Normalizes ? "on" : null)]);
         var (answer, failure) = await client.AskAsync(target, body, cancellation);
         if (failure is null)
         {

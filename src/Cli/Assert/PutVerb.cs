@@ -15,6 +15,7 @@ internal static class PutVerb
         }
 
         var note = answer.Said("retracted") == "true" ? "known, and retracted" : answer.Said("created") == "true" ? "stored" : "known";
+        note += answer.Said("replaced") == "true" ? ", but a value with a later time stays current" : "";
         await output.WriteLineAsync(json ? answer.GetRawText() : $"{Screen.Safe(answer.Said("id"))} {note}");
         return null;
     }

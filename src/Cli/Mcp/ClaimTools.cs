@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Trefoil.Assertions.Lenses;
@@ -25,12 +24,17 @@ internal sealed class ClaimTools(ClaimClient client)
         Id = new("id", "A claim's id: 64 hex digits, from ask, explain or record_claim.") { IsRequired = true },
         Limit = new("limit", $"The most results. Default: {DefaultLimit}.") { Type = "integer", Range = (1, 100) },
         Cursor = new("cursor", "The next_cursor of a call with the same other arguments, for more results."),
+        ValidAt = ToolTime.Parameter(
+            "valid_at", "Only claims that are true at this time; any for all. Default: as_of, or now."),
+        AsOf = ToolTime.Parameter("as_of", "Answer from what was recorded by this time, before later changes."),
         Lens = new("lens", "Who wins. skeptic (default): the value with most confidence, and all its rivals. "
             + "consensus: most agents. authority: the best source. recency: the latest. vote: most votes. "
             + "reliability: by how accurate each agent has been. mean, median: for numbers.")
         {
             Choices = [.. LensKinds.Names.Where(name => name != "all")],
         };
+
+    private readonly StatementTools _statements = new(client);
 
     public IReadOnlyList<ClaimTool> All =>
     [
@@ -39,28 +43,24 @@ internal sealed class ClaimTools(ClaimClient client)
             [Prefix, new("contains", "Only subjects that contain this text, in any case."), Limit, Cursor],
             SearchAsync),
         new("ask", ToolEffect.Reads,
-            "What is believed about a subject: for each predicate the winning claim, and a conflict from 0 to 1.",
-            [Subject, Predicate, Lens, Limit, Cursor],
-            (given, ended) => PageAsync("/v1/query", given, [("lens", given.Text("lens") ?? "skeptic")], ended)),
+            "What is believed about a subject now: for each predicate the winning claim, and a conflict from 0 to 1.",
+            [Subject, Predicate, Lens, ValidAt, AsOf, Limit, Cursor],
+            (given, ended) => BoundedAsync(LimitOf(given), limit => AskAsync(given, limit, ended))),
         new("explain", ToolEffect.Reads,
             "Why a claim wins: the rule that decided, the competing claims with their sources, and those left out.",
-            [Subject, Predicate with { IsRequired = true }, Lens], ExplainAsync),
+            [Subject, Predicate with { IsRequired = true }, Lens, ValidAt, AsOf], ExplainAsync),
         new("list_contested", ToolEffect.Reads,
-            "The subjects and predicates that sources disagree about, the most conflicting first.",
-            [Prefix, Predicate, Limit, Cursor], (given, ended) => PageAsync("/v1/contested", given, [], ended)),
+            "The subjects and predicates that sources disagree about now, the most conflicting first.",
+            [Prefix, Predicate, Limit, Cursor],
+            (given, ended) => BoundedAsync(LimitOf(given), limit => ContestedAsync(given, limit, ended))),
         new("record_claim", ToolEffect.Adds,
-            "Store a statement with its source, signed as you. It replaces nothing: contradicting claims are all kept.",
-            [
-                Subject, Predicate with { IsRequired = true },
-                new("value", "What the source states. Spell equal values alike.") { Type = null, IsRequired = true },
-                new("type", "Default: Text, Number or Boolean, as the value is. A Reference is another subject.")
-                {
-                    Choices = ClaimCodec.Types,
-                },
-                new("confidence", "How sure the statement is.") { Type = "number", Range = (0, 1), IsRequired = true },
-                new("source", "Where you found it: a URL, or a short citation.") { IsRequired = true },
-                new("source_class", "The kind of source, from best to worst.") { Choices = ClaimCodec.Classes },
-            ], RecordAsync),
+            "Store a statement with its source, signed as you. It replaces nothing: contradicting claims are all kept. "
+            + "If a value has changed, use set_claim.",
+            [Subject, Predicate with { IsRequired = true }, .. StatementTools.Parameters], _statements.RecordAsync),
+        new("set_claim", ToolEffect.Destroys,
+            "Store the current value of something that changes. It replaces all that you said before about this subject "
+            + "and predicate, which as_of still shows. The claims of others stay.",
+            [Subject, Predicate with { IsRequired = true }, .. StatementTools.Parameters], _statements.SetAsync),
         new("vote", ToolEffect.Adds, "Support or oppose a claim. Your last vote on it counts.",
             [Id, new("value", "From -1 (wrong) to 1 (right).") { Type = "number", Range = (-1, 1), IsRequired = true }],
             (given, ended) => ActAsync(Act.Vote(given.Said("id"), given.Member("value").GetDouble()), ended)),
@@ -68,16 +68,10 @@ internal sealed class ClaimTools(ClaimClient client)
             (given, ended) => ActAsync(Act.Retraction(given.Said("id")), ended)),
     ];
 
-    private static ClaimValue ValueOf(JsonElement value, string? type) => (type, value.ValueKind) switch
-    {
-        (null or "Text", JsonValueKind.String) => value.GetString()!,
-        ("Reference", JsonValueKind.String) => ClaimValue.Reference(value.GetString()!),
-        (null or "Number", JsonValueKind.Number) => value.GetDouble(),
-        ("Integer", _) when long.TryParse(value.ToString(), NumberStyles.AllowLeadingSign, null, out var whole) =>
-            whole,
-        (null or "Boolean", JsonValueKind.True or JsonValueKind.False) => value.GetBoolean(),
-        _ => throw new ArgumentException($"the value is no {type}; pass a value of that type, or leave out type"),
-    };
+    private static string? TextOf(long? ms) => ms is null ? null : $"{ms}";
+
+    private static JsonObject Page(IEnumerable<JsonElement> answers, string? next) =>
+        new() { ["answers"] = new JsonArray([.. answers.Select(ResultJson.Answer)]), ["next_cursor"] = next };
 
     private static int LimitOf(JsonElement given) => (int)(given.Find("limit")?.GetDouble() ?? DefaultLimit);
 
@@ -95,32 +89,73 @@ internal sealed class ClaimTools(ClaimClient client)
         return client.CallAsync(route + query, null, ended);
     }
 
-    private Task<JsonObject> PageAsync(
-        string route, JsonElement given, (string, string?)[] more, CancellationToken ended) =>
-        BoundedAsync(LimitOf(given), async limit =>
+    /// <summary>The time at which claims must hold, in Unix milliseconds; null for any.</summary>
+    private long? ValidAtOf(JsonElement given) => given.Text("valid_at") == "any" ? null
+        : ToolTime.Read(given, "valid_at")
+            ?? ToolTime.Read(given, "as_of") ?? client.Link.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Asks with normalized values, unless the node is of a release without them.</summary>
+    private async Task<JsonElement> ResolveAsync(
+        JsonElement given, string? lens, long? validAt, (string, string?)[] more, CancellationToken ended)
+    {
+        more = [.. more, ("lens", lens ?? "skeptic"), ("validAt", TextOf(validAt)), ("asOf", TextOf(ToolTime.Read(given, "as_of")))];
+        try
         {
-            var page = await GetAsync(
-                route, given,
-                [.. more, ("prefix", given.Text("prefix")), ("limit", $"{limit}"), ("cursor", given.Text("cursor"))],
-                ended);
-            return new()
+            return await GetAsync("/v1/query", given, [.. more, ("normalize", "on")], ended);
+        }
+        catch (ClaimException error) when (error.Code == "unknown_parameter")
+        {
+            return await GetAsync("/v1/query", given, more, ended);
+        }
+    }
+
+    /// <summary>A node's cursor belongs to one instant, so the tool's cursor carries that instant before a
+    /// dot.</summary>
+    private async Task<JsonObject> AskAsync(JsonElement given, int limit, CancellationToken ended)
+    {
+        var (validAt, cursor) =
+            given.Said("cursor").Split('.') is [var time, var rest] && long.TryParse(time, out var ms)
+                ? (ms, rest)
+                : (ValidAtOf(given), given.Text("cursor"));
+        var page =
+            await ResolveAsync(given, given.Text("lens"), validAt, [("limit", $"{limit}"), ("cursor", cursor)], ended);
+        var next = page.Text("next");
+        return Page(page.Each("answers"), next is null || validAt is null ? next : $"{validAt}.{next}");
+    }
+
+    /// <summary>The node's list ignores validity and spelling, so each entry is resolved again.</summary>
+    private async Task<JsonObject> ContestedAsync(JsonElement given, int limit, CancellationToken ended)
+    {
+        var page = await GetAsync(
+            "/v1/contested", given,
+            [("prefix", given.Text("prefix")), ("limit", $"{limit}"), ("cursor", given.Text("cursor"))], ended);
+        List<JsonElement> contested = [];
+        foreach (var listed in page.Each("answers"))
+        {
+            if (listed.Flag("tooManyClaims"))
             {
-                ["answers"] = new JsonArray([.. page.Each("answers").Select(ResultJson.Answer)]),
-                ["next_cursor"] = page.Text("next"),
-            };
-        });
+                contested.Add(listed);
+                continue;
+            }
+
+            var now = await ResolveAsync(listed, "skeptic", ValidAtOf(given), [], ended);
+            contested.AddRange(now.Each("answers").Where(answer => answer.Text("verdict") == "Contested"));
+        }
+
+        return Page(contested, page.Text("next"));
+    }
 
     private async Task<JsonObject> ExplainAsync(JsonElement given, CancellationToken ended)
     {
-        var page =
-            await GetAsync("/v1/query", given, [("lens", given.Text("lens") ?? "skeptic"), ("explain", "true")], ended);
+        var validAt = ValidAtOf(given);
+        var page = await ResolveAsync(given, given.Text("lens"), validAt, [("explain", "true")], ended);
         if (page.Each("answers").FirstOrDefault() is not { ValueKind: JsonValueKind.Object } answer)
         {
             throw new ArgumentException(
                 "there is no claim with this subject and predicate; find them with search_subjects");
         }
 
-        var all = await GetAsync("/v1/query", given, [("lens", "all")], ended);
+        var all = answer.Flag("latestOnly") ? default : await ResolveAsync(given, "all", validAt, [], ended);
         var claims = all.Each("answers").SelectMany(each => each.Each("claims"));
         return await BoundedAsync(DefaultLimit, most => Task.FromResult(ResultJson.Explanation(answer, claims, most)));
     }
@@ -156,20 +191,6 @@ internal sealed class ClaimTools(ClaimClient client)
         var subjects = found.GroupBy(each => each.Said("subject"), each => JsonValue.Create(each.Said("predicate")))
             .Select(each => new JsonObject { ["subject"] = each.Key, ["predicates"] = new JsonArray([.. each]) });
         return new() { ["subjects"] = new JsonArray([.. subjects]), ["next_cursor"] = cursor };
-    }
-
-    private async Task<JsonObject> RecordAsync(JsonElement given, CancellationToken ended)
-    {
-        var (value, confidence) =
-            (ValueOf(given.Member("value"), given.Text("type")), given.Member("confidence").GetDouble());
-        var receipt = await client.PutAsync(
-            new(given.Said("subject"), given.Said("predicate"), value, confidence)
-            {
-                SourceUri = given.Text("source"),
-                SourceClass = given.Text("source_class"),
-            },
-            ended);
-        return new() { ["id"] = receipt.Id, ["created"] = receipt.Created, ["retracted"] = receipt.Retracted };
     }
 
     private async Task<JsonObject> ActAsync(Act act, CancellationToken ended) =>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Trefoil.Claims;
+using Trefoil.Cli.Assert;
 using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Mcp;
@@ -19,7 +20,9 @@ internal static class ResultJson
     public static JsonObject Answer(JsonElement json)
     {
         var answer = Pick(
-            json, "subject", "predicate", "estimate", "conflict", "verdict", "candidates", "tooManyClaims", "noModel");
+            json, "subject", "predicate", "estimate", "conflict", "verdict", "candidates", "tooManyClaims", "noModel",
+            "latestOnly");
+        AddDate(answer, "valid_at", json.Said("validAt"));
         answer["winner"] = json.Find("winner") is { } winner ? Claim(winner) : null;
         AddList(answer, "values", json.Each("groups"), MaxValues, group =>
         {
@@ -49,7 +52,19 @@ internal static class ResultJson
         claim["source"] = made.Text("sourceUri") is { } source ? Cut(source, MaxText) : null;
         claim["source_class"] = json.Said("tier");
         claim["votes"] = McpJson.ToNode(json.Member("votes").Find("sum"));
+        AddDate(claim, "valid_from", made.Said("validFrom"));
+        AddDate(claim, "valid_to", made.Said("validTo"));
+        AddDate(claim, "asserted_at", made.Said("assertedAt"));
+        AddDate(claim, "recorded_at", json.Member("ingested").Said("ms"));
         return claim;
+    }
+
+    private static void AddDate(JsonObject into, string name, string ms)
+    {
+        if (ms.Length > 0)
+        {
+            into[name] = AnswerText.Date(ms);
+        }
     }
 
     /// <summary>An integer that JavaScript would round is a string.</summary>

@@ -38,7 +38,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private readonly NodeConfig _config = node.Config;
     private readonly ILogger _log = node.Log;
     private IOrderedStore _ordered = null!;
-    private Reclaimer? _reclaimer;
+    private ClaimPurger? _purger;
     private AssertionService? _service;
     private AssertionCluster? _cluster;
     private RpcClient? _calls;
@@ -103,8 +103,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             // The nodes of a static cluster share no assertions.
             Level = () => FeatureLevel.Of(source.Topology, source is StaticClusterSource),
         };
-        _reclaimer = node.Reclaim(ModelStore.Claims, _ordered);
-        (_service.Pump.Room, _service.Pump.Redacted) = (new(node.Status.Room.Disk), _reclaimer.Request);
+        _service.Pump.Room = new(node.Status.Room.Disk);
         recovered.Ranges.Saved.IsAllowed = () => FeatureLevel.Of(source.Topology) >= FeatureLevel.RangeCopies;
         _clock = clock;
         _calls = PeerCalls.NewClient(node);
@@ -125,7 +124,11 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
 
         _hints = new HintKeeper(
             hints, new ClaimHintRoutes(() => _cluster.Map), DeliverAsync, time, node.DiskFailed,
-            lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable));
+            lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable))
+        {
+            Replacer = hint => ClaimPurger.RedactionFor(_service, hint),
+        };
+        _service.Purger = _purger = new(node, _service, (RocksStore)_ordered, _hints, recovered.PurgedAtStart);
         var probe = node.Probes.Assertions;
         (probe.IsOn, probe.HintBytes) = (true, () => _hints.Bytes);
         probe.LagOf = peer => _hints.LagOf(peer, _cluster.Backlog);
@@ -220,7 +223,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     /// <summary>Closes the port, commits pending writes, then closes the store.</summary>
     public async ValueTask DisposeAsync()
     {
-        _reclaimer?.Dispose();
+        _purger?.Dispose();
         await port.DisposeAsync();
         await (_hints?.DisposeAsync() ?? ValueTask.CompletedTask);
         _cluster?.Dispose();

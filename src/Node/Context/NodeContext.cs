@@ -78,14 +78,18 @@ internal sealed record NodeContext(
     public void DiskFailed(IOException error) => Shutdown.AtOnce(Log, error);
 
     /// <summary>Frees the space of what is deleted from a store of <see cref="OpenStore"/>. Dispose it before the store.</summary>
-    public Reclaimer Reclaim(ModelStore model, IOrderedStore store) => Status.Room.Reclaimers[model] = new(
-        (RocksStore)store, Status.Room.Disk, (bytes, took) =>
+    public Reclaimer Reclaim(ModelStore model, IOrderedStore store, Func<CancellationToken, bool>? purge = null)
+    {
+        return Status.Room.Reclaimers[model] = new((RocksStore)store, Status.Room.Disk, Freed, purge);
+
+        void Freed(long bytes, TimeSpan took)
         {
             if (bytes > 0)
             {
                 NodeLog.Reclaimed(Log, model.Name, bytes, (long)took.TotalMilliseconds);
             }
-        });
+        }
+    }
 
     /// <summary>The setting, and this node's other listeners with the same port.</summary>
     private string SettingsOf(int port, string setting)

@@ -47,6 +47,9 @@ internal sealed class HintKeeper : IAsyncDisposable
         _running = Task.Run(RunAsync);
     }
 
+    /// <summary>Applied to new hints, and by <see cref="Purge"/> to those that are kept.</summary>
+    public HintReplacer Replacer { get; init; } = static _ => null;
+
     /// <summary>Bytes that are kept for all members.</summary>
     public long Bytes => _pending.Values.Sum(queue => queue.Bytes);
 
@@ -67,6 +70,24 @@ internal sealed class HintKeeper : IAsyncDisposable
     public Task<bool> KeepAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, bool expires = true) =>
         _writer.PostAsync(new Post(target, hints, expires), whenFull: false, whenClosed: false);
 
+    public void Purge()
+    {
+        lock (_gate)
+        {
+            _store.Replace(Replacer);
+            Publish();
+        }
+    }
+
+    /// <summary>Searches all hints on the disk. New hints wait meanwhile.</summary>
+    public List<T> Search<T>(Func<IEnumerable<ReadOnlyMemory<byte>>, IEnumerable<T>> query)
+    {
+        lock (_gate)
+        {
+            return [.. query(_store.OnDisk())];
+        }
+    }
+
     /// <summary>Commits what waits, ends deliveries; what was not delivered is on the disk.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -86,7 +107,12 @@ internal sealed class HintKeeper : IAsyncDisposable
         {
             lock (_gate)
             {
-                posts.ForEach(post => post.Result = _delivery.Add(post.Target, post.Hints, NowMs, post.Expires));
+                foreach (var post in posts)
+                {
+                    var hints = post.Hints.Select(hint => Replacer(hint) is { } other ? other : hint);
+                    post.Result = _delivery.Add(post.Target, [.. hints], NowMs, post.Expires);
+                }
+
                 _store.Commit();
                 Publish();
             }

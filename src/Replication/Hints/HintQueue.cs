@@ -4,6 +4,9 @@ using Trefoil.Storage;
 
 namespace Trefoil.Replication.Hints;
 
+/// <summary>What to keep instead of a hint whose content must leave the disk; null for any other hint.</summary>
+internal delegate byte[]? HintReplacer(ReadOnlyMemory<byte> hint);
+
 /// <summary>What one member has missed: a log of its own, read from the front and emptied once it has everything.</summary>
 internal sealed class HintQueue : IDisposable
 {
@@ -122,7 +125,45 @@ internal sealed class HintQueue : IDisposable
     public void Delivered(HintBatch batch)
     {
         (_underWay, _failures, _pausedUntilMs) = (false, 0, 0);
-        Pass(batch.Next, batch.Hints.Sum(hint => (long)hint.Length));
+        if (batch.Next > _next) // Otherwise it was rewritten meanwhile, and is sent again.
+        {
+            Pass(batch.Next, batch.Hints.Sum(hint => (long)hint.Length));
+        }
+    }
+
+    /// <summary>Every hint in the files, including delivered ones that share a segment with others.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> OnDisk()
+    {
+        Commit();
+        for (var next = _log.FirstLsn; next < _log.NextLsn;)
+        {
+            foreach (var record in Read(ref next, _log.NextLsn))
+            {
+                yield return record.AsMemory(StampBytes);
+            }
+        }
+    }
+
+    /// <summary>Appends all waiting hints again, as they are or replaced, and deletes the old files.
+    /// A crash leaves duplicates.</summary>
+    public void Rewrite(HintReplacer replace)
+    {
+        _log.StartSegment();
+        for (ulong next = _next, end = _log.NextLsn; next < end;)
+        {
+            foreach (var record in Read(ref next, end))
+            {
+                var old = record.AsMemory(StampBytes);
+                var hint = replace(old) is { } other ? other : old;
+                _log.Append(record.AsSpan(0, StampBytes), hint.Span);
+                Bytes += hint.Length - old.Length;
+            }
+
+            Commit();
+            Pass(next, bytes: 0);
+        }
+
+        _log.DropBefore(_next);
     }
 
     public void Failed(long nowMs, Prng random)
@@ -141,6 +182,16 @@ internal sealed class HintQueue : IDisposable
     public bool IsDue(long nowMs) => DueMs is { } due && (due <= nowMs || due - nowMs > _limits.LongestPause.TotalMilliseconds);
 
     public void Dispose() => _log.Dispose();
+
+    private List<byte[]> Read(ref ulong next, ulong end)
+    {
+        List<byte[]> records = [];
+        _log.Read(next, _limits.BatchBytes, (_, record) => records.Add(record.ToArray()));
+        var count = Math.Min((ulong)records.Count, end - next);
+        Invariant.Check(count > 0, "a committed hint can be read");
+        next += count;
+        return records[..(int)count];
+    }
 
     private void Pass(ulong next, long bytes)
     {

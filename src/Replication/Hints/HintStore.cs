@@ -163,6 +163,18 @@ public sealed class HintStore : IDisposable
     /// <summary>When the oldest hint for one of <see cref="Targets"/> came; null if it never expires.</summary>
     internal long? OldestMsFor(NodeId target) => _queues[target].OldestMs;
 
+    /// <inheritdoc cref="HintQueue.OnDisk"/>
+    internal IEnumerable<ReadOnlyMemory<byte>> OnDisk() => _queues.Values.SelectMany(queue => queue.OnDisk());
+
+    /// <summary>Rewrites the logs that have a hint to replace, so that no file holds it any more.</summary>
+    internal void Replace(HintReplacer replace)
+    {
+        foreach (var queue in _queues.Values.Where(queue => queue.OnDisk().Any(hint => replace(hint) is not null)))
+        {
+            queue.Rewrite(replace);
+        }
+    }
+
     /// <summary>Closes the logs. What was not committed is lost.</summary>
     public void Dispose()
     {

@@ -3,7 +3,8 @@ using System.Diagnostics;
 namespace Trefoil.Storage.Ordered;
 
 /// <summary>Compacts a store after deletions, so that their space returns to the disk. Any thread.</summary>
-/// <remarks>It has a thread of its own, which works a twentieth of the time at most, or half of it while the disk is full.</remarks>
+/// <remarks>It has a thread of its own, which works a twentieth of the time at most, or half of it while the disk is full.
+/// A store that purges rests less if it must, to meet its deadline.</remarks>
 internal sealed class Reclaimer : IDisposable
 {
     /// <summary>No compaction writes more than this before it frees its input.</summary>
@@ -14,15 +15,20 @@ internal sealed class Reclaimer : IDisposable
     /// <summary>Deletions that come together share a compaction.</summary>
     private static readonly TimeSpan Gathering = TimeSpan.FromSeconds(1);
 
+    /// <summary>A purge is due within five minutes. One of them is left for replication and for a slower run.</summary>
+    private static readonly TimeSpan PurgeDeadline = TimeSpan.FromMinutes(4);
+
     private readonly Lock _gate = new();
     private readonly SemaphoreSlim _requested = new(0);
-    private readonly ManualResetEventSlim _stopped = new(false, spinCount: 0);
+    private readonly CancellationTokenSource _stopped = new();
+    private readonly Func<CancellationToken, bool>? _purge;
     private readonly RocksStore _store;
     private readonly DiskRoom _room;
     private readonly Action<long, TimeSpan> _freed;
     private readonly Thread _thread;
     private volatile bool _isWanted;
     private volatile bool _isRunning;
+    private volatile bool _isHurried;
     private bool _isAllowed = true;
     private bool _wasFull;
     private bool _isDisposed;
@@ -30,9 +36,10 @@ internal sealed class Reclaimer : IDisposable
     /// <param name="store">It must stay open until this is disposed.</param>
     /// <param name="room">Of its disk.</param>
     /// <param name="freed">Told by how many bytes a compaction has shrunk the store, and how long it took.</param>
-    public Reclaimer(RocksStore store, DiskRoom room, Action<long, TimeSpan> freed)
+    /// <param name="purge">Runs instead of the plain compaction. It returns false to be run again.</param>
+    public Reclaimer(RocksStore store, DiskRoom room, Action<long, TimeSpan> freed, Func<CancellationToken, bool>? purge = null)
     {
-        (_store, _room, _freed) = (store, room, freed);
+        (_store, _room, _freed, _purge) = (store, room, freed, purge);
         room.CompactionNeeds += Need;
         room.Measured += FollowRoom;
         _thread = new Thread(Run) { IsBackground = true, Name = "reclaim" };
@@ -58,6 +65,9 @@ internal sealed class Reclaimer : IDisposable
         }
     }
 
+    /// <summary>Skips the rest before the compaction that has been requested, if any.</summary>
+    public void Hurry() => _isHurried = _isWanted;
+
     public void Dispose()
     {
         _room.CompactionNeeds -= Need;
@@ -68,7 +78,7 @@ internal sealed class Reclaimer : IDisposable
             _isDisposed = true;
         }
 
-        _stopped.Set();
+        _stopped.Cancel();
         _requested.Release();
         _thread.Join();
         _requested.Dispose();
@@ -124,14 +134,14 @@ internal sealed class Reclaimer : IDisposable
 
     private void Run()
     {
-        for (_requested.Wait(); !_stopped.Wait(Gathering); _requested.Wait())
+        for (_requested.Wait(); Pause(); _requested.Wait())
         {
             var (began, before) = (Stopwatch.GetTimestamp(), _store.LiveBytes);
-            (_isRunning, _isWanted) = (true, false);
-            _store.Compact();
+            (_isRunning, _isWanted, _isHurried) = (true, false, false);
+            var isDone = !_room.StopsRewrites && Work();
             var took = Stopwatch.GetElapsedTime(began);
             _freed(before - _store.LiveBytes, took);
-            if (_room.StopsRewrites)
+            if (!isDone || _room.StopsRewrites)
             {
                 Request();
             }
@@ -141,15 +151,30 @@ internal sealed class Reclaimer : IDisposable
         }
     }
 
+    private bool Work()
+    {
+        if (_purge is not null)
+        {
+            return _purge(_stopped.Token);
+        }
+
+        _store.Compact();
+        return true;
+    }
+
     private void Rest(TimeSpan work)
     {
-        var began = Stopwatch.GetTimestamp();
+        // A deletion just after the start of one run waits for that run, the rest and the next run.
+        var (began, longest) = (Stopwatch.GetTimestamp(), _purge is null ? TimeSpan.MaxValue : PurgeDeadline - (2 * work));
         while (Stopwatch.GetElapsedTime(began) < (_room.Level > DiskLevel.Ample ? work : RestPerWork * work))
         {
-            if (_stopped.Wait(Gathering))
+            if (_isHurried || Stopwatch.GetElapsedTime(began) >= longest || !Pause())
             {
                 return;
             }
         }
     }
+
+    /// <summary>False once it is stopped.</summary>
+    private bool Pause() => !_stopped.Token.WaitHandle.WaitOne(Gathering);
 }

@@ -44,6 +44,27 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_compact_range")]
     public static partial void Compact(RocksHandle store, byte* from, nuint fromLength, byte* to, nuint toLength);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_compact_range_opt")]
+    public static partial void Compact(RocksHandle store, nint options, nint from, nuint fromLength, nint to, nuint toLength);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_set_db_options", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void SetOptions(RocksHandle store, int count, string[] names, string[] values, out nint error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_get_latest_sequence_number")]
+    public static partial ulong LatestSequence(RocksHandle store);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles")]
+    public static partial nint LiveFiles(RocksHandle store);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_count")]
+    public static partial int LiveFileCount(nint files);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_name")]
+    public static partial nint LiveFileName(nint files, int index);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_destroy")]
+    public static partial void DestroyLiveFiles(nint files);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_disable_manual_compaction")]
     public static partial void DisableCompact(RocksHandle store);
 

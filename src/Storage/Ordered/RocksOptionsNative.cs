@@ -149,6 +149,15 @@ internal static partial class RocksOptionsNative
     [LibraryImport(Library, EntryPoint = "rocksdb_writeoptions_disable_WAL")]
     public static partial void DisableLog(nint write, int value);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactoptions_create")]
+    public static partial nint CreateCompact();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactoptions_destroy")]
+    public static partial void DestroyCompact(nint compact);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compactoptions_set_bottommost_level_compaction")]
+    public static partial void SetBottommost(nint compact, byte mode);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_flushoptions_create")]
     public static partial nint CreateFlush();
 

@@ -31,6 +31,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     private readonly RocksHandle _handle;
     private readonly string _directory;
     private ulong _appliedLsn;
+    private int _switches;
 
     private RocksStore(string directory, RocksHandle handle) => (_directory, _handle) = (directory, handle);
 
@@ -159,9 +160,16 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>Rewrites the tables without what was deleted. Waits for it, or until <see cref="AllowCompact"/> ends it.</summary>
     internal void Compact() => RocksNative.Compact(_handle, null, 0, null, 0);
 
+    /// <inheritdoc cref="RocksPurge.TryRun"/>
+    internal bool TryPurge(OrderedBatch last, CancellationToken stop) => new RocksPurge(this, _handle, _directory, stop).TryRun(last);
+
+    /// <summary>The calls of <see cref="AllowCompact"/> so far. It is odd while compactions are prevented.</summary>
+    internal int CompactSwitches => Volatile.Read(ref _switches);
+
     /// <summary>With false, ends a running <see cref="Compact"/> and prevents others. Calls must alternate.</summary>
     internal void AllowCompact(bool isAllowed)
     {
+        Interlocked.Increment(ref _switches);
         if (isAllowed)
         {
             RocksNative.EnableCompact(_handle);

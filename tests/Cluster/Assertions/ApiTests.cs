@@ -79,6 +79,7 @@ public sealed class ApiTests
         Assert.Contains("unknown_route", await node.SendAsync("GET", "/ui/nothing.js", null), StringComparison.Ordinal);
         Assert.Contains("malformed_request", await node.SendAsync("POST", "/v1/backup/assertions/read", [0xff]), StringComparison.Ordinal);
         Assert.Contains("unknown_route", await node.SendAsync("POST", "/v1/restore/nothing", [0xff]), StringComparison.Ordinal);
+        await WalkErasureAsync(node);
         Assert.DoesNotContain(AssertionApi.Routes, route => !node.Asked.Exists(asked => asked.Method == route.Method
             && Regex.IsMatch(asked.Path, "^" + Regex.Escape(route.Pattern).Replace("\\{id}", "[^/]+", StringComparison.Ordinal).Replace("\\{path}", ".+", StringComparison.Ordinal) + "$")));
     }
@@ -231,5 +232,12 @@ public sealed class ApiTests
         await node.AskAsync("GET", "/v1/query?subject=drug/aspirin&predicate=treats&lens=reliability");
         await node.AskAsync("POST", "/v1/models/forget?prefix=drug");
         await node.AskAsync("GET", "/v1/query?subject=drug/aspirin&predicate=treats&lens=reliability");
+    }
+
+    private static async Task WalkErasureAsync(ApiNode node)
+    {
+        Assert.Contains("missing_parameter", await node.SendAsync("POST", "/v1/admin/erase?prefix=", null), StringComparison.Ordinal);
+        Assert.Contains("{\"claims\":0,", await node.SendAsync("GET", "/v1/admin/erase?subject=drug", null), StringComparison.Ordinal);
+        Assert.Contains("\"state\":\"up\"", await node.SendAsync("POST", "/v1/admin/purge", null), StringComparison.Ordinal);
     }
 }

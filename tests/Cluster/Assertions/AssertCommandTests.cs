@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -9,6 +10,27 @@ namespace Trefoil.Cluster.Assertions;
 public sealed class AssertCommandTests
 {
     private const string PainId = "02e398ae0cd3b0798e4bab63ddbeec148201c54d7029b20905fdc45531453e68";
+
+    [Fact]
+    public async Task The_last_row_of_an_import_with_set_stays_current_after_an_export_in_any_order()
+    {
+        using var source = await ApiNode.StartAsync();
+        using var target = await ApiNode.StartAsync();
+        var key = Path.GetTempFileName();
+        await File.WriteAllTextAsync(key, Claims.SigningKey.Generate().ToPem(), TestContext.Current.CancellationToken);
+        const string Rows = "subject,predicate,value,confidence\nann,city,Rome,1\nann,city,Oslo,1\nann,city,Rome,1\nann,city,Bern,1\n";
+
+        Assert.Contains("--set needs the author's --key", (await RunAsync(source, "", "import", "-", "--set")).Error);
+        Assert.StartsWith("4 stored", (await RunAsync(source, Rows, "import", "-", "--set", "--key", key)).Ok().Output);
+        File.Delete(key);
+        var exported = (await RunAsync(source, "", "export")).Ok().Output.Split('\n');
+        (await RunAsync(target, string.Join('\n', Enumerable.Reverse(exported)), "import", "-")).Ok();
+
+        Assert.StartsWith("ann city: \"Bern\"\n  lens recency, 1 claim,", (await RunAsync(target, "", "explain")).Ok().Output);
+
+        static Task<ToolResult> RunAsync(ApiNode node, string input, params string[] words) =>
+            Tool.RunWithInputAsync(input, Tool.Trefoil, ["assert", .. words, "--url", $"http://127.0.0.1:{node.Port}"]);
+    }
 
     [Fact]
     public async Task What_is_put_and_imported_is_exported_and_makes_the_same_claims_on_another_node()
@@ -79,6 +101,11 @@ public sealed class AssertCommandTests
             await Eventually.See(
                 "watch opens its feed", "a feed in the metrics", () => node.SendAsync("GET", "/metrics", null),
                 metrics => metrics.Contains("trefoil_assertions_feeds 1\n", StringComparison.Ordinal), TimeSpan.FromSeconds(30));
+
+            // The node counts a feed before it has sent its headers and its position.
+            await Eventually.See(
+                "watch gets its position", "received bytes", () => Tool.RunAsync("ss", "-tnHiOp", "dport", $"= :{node.Port}"),
+                sockets => Regex.IsMatch(sockets.Output, $"pid={watch.Id},.*bytes_received:"), TimeSpan.FromSeconds(30));
             await node.Node.KillAsync();
             Assert.Contains("Reconnecting from position 0 every 2 s.", await watch.StandardError.ReadLineAsync(cancellation), StringComparison.Ordinal);
             await node.Node.StartAsync();

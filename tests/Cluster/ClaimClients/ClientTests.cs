@@ -50,6 +50,12 @@ public sealed class ClientTests(PackedClients clients) : IClassFixture<PackedCli
                 await ExpectAsync(program, number < 3 ? "catalogue/rug colour green" : "following");
             }
 
+            foreach (var (program, count) in programs.Take(3).SelectMany(_ => (int[])[12, 11, 12], ValueTuple.Create))
+            {
+                await program.StandardInput.WriteLineAsync($"kettle {count}");
+                await ExpectAsync(program, $"stock/kettle count {count}");
+            }
+
             TaskCompletionSource[] busy = [new(), new(), new()];
             var killing = Task.WhenAll(busy.Select(each => each.Task)).ContinueWith(_ => nodes[0].Dispose(), Token);
             var counting = busy.Select((each, i) => CountStockAsync(programs[i], $"item{i}", each, killing)).ToList();
@@ -108,11 +114,12 @@ public sealed class ClientTests(PackedClients clients) : IClassFixture<PackedCli
 
     private static async Task ExpectAllAsync(string[] survivors, string subject, int count)
     {
+        ClaimQuery history = new() { Subject = subject, Lens = "skeptic", History = true };
         foreach (var url in survivors)
         {
             using var client = new ClaimClient([url], new() { Timeout = Deadline });
             await Eventually.Equals(subject, $"{count}", async () =>
-                $"{(await client.AskAsync(subject, "count", "skeptic", Token))?.Groups.Count}", Deadline);
+                $"{(await client.QueryAsync(history, Token).FirstOrDefaultAsync(Token))?.Groups.Count}", Deadline);
         }
     }
 

@@ -57,6 +57,15 @@ await assert.rejects(
   anonymous.putAll([claims[0], { ...claims[0], predicate: "" }]), { code: "empty", message: /^claims\[1\]/ });
 await assert.rejects(anonymous.put({ ...claims[0], confidence: 2 }), /from 0 to 1/);
 
+const equal = { subject: "js-equal", predicate: "is" };
+await client.putAll([42, 42n].map((value) => ({ ...equal, value, confidence: 1 })));
+assert.equal((await list(client.query({ ...equal, normalize: true })))[0].verdict, "Unanimous");
+assert(!(await client.set({ ...equal, value: 43, confidence: 1 })).replaced);
+assert((await client.put({ ...equal, value: 44, confidence: 1, setAt: 1 })).replaced);
+await assert.rejects(list(client.query({ prefix: "js-equal", lens: "reliability" })), { code: "no_model" });
+const crowded = async () => Response.json({ answers: [{ ...equal, winner: null, tooManyClaims: true }] });
+await assert.rejects(list(new ClaimClient(urls, { fetch: crowded }).query()), { code: "too_many_claims" });
+
 const followed = { subject: "js-feed", predicate: "is", value: "a\u2028b", confidence: 1 };
 const { id } = await client.put(followed);
 const feed = new ClaimClient(urls, { timeout: 90_000 }).follow({ prefix: "js-feed", position: "start" });

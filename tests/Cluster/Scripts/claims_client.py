@@ -46,6 +46,17 @@ with ClaimClient([url.removeprefix("http://") for url in urls], timeout=90) as a
     with raises(ValueError, "from 0 to 1"):
         anonymous.put(replace(claims[0], confidence=2))
 
+client.put_all([Claim("py-equal", "is", 42, 1), Claim("py-equal", "is", 42.0, 1)])
+assert next(client.query(subject="py-equal", normalize=True)).verdict == "Unanimous"
+assert not client.set(Claim("py-equal", "is", 43, 1)).replaced
+assert client.put(Claim("py-equal", "is", 44, 1, set_at=1)).replaced
+assert len(next(client.query(subject="py-equal", lens="skeptic", history=True)).groups) == 4
+with raises(ClaimError, "no model applies to py-equal"):
+    list(client.query(prefix="py-equal", lens="reliability"))
+crowded = {"answers": [{"subject": "a", "predicate": "p", "winner": None, "tooManyClaims": True}]}
+with mock.patch.object(client._link, "send", return_value=crowded), raises(ClaimError, "a has too many claims"):
+    list(client.query(prefix="a"))
+
 claim_id = client.put(Claim("py-feed", "is", "a\u2028b", 1)).id
 feed = ClaimClient(urls, timeout=90).follow("py-feed", "start")
 assert next(feed).claim.value == "a\u2028b"

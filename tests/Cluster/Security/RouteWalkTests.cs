@@ -126,6 +126,9 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
                 await ExpectAsync(404, "/v1/" + path, $"{{\"id\":\"{hidden}\"{more}}}");
             }
 
+            await ExpectAsync(403, "/v1/admin/erase?prefix=lab");
+            await ExpectAsync(403, "/v1/admin/erase?subject=lab/ab", "");
+            await ExpectAsync(200, "/v1/admin/erase?prefix=lab/a/y", "");
             await ExpectAsync(403, "/v1/assertions", Claim("lab/ab"));
             var batch = await ExpectAsync(200, "/v1/assertions:batch", $"{Claim("lab/ab")}\n{Claim("lab/a/x", hidden)}");
             Assert.Equal(

@@ -57,9 +57,9 @@ public sealed class LimitSettingsTests : IDisposable
         var stored = await SendAsync(node.ApiPort, Batch, Claims("many", 3));
         await SendAsync(node.ApiPort, Batch, Claims("few", 2));
         await SendAsync(node.ApiPort, Batch, Claims("large", 2, new string('x', 1100)));
-        Assert.Equal(200, (await SendAsync(node.ApiPort, "/v1/query?subject=few&predicate=p")).Status);
-        Refused(422, "max_claims_per_answer", await SendAsync(node.ApiPort, "/v1/query?subject=many&predicate=p"));
-        Refused(422, "max_answer_size", await SendAsync(node.ApiPort, "/v1/query?subject=large&predicate=p"));
+        Assert.Equal(200, (await SendAsync(node.ApiPort, "/v1/skeptic?subject=few&predicate=p")).Status);
+        Refused(422, "max_claims_per_answer", await SendAsync(node.ApiPort, "/v1/skeptic?subject=many&predicate=p"));
+        Refused(422, "max_answer_size", await SendAsync(node.ApiPort, "/v1/skeptic?subject=large&predicate=p"));
         Refused(422, "max_claims_per_answer", await SendAsync(
             node.ApiPort, "/v1/diff?subject=many&predicate=p&from=1&to=4000000000000"));
         var id = JsonElement.Parse(stored.Body.Split('\n')[0]).GetProperty("id").GetString();

@@ -72,7 +72,7 @@ public sealed class ArchitectureTests
             + "Replication Sentinel Simulator TimeSeries",
         "Storage: Assertions KeyValue.Engine Node TimeSeries",
         "TimeSeries: Backup Cli Gateway Node Simulator",
-        "Storage.Files: Assertions Backup Cli Consensus Hosting Hosting.Testing KeyValue KeyValue.Engine Node Storage "
+        "Storage.Files: Assertions Backup Cli Consensus Hosting Hosting.Testing KeyValue KeyValue.Engine Node Replication Storage "
             + "TimeSeries",
         "Wire: Cli Drivers Gateway Hosting KeyValue KeyValue.Engine",
     ];

@@ -69,6 +69,7 @@ export interface Question {
   subject: string;
   asOf: string | null;
   limit: number;
+  history?: boolean;
 }
 
 /** A text is quoted, so that "1" and 1 differ. */
@@ -106,7 +107,7 @@ async function withExcluded(answers: Answer[], signal: AbortSignal): Promise<Omi
   }));
 }
 
-/** During a rolling upgrade, a node of an older release refuses the lenses that it lacks. */
+/** During a rolling upgrade, a node of an older release refuses the lenses and options that it lacks. */
 const withoutLens = (error: unknown) =>
   error instanceof ApiError && error.status === 400 ? undefined : Promise.reject(error);
 
@@ -130,7 +131,9 @@ export async function loadPredicates(question: Question, signal: AbortSignal) {
 
 /** When the subject's claims were accepted, ascending. */
 export async function loadHistory(subject: string, limit: number, signal: AbortSignal): Promise<number[]> {
-  const { answers } = await ask({ subject, asOf: null, limit }, "all", signal);
+  const question = { subject, asOf: null, limit };
+  const withReplaced = await ask({ ...question, history: true }, "all", signal).catch(withoutLens);
+  const { answers } = withReplaced ?? await ask(question, "all", signal);
   const claims = (await withExcluded(answers, signal)).flatMap((found) => found.claims);
   return [...new Set(claims.map((claim) => claim.ingested.ms))].sort((left, right) => left - right);
 }

@@ -11,7 +11,7 @@ await foreach (var contested in client.ContestedAsync("catalogue"))
 
 while (Console.ReadLine()?.Split(' ') is [var item, var count])
 {
-    await client.PutAsync(
+    await client.SetAsync(
         new($"stock/{item}", "count", long.Parse(count, CultureInfo.InvariantCulture), Confidence: 1));
     var stock = await client.AskAsync($"stock/{item}", "count");
     Console.WriteLine($"stock/{item} count {stock?.Value}");

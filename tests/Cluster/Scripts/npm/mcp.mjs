@@ -61,6 +61,30 @@ await call("record_claim", { ...claim, predicate: "sold", type: "Integer", value
 assert.equal(
   (await call("ask", { subject: claim.subject, predicate: "sold" })).answers[0].winner.value, "9007199254740993");
 
+// Values that change.
+const say = (tool, predicate, value, more) => call(tool, { ...claim, subject: "ann", predicate, value, ...more });
+const answer = async (predicate, more) => (await call("ask", { subject: "ann", predicate, ...more })).answers[0];
+await say("record_claim", "city", "Paris");
+await say("record_claim", "city", "Paris", { source: "another chat" });
+const beforeMove = (await answer("city")).winner.recorded_at;
+for (const value of [12, 11, 12]) assert((await say("record_claim", "stock", value)).created);
+assert(!(await say("record_claim", "stock", 12)).created);
+assert.equal((await answer("stock", { lens: "recency" })).winner.value, 12);
+assert((await say("set_claim", "city", "Berlin")).current);
+assert.deepEqual((await answer("city")).values.map((each) => each.value), ["Berlin"]);
+assert.equal((await answer("city", { as_of: beforeMove })).winner.value, "Paris");
+await say("record_claim", "employer", "New", { valid_from: "2020-03-01", asserted_at: "2020-04-01T08:00:00+02:00" });
+await say("record_claim", "employer", "Old", { valid_to: "2020-03-01" });
+const { value, valid_from, asserted_at } = (await answer("employer")).winner;
+assert.deepEqual([value, valid_from, asserted_at], ["New", "2020-03-01T00:00:00Z", "2020-04-01T06:00:00Z"]);
+assert.equal((await answer("employer", { valid_at: "2019-01-01" })).winner.valid_to, "2020-03-01T00:00:00Z");
+assert.equal((await answer("employer", { valid_at: "any" })).candidates, 2);
+for (const spelling of ["Z\u00fcrich", "zu\u0308rich "]) await say("record_claim", "born", spelling);
+assert.equal((await answer("born")).verdict, "Unanimous");
+assert.deepEqual((await all("list_contested", { prefix: "ann" }, "answers")).map((each) => each.predicate), ["stock"]);
+assert.equal((await all("ask", { subject: "ann", limit: 1 }, "answers")).length, 4);
+await refuses("ask", { subject: "ann", valid_at: "2019" }, /valid_at must be a date such as 2024-05-01/);
+
 // Long results come in pages that skip nothing.
 const subjects = Array.from({ length: 60 }, (_, at) => `long/${at % 2 ? "Odd" : "even"}${100 + at}`).sort();
 const lines = subjects.flatMap((subject) => ["a", "b"].map((letter) =>

@@ -12,6 +12,7 @@ namespace Trefoil.Unit.Assertions.Engine;
 public class EngineLimitTests
 {
     private static readonly EngineLimits Three = new() { Candidates = 3, Compared = 3, Proven = 3, Traced = 3, Children = 3, Counted = 3, KeysOfPlace = 3, ClaimsOfPlace = 3, Voters = 3 };
+    private static readonly LensOptions Skeptic = new() { Lens = LensKind.Skeptic };
     private static readonly (long, long) Between = (5, 50);
 
     [Fact]
@@ -21,9 +22,9 @@ public class EngineLimitTests
         using var reader = world.Store.Read();
         var (full, over) = (KeySelection.Of(ConceptPath.Of("full"), "p"), KeySelection.Of(ConceptPath.Of("over"), "p"));
 
-        Assert.Null(AssertionEngine.Ask(reader, full, new LensOptions(), Page(10), out var answers));
+        Assert.Null(AssertionEngine.Ask(reader, full, Skeptic, Page(10), out var answers));
         Assert.Equal(3, Assert.Single(answers.Answers).Answer!.Candidates);
-        Assert.Equal(RefusalCodes.TooManyClaims, AssertionEngine.Ask(reader, over, new LensOptions(), Page(10), out _)!.Code);
+        Assert.Equal(RefusalCodes.TooManyClaims, AssertionEngine.Ask(reader, over, Skeptic, Page(10), out _)!.Code);
         Assert.Null(AssertionEngine.Compare(reader, full, new LensOptions(), Between, Page(10), out _));
         Assert.Equal(RefusalCodes.TooManyClaims, AssertionEngine.Compare(reader, over, new LensOptions(), Between, Page(10), out _)!.Code);
     }
@@ -47,10 +48,10 @@ public class EngineLimitTests
         var selection = KeySelection.Of(ConceptPath.Of("a"), "p");
         var size = reader.Candidates(ConceptPath.Of("a"), "p", 10).Claims.Sum(PageLimits.SizeOf);
 
-        Assert.Null(AssertionEngine.Ask(reader, selection, new LensOptions(), Page(10, new EngineLimits { Bytes = size }), out _));
+        Assert.Null(AssertionEngine.Ask(reader, selection, Skeptic, Page(10, new EngineLimits { Bytes = size }), out _));
         Assert.Equal(
             RefusalCodes.TooManyClaims,
-            AssertionEngine.Ask(reader, selection, new LensOptions(), Page(10, new EngineLimits { Bytes = size / 2 }), out _)!.Code);
+            AssertionEngine.Ask(reader, selection, Skeptic, Page(10, new EngineLimits { Bytes = size / 2 }), out _)!.Code);
     }
 
     [Fact]
@@ -178,7 +179,7 @@ public class EngineLimitTests
         var (answers, after) = (new List<KeyAnswer>(), (ClaimKey?)null);
         do
         {
-            Assert.Null(AssertionEngine.Ask(reader, selection, new LensOptions(), new PageRequest(after, 100) { Limits = limits }, out var page));
+            Assert.Null(AssertionEngine.Ask(reader, selection, Skeptic, new PageRequest(after, 100) { Limits = limits }, out var page));
             answers.AddRange(page.Answers);
             after = page.Next;
         }

@@ -24,7 +24,7 @@ public class ReadLimitTests
 
         await PostAsync(service, Claim("s/a", "p", "1", 10), Claim("s/z", "p", "2", 10));
         var query = new QueryRoutes(service);
-        var one = await AskAsync(query.QueryAsync, "/v1/query?subject=s/big&predicate=p");
+        var one = await AskAsync(query.QueryAsync, "/v1/query?subject=s/big&predicate=p&lens=skeptic");
         Assert.Equal((422, "too_many_claims"), (one.Status, one.Body.GetProperty("code").GetString()));
 
         var page = await AskAsync(query.QueryAsync, "/v1/query?prefix=s&lens=all");

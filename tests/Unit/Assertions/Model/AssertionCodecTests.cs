@@ -92,7 +92,7 @@ public sealed class AssertionCodecTests
     public void Another_version_is_named_and_too_many_bytes_are_not_looked_at()
     {
         var body = AssertionCodec.Encode(SampleAssertions.Smallest);
-        body[0] = 2;
+        body[0] = 3;
 
         Assert.Equal(InvalidCodes.EncodingVersion, AssertionCodec.TryDecode(body.AsSpan(), out _)?.Code);
         Assert.Equal(InvalidCodes.EncodingMalformed, AssertionCodec.TryDecode(new byte[AssertionCodec.MaxBytes + 1], out _)?.Code);

@@ -10,7 +10,8 @@ internal sealed class RecordHistory(Prng random)
 {
     private static readonly string[] Subjects = ["a", "a/b", "a/b/c", "a-b", "fda://a"];
 
-    private readonly Record.Claim[] _claims = [.. Enumerable.Range(0, 8).Select(i => Claim(Subjects[i % Subjects.Length], i % 2 == 0 ? "p" : "q", $"{i}", 0))];
+    private readonly Record.Claim[] _claims = [.. Enumerable.Range(0, 8)
+        .Select(i => Claim(Subjects[i % Subjects.Length], i % 2 == 0 ? "p" : "q", $"{i}", 0)).Select(SomeAsUpdates)];
 
     public Record Next()
     {
@@ -26,6 +27,13 @@ internal sealed class RecordHistory(Prng random)
             10 => new Record.Signature(claim.Id, agent, new byte[64]),
             _ => random.Chance(0.3) ? new Record.Redaction(claim.Id, at) : claim with { Ingested = at },
         };
+    }
+
+    private static Record.Claim SomeAsUpdates(Record.Claim claim, int index)
+    {
+        AssertionCodec.TryDecode(claim.Body, out var plain);
+        var body = AssertionCodec.Encode(plain! with { SetAtMicros = index % 3 == 2 ? index : null });
+        return new(AssertionCodec.IdOf(body), claim.Ingested, body);
     }
 }
 

@@ -18,6 +18,7 @@ internal static class ClaimSamples
             Subject = ConceptPath.Of($"s/{number % 37}"),
             Object = ClaimObject.Integer(number),
             Agent = SampleAssertions.Alice,
+            SetAtMicros = number % 5 == 4 ? number : null,
         });
         return new Record.Claim(AssertionCodec.IdOf(body), At(ms), body);
     }

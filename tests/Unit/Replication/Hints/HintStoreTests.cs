@@ -23,6 +23,25 @@ public sealed class HintStoreTests : IDisposable
     public void Dispose() => _hints.Dispose();
 
     [Fact]
+    public void Replaced_hints_leave_the_files_whether_they_are_delivered_under_way_or_waiting()
+    {
+        Keep(Ann, [.. Enumerable.Range(0, 60)]);
+        var delivered = _hints.Next(0)!;
+        _hints.Delivered(delivered);
+        var underWay = _hints.Next(0)!;
+
+        _hints.Replace(hint => Number(hint) % 2 == 0 ? Bytes(-1) : null);
+        _hints.Delivered(underWay);
+
+        var expected = Enumerable.Range(0, 60).Skip(delivered.Hints.Count).Select(n => n % 2 == 0 ? -1 : n).ToList();
+        Assert.Equal(8 * expected.Count, _hints.BytesFor(Ann));
+        _hints.Dispose();
+        _hints = Open(Small);
+        Assert.Equal(expected, _hints.OnDisk().Select(Number));
+        Assert.Equal(expected, Deliver(Ann));
+    }
+
+    [Fact]
     public void Each_member_gets_its_own_hints_in_the_order_they_came()
     {
         Keep(Ann, 1, 2);

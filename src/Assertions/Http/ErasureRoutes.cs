@@ -1,0 +1,213 @@
+using System.Text.Json;
+using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Engine;
+using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Store;
+using Trefoil.Http;
+
+namespace Trefoil.Assertions.Http;
+
+/// <summary>Counts and redacts all claims of a subject or prefix, and tells how far each node has purged its
+/// files.</summary>
+/// <remarks>Every node redacts what it holds, whether it owns it or not, because former owners and hints have
+/// copies too.</remarks>
+internal sealed class ErasureRoutes(AssertionService service, AssertionCluster cluster)
+{
+    /// <summary>The most claims that a node redacts for one request.</summary>
+    private const int StepClaims = 4000;
+
+    private static readonly Invalid Unowned = OwnerCalls.Unreachable("an owner of some of the ranges");
+
+    private readonly MergedReads _merged = new(cluster);
+
+    public Route Preview =>
+        field ??= new("GET", "/v1/admin/erase", Need.AdminClaims, About.Content, CountAsync, "subject", "prefix");
+
+    /// <summary>Redacts some claims. Nodes take turns and send their redactions to all, so few are
+    /// made twice.</summary>
+    public async Task EraseAsync(Exchange exchange)
+    {
+        var refusal = Select(exchange, out var selection) ?? CheckOwners(exchange, selection);
+        (var redacted, refusal) = refusal is null ? await RedactHereAsync(exchange, selection) : (0, refusal);
+        if (refusal is not null)
+        {
+            await exchange.RefuseAsync(refusal);
+            return;
+        }
+
+        List<(ClusterPeer, JsonElement?)> answers = [];
+        foreach (var peer in PeersToAsk(exchange).TakeWhile(_ => redacted < StepClaims))
+        {
+            var answer = await AskAsync(exchange, peer);
+            redacted += answer?.GetProperty("redacted").GetInt32() ?? 0;
+            answers.Add((peer, answer));
+        }
+
+        exchange.Identity.AuditAdmin($"{redacted} claims"); // The subject itself must not reach a log.
+        await exchange.AnswerAsync(200, json =>
+        {
+            json.WriteNumber("redacted", redacted);
+            json.WriteBoolean("more", redacted >= StepClaims);
+            json.WriteNumber(
+                "rangeBounds", exchange.Map.Ranges.Ranges.Count(range => selection.Includes(range.Start.Span)));
+            WriteNodes(json, exchange.Map, answers);
+        });
+    }
+
+    /// <summary>Hurries the purge of every node, and reports its progress.</summary>
+    public async Task PurgeAsync(Exchange exchange)
+    {
+        if (Problem() is { } problem)
+        {
+            await exchange.RefuseAsync(problem);
+            return;
+        }
+
+        service.Purger!.Hurry();
+        var answers =
+            await Task.WhenAll(PeersToAsk(exchange).Select(async peer => (peer, await AskAsync(exchange, peer))));
+        await exchange.AnswerAsync(200, json => WriteNodes(json, exchange.Map, answers));
+    }
+
+    /// <summary>Without ranges, as in a static cluster, each node has claims of its own.</summary>
+    private static IEnumerable<ClusterPeer> PeersOf(ClusterMap map) =>
+        map.Peers.Where(peer => peer.KeepsAssertions && map.Ranges.ShardCount > 0);
+
+    private static IEnumerable<ClusterPeer> PeersToAsk(Exchange exchange) =>
+        exchange.IsPassedOn ? [] : PeersOf(exchange.Map);
+
+    private static Invalid? CheckOwners(Exchange exchange, KeySelection selection) =>
+        exchange.IsPassedOn || exchange.Map.IsAlone || Speakers.Choose(exchange.Map, selection.Path.Span, []) is not null
+            ? null
+            : Unowned;
+
+    private static Task AnswerCountsAsync(Exchange exchange, long claims, long subjects)
+    {
+        exchange.Context.Response.Headers.CacheControl = "no-store";
+        return exchange.AnswerAsync(200, json =>
+        {
+            json.WriteNumber("claims", claims);
+            json.WriteNumber("subjects", subjects);
+        });
+    }
+
+    private async Task CountAsync(Exchange exchange)
+    {
+        if (Select(exchange, out var selection) is { } invalid)
+        {
+            await exchange.RefuseAsync(invalid);
+        }
+        else if (exchange.Only is not null || exchange.IsPassedOn || exchange.Map.IsAlone)
+        {
+            var (claims, subjects) = CountHere(exchange, selection);
+            await AnswerCountsAsync(exchange, claims, subjects);
+        }
+        else if (await _merged.GatherAsync(exchange, Preview, selection.Path, exchange.Target) is { } parts)
+        {
+            long Sum(string name) => parts.Sum(part => JsonElement.Parse(part.Body.Span).GetProperty(name).GetInt64());
+            await AnswerCountsAsync(exchange, Sum("claims"), Sum("subjects"));
+        }
+    }
+
+    private (long Claims, long Subjects) CountHere(Exchange exchange, KeySelection selection)
+    {
+        using var reader = service.Read(exchange.Only);
+        var (claims, subjects) = (0L, 0L);
+        foreach (var (_, isFirst) in reader.IdsUnder(selection))
+        {
+            exchange.Aborted.ThrowIfCancellationRequested();
+            (claims, subjects) = (claims + 1, subjects + (isFirst ? 1 : 0));
+        }
+
+        return (claims, subjects);
+    }
+
+    private Invalid? Problem() => service.Purger is null
+        ? new(ProblemCodes.NotOnOneNode, "", "only a Trefoil node can purge its files")
+        : service.ChangeProblem("erase");
+
+    private Invalid? Select(Exchange exchange, out KeySelection selection)
+    {
+        if (QueryRoutes.Select(exchange, required: false, out selection) is { } invalid)
+        {
+            return invalid;
+        }
+
+        return selection.Path.IsEmpty
+            ? new(RefusalCodes.MissingParameter, "?subject", "name a subject, or a prefix that is not empty")
+            : ClaimRights.OnSubject(exchange, selection.Path.Span) ?? Problem();
+    }
+
+    private async Task<(int Redacted, Invalid? Refusal)> RedactHereAsync(Exchange exchange, KeySelection selection)
+    {
+        if (cluster.ClockProblem is { } problem)
+        {
+            return (0, new(ProblemCodes.ClockOff, "", problem));
+        }
+
+        if (FindHere(selection) is not [_, ..] ids)
+        {
+            return (0, null);
+        }
+
+        List<Record> redactions = [];
+        var (result, _) = await service.WriteAsync((clock, records) =>
+            (redactions = records).AddRange(ids.Select(id => new Record.Redaction(id, clock()))));
+        if (result is not PostResult.Stored)
+        {
+            return (0, cluster.RefusalOf(result));
+        }
+
+        // A peer that misses these finds its own copies in its turn.
+        await Task.WhenAll(PeersOf(exchange.Map).Where(peer => peer.IsAlive).Select(
+            peer => cluster.Records.StoreAsync(peer.Rpc, redactions, exchange.TimeLeft / 2, CancellationToken.None)));
+        return (ids.Count, null);
+    }
+
+    private List<AssertionId> FindHere(KeySelection selection)
+    {
+        using var reader = service.Read();
+        List<AssertionId> stored = [.. reader.IdsUnder(selection).Take(StepClaims).Select(claim => claim.Id)];
+        return stored.Count == StepClaims ? stored : [.. stored.Union(service.Purger!.Hinted(selection)).Take(StepClaims)];
+    }
+
+    private async Task<JsonElement?> AskAsync(Exchange exchange, ClusterPeer peer)
+    {
+        var request = OwnerCalls.RequestOf(exchange, new Passage(exchange.Map.RangesVersion, []));
+        var answer = peer.IsAlive
+            ? await cluster.Http.AskAsync(peer.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted)
+            : null;
+        return answer is { Status: 200 } ? JsonElement.Parse(answer.Body.Span) : null;
+    }
+
+    private void WriteNodes(
+        Utf8JsonWriter json, ClusterMap map, IEnumerable<(ClusterPeer Peer, JsonElement? Answer)> answers)
+    {
+        var own = map.Topology.Find(map.Self)?.Endpoints;
+        json.WriteStartArray("nodes");
+        json.WriteStartObject();
+        json.WriteString("node", map.Self.ToString());
+        json.WriteString("address", own is null ? "" : new Primitives.HostPort(own.Host, own.ApiPort).ToString());
+        json.WriteString("state", "up");
+        json.WriteNumber("redactions", service.Counts.Redactions);
+        json.WriteNumber("purged", service.Purger!.Purged);
+        json.WriteEndObject();
+        foreach (var (peer, answer) in answers)
+        {
+            if (answer is { } given)
+            {
+                given.GetProperty("nodes")[0].WriteTo(json);
+                continue;
+            }
+
+            json.WriteStartObject();
+            json.WriteString("node", peer.Id.ToString());
+            json.WriteString("address", peer.Api.ToString());
+            json.WriteString("state", peer.IsAlive ? "silent" : "down");
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+}

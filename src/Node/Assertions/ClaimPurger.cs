@@ -1,0 +1,123 @@
+using System.Buffers.Binary;
+using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Service;
+using Trefoil.Assertions.Store;
+using Trefoil.Node.Context;
+using Trefoil.Node.Hints;
+using Trefoil.Node.Lifetime;
+using Trefoil.Sharding;
+using Trefoil.Storage.Ordered;
+
+namespace Trefoil.Node.Assertions;
+
+/// <summary>Removes redacted content from a node's hints, indexes, WAL and tables, on its reclaimer's thread.</summary>
+/// <remarks>The store records how many redactions are purged, so a purge that a crash interrupts runs again.</remarks>
+internal sealed class ClaimPurger : IClaimPurger, IDisposable
+{
+    private readonly NodeContext _node;
+    private readonly AssertionService _service;
+    private readonly RocksStore _store;
+    private readonly HintKeeper _hints;
+    private readonly Reclaimer _reclaimer;
+    private long _purged;
+
+    public ClaimPurger(NodeContext node, AssertionService service, RocksStore store, HintKeeper hints, long purged)
+    {
+        (_node, _service, _store, _hints, _purged) = (node, service, store, hints, purged);
+        _reclaimer = node.Reclaim(ModelStore.Claims, store, TryRun);
+        service.Pump.Redacted = _reclaimer.Request;
+        if (_purged < service.Counts.Redactions)
+        {
+            _reclaimer.Request();
+        }
+    }
+
+    public long Purged => Interlocked.Read(ref _purged);
+
+    /// <summary>The redaction to keep instead of a hint that has redacted content; null for any other hint.</summary>
+    public static byte[]? RedactionFor(AssertionService service, ReadOnlyMemory<byte> hint)
+    {
+        if (service.Counts.Redactions == 0 || RecordCodec.TryRead(hint) is not Record.Claim { Body.IsEmpty: false } claim)
+        {
+            return null;
+        }
+
+        using var reader = service.Read();
+        return reader.Find(new(claim.Id, RecordKind.Redaction)) is { } redaction ? RecordCodec.Encode(redaction) : null;
+    }
+
+    public void Hurry() => _reclaimer.Hurry();
+
+    public List<AssertionId> Hinted(KeySelection selection) => _hints.Search(hints =>
+        from hint in hints
+        let claim = RecordCodec.TryRead(hint) as Record.Claim
+        where claim is not null && IsIn(selection, claim) && RedactionFor(_service, hint) is null
+        select claim!.Id);
+
+    public void Dispose() => _reclaimer.Dispose();
+
+    private static bool IsIn(KeySelection selection, Record.Claim claim) =>
+        ClaimFields.TryRead(claim.Body.Span, out var fields) && selection.Includes(fields.Subject);
+
+    private bool TryRun(CancellationToken stop)
+    {
+        var redactions = _service.Counts.Redactions;
+        if (redactions == Purged)
+        {
+            _store.Compact(); // The disk is short of space.
+            return true;
+        }
+
+        try
+        {
+            return TryPurge(redactions, stop);
+        }
+        catch (Exception error) when (error is OperationCanceledException or OrderedStoreFailure)
+        {
+            return false; // The store has reported its own failure.
+        }
+        catch (IOException error)
+        {
+            _node.DiskFailed(error);
+            return false;
+        }
+    }
+
+    private bool TryPurge(long redactions, CancellationToken stop)
+    {
+        _hints.Purge();
+        _service.Ranges.ForgetRedactedSubjects();
+        if (_store.Contains([ContestedKeys.Progress]))
+        {
+            _service.Indexer.CatchUpAsync(TimeSpan.MaxValue, stop).GetAwaiter().GetResult();
+        }
+
+        _store.Flush(); // Leaves little for the next flush, which holds writers up.
+        var isLogEmpty = _service.Pump.EmptyLogAsync().GetAwaiter().GetResult() is PostResult.Stored;
+        if (!isLogEmpty || !_store.TryPurge(MarkOf(redactions), stop))
+        {
+            return false;
+        }
+
+        Interlocked.Exchange(ref _purged, redactions);
+        return true;
+    }
+
+    /// <summary>Below its feature level there is no mark, and each start purges again.</summary>
+    private OrderedBatch MarkOf(long redactions)
+    {
+        var batch = new OrderedBatch();
+        if (_service.Level() >= FeatureLevel.ChangingClaims)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(batch.Put([StoreKeys.Purged], sizeof(long)), redactions);
+        }
+        else
+        {
+            batch.Delete([StoreKeys.Purged]);
+        }
+
+        return batch;
+    }
+}

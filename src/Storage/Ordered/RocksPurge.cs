@@ -1,0 +1,67 @@
+using System.Runtime.InteropServices;
+
+namespace Trefoil.Storage.Ordered;
+
+/// <summary>Removes every deleted key and value from the files of a store. An ordinary compaction does not.</summary>
+/// <remarks>Snapshots keep deleted pairs through a compaction, cursors keep replaced tables, the last level can keep
+/// tombstones, and the manifest has the first and last key of every table that ever existed.</remarks>
+internal sealed class RocksPurge(RocksStore store, RocksHandle handle, string directory, CancellationToken stop)
+{
+    private const byte ForceBottommost = 2;
+    private const string Tables = "*.sst", Manifests = "MANIFEST-*";
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Waits until no file has what was deleted before the call. False if the compaction was interrupted.</summary>
+    /// <param name="last">A batch that is not empty. It is written and flushed once the tables are rewritten.</param>
+    public bool TryRun(OrderedBatch last)
+    {
+        var deleted = RocksNative.LatestSequence(handle);
+        WaitUntil(() => store.Property("rocksdb.num-snapshots") == 0
+            || store.Property("rocksdb.oldest-snapshot-sequence") >= deleted);
+        store.Flush();
+        var (switches, before) = (store.CompactSwitches, LiveTables());
+        RewriteTables();
+        if (store.CompactSwitches != switches || LiveTables().Overlaps(before))
+        {
+            return false;
+        }
+
+        // With these options each flush begins a new manifest.
+        List<string> old = [.. Files(Tables), .. Files(Manifests)];
+        RocksNative.SetOptions(handle, 2, ["max_manifest_file_size", "max_manifest_space_amp_pct"], ["1", "0"], out var error);
+        store.ThrowIf(error);
+        store.Write(last);
+        store.Flush();
+        WaitUntil(() => !old.Except(LiveTables()).Any(name => File.Exists(Path.Combine(directory, name))));
+        return true;
+    }
+
+    private void RewriteTables()
+    {
+        var options = RocksOptionsNative.CreateCompact();
+        RocksOptionsNative.SetBottommost(options, ForceBottommost);
+        RocksNative.Compact(handle, options, 0, 0, 0, 0);
+        RocksOptionsNative.DestroyCompact(options);
+    }
+
+    private HashSet<string> LiveTables()
+    {
+        var files = RocksNative.LiveFiles(handle);
+        var paths = Enumerable.Range(0, RocksNative.LiveFileCount(files)).Select(i => RocksNative.LiveFileName(files, i));
+        HashSet<string> names = [.. paths.Select(path => Path.GetFileName(Marshal.PtrToStringUTF8(path)!))];
+        RocksNative.DestroyLiveFiles(files);
+        return names;
+    }
+
+    private IEnumerable<string> Files(string pattern) =>
+        new DirectoryInfo(directory).EnumerateFiles(pattern).Select(file => file.Name);
+
+    private void WaitUntil(Func<bool> isDone)
+    {
+        while (!isDone())
+        {
+            stop.WaitHandle.WaitOne(Poll);
+            stop.ThrowIfCancellationRequested();
+        }
+    }
+}
