@@ -67,7 +67,7 @@ public sealed class ClaimClient : IDisposable
     public Task<Receipt> SetAsync(Claim claim, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(claim);
-        return PutAsync(claim with { SetAt = _clock.Next(Link.Session.Milliseconds) }, cancellation);
+        return _clock.SendAsync(Link.Session.Milliseconds, at => PutAsync(claim with { SetAt = at }, cancellation));
     }
 
     /// <summary>Stores claims in batches. If one is refused it throws, and others may be stored.</summary>
@@ -226,7 +226,7 @@ public sealed class ClaimClient : IDisposable
             var line = Parse(bytes);
             var status = line.Find("status")?.GetInt32() ?? 200;
             return status < 300 && line.Text("id") is { } id
-                ? new Receipt(id, status == 201, line.Flag("retracted"))
+                ? new Receipt(id, status == 201, line.Flag("retracted")) { Replaced = line.Flag("replaced") }
                 : throw ClaimException.Of(status, bytes, $"claims[{first + index}]");
         }),
     ];

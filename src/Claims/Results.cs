@@ -8,7 +8,7 @@ namespace Trefoil.Claims;
 /// <param name="Retracted">It was retracted before, and stays so.</param>
 public sealed record Receipt(string Id, bool Created, bool Retracted)
 {
-    /// <summary>Its author has set a later value, which stays current. Batches do not report this.</summary>
+    /// <summary>Its author has set a later value, which stays current.</summary>
     public bool Replaced { get; init; }
 }
 
@@ -63,8 +63,8 @@ public sealed class Answer
     /// <summary>The winner's value, or the estimate of a lens that averages numbers.</summary>
     public ClaimValue? Value => Json.Find("estimate") is { } estimate ? estimate.GetDouble() : Winner?.Claim.Value;
 
-    /// <summary>How much the claims disagree, from 0 to 1.</summary>
-    public double Conflict => Json.Find("conflict")?.GetDouble() ?? 0;
+    /// <summary>How much the claims disagree, from 0 to 1; NaN if they are too many to compare.</summary>
+    public double Conflict => Json.Flag("latestOnly") ? double.NaN : Json.Find("conflict")?.GetDouble() ?? 0;
 
     /// <summary>Unanimous, Agreed or Contested; null if no claim counts.</summary>
     public string? Verdict => Json.Text("verdict");

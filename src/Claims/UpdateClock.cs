@@ -5,6 +5,33 @@ internal sealed class UpdateClock(TimeProvider time)
 {
     private readonly Lock _gate = new();
     private long _last;
+    private long _accepted;
+
+    /// <summary>Sends an update with the next time. A time that the node refuses is forgotten, so that it does not
+    /// outlast the correction of the wall clock.</summary>
+    public async Task<Receipt> SendAsync(long seenMs, Func<long, Task<Receipt>> send)
+    {
+        var at = Next(seenMs);
+        try
+        {
+            var receipt = await send(at).ConfigureAwait(false);
+            lock (_gate)
+            {
+                _accepted = Math.Max(_accepted, at);
+            }
+
+            return receipt;
+        }
+        catch (ClaimException error) when (error.Message.Contains("time_out_of_range (/setAt)", StringComparison.Ordinal))
+        {
+            lock (_gate)
+            {
+                _last = _accepted;
+            }
+
+            throw;
+        }
+    }
 
     /// <param name="seenMs">A time of the cluster that the client has seen, in case its own clock is slow.</param>
     public long Next(long seenMs = 0)

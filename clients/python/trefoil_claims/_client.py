@@ -36,7 +36,7 @@ class ClaimClient:
         login = base64.b64encode(f"{user}:{password}".encode()).decode()
         headers = {} if password is None else {"Authorization": f"Basic {login}"}
         self._link, self._key, self._ack = NodeLink(addresses, headers, timeout, ssl_context), key, ack
-        self._set_at, self._set_lock = 0, threading.Lock()
+        self._set_at, self._accepted_at, self._set_lock = 0, 0, threading.Lock()
 
     def __enter__(self) -> "ClaimClient":
         return self
@@ -64,7 +64,16 @@ class ClaimClient:
         """Stores a claim that replaces this agent's earlier ones about its subject and predicate. It needs a key."""
         with self._set_lock:
             set_at = self._set_at = max(self._set_at + 1, time.time_ns() // 1000, parse_token(self.session)[0] * 1000)
-        return self.put(replace(claim, set_at=set_at))
+        try:
+            receipt = self.put(replace(claim, set_at=set_at))
+        except ClaimError as error:
+            if "time_out_of_range (/setAt)" in str(error):
+                with self._set_lock:
+                    self._set_at = self._accepted_at  # Otherwise the wrong time would outlast the clock's correction.
+            raise
+        with self._set_lock:
+            self._accepted_at = max(self._accepted_at, set_at)
+        return receipt
 
     def put_all(self, claims: Iterable[Claim]) -> list[Receipt]:
         """Stores claims in batches. If one is refused it raises, and others may be stored."""
@@ -213,5 +222,6 @@ def read_receipts(lines: bytes, first: int) -> list[Receipt]:
         stored = parse(line)
         if stored["status"] >= 300:
             raise problem(stored["status"], line, f"claims[{index}]")
-        receipts.append(Receipt(stored["id"], stored["status"] == 201, stored.get("retracted", False)))
+        receipts.append(Receipt(
+            stored["id"], stored["status"] == 201, stored.get("retracted", False), stored.get("replaced", False)))
     return receipts

@@ -10,7 +10,7 @@ class Receipt:
     id: str
     created: bool
     retracted: bool
-    replaced: bool = False  # Its author has set a later value, which stays current. Batches do not report this.
+    replaced: bool = False  # Its author has set a later value, which stays current.
 
 
 @dataclass(frozen=True)
@@ -40,7 +40,7 @@ class Answer:
     predicate: str
     value: Value | None
     winner: StoredClaim | None
-    conflict: float
+    conflict: float  # NaN if the claims are too many to compare.
     verdict: str | None
     groups: list[ValueGroup]
     json: Json = field(repr=False)
@@ -66,7 +66,8 @@ def read_answer(json: Json) -> Answer:
     value = float(json["estimate"]) if "estimate" in json else winner.claim.value if winner else None
     groups = [ValueGroup(read_value(each["object"]), each["share"], each.get("posterior"), each["ids"])
               for each in json.get("groups", ())]
-    return Answer(json["subject"], json["predicate"], value, winner, json.get("conflict", 0), json.get("verdict"),
+    conflict = float("nan") if json.get("latestOnly") else json.get("conflict", 0)
+    return Answer(json["subject"], json["predicate"], value, winner, conflict, json.get("verdict"),
                   groups, json)
 
 

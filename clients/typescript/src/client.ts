@@ -73,6 +73,7 @@ const receipt = ({ id, status, created = status === 201, retracted = false, repl
 
 /** All clients of a process share it, because the clock has only milliseconds. */
 let lastSetAt = 0;
+let acceptedSetAt = 0;
 
 async function* resolved(answers: AsyncIterable<Answer>): AsyncGenerator<Answer, void> {
   let first: ClaimError | undefined;
@@ -121,9 +122,18 @@ export class ClaimClient {
   }
 
   /** Stores a claim that replaces this agent's earlier ones about its subject and predicate. It needs a key. */
-  set(claim: Claim): Promise<Receipt> {
+  async set(claim: Claim): Promise<Receipt> {
     lastSetAt = Math.max(lastSetAt + 1, Date.now() * 1000, parseToken(this.session).ms * 1000);
-    return this.put({ ...claim, setAt: lastSetAt });
+    const setAt = lastSetAt;
+    try {
+      const stored = await this.put({ ...claim, setAt });
+      acceptedSetAt = Math.max(acceptedSetAt, setAt);
+      return stored;
+    } catch (error) {
+      // Otherwise the wrong time would outlast the clock's correction.
+      if (String(error).includes("time_out_of_range (/setAt)")) lastSetAt = acceptedSetAt;
+      throw error;
+    }
   }
 
   /** Stores claims in batches. If one is refused it rejects, and others may be stored. */

@@ -5,7 +5,7 @@ export interface Receipt {
   /** False if the claim was there already, perhaps from an attempt that was retried. */
   created: boolean;
   retracted: boolean;
-  /** Its author has set a later value, which stays current. Batches do not report this. */
+  /** Its author has set a later value, which stays current. */
   replaced?: boolean;
 }
 
@@ -36,7 +36,7 @@ export interface Answer {
   /** The winner's value, or the estimate of a lens that averages. Absent if no claim counts. */
   value?: Value;
   winner?: StoredClaim;
-  /** How much the claims disagree, from 0 to 1. */
+  /** How much the claims disagree, from 0 to 1; NaN if they are too many to compare. */
   conflict: number;
   verdict?: "Unanimous" | "Agreed" | "Contested";
   /** The competing values, best first, under the lenses that rank values. */
@@ -64,6 +64,7 @@ export type WireAnswer = Pick<Answer, "subject" | "predicate" | "verdict"> & {
   winner: WireStored | null;
   estimate?: number;
   conflict?: number;
+  latestOnly?: boolean;
   groups?: (Omit<ValueGroup, "value"> & { object: WireValue })[];
 };
 
@@ -85,7 +86,7 @@ export function readStored(json: WireStored): StoredClaim {
 }
 
 export function readAnswer(json: WireAnswer): Answer {
-  const { subject, predicate, verdict, conflict = 0 } = json;
+  const { subject, predicate, verdict, conflict = json.latestOnly ? NaN : 0 } = json;
   const winner = json.winner ? readStored(json.winner) : undefined;
   const groups = (json.groups ?? [])
     .map(({ object, share, posterior, ids }) => ({ value: readValue(object), share, posterior, ids }));

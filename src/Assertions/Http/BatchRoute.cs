@@ -155,7 +155,8 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         ClaimState? known = null;
 
         // Known already, or redacted: only the store knows. What was new a moment ago is not looked up again, 10 000 times.
-        if (refusal is null && !created)
+        // A new update may have been replaced before it came.
+        if (refusal is null && (!created || line.Posted!.Assertion.SetAtMicros is not null))
         {
             refusal = AssertionEngine.Find(reader, line.Posted!.Id, out known);
         }
@@ -165,6 +166,11 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         {
             json.WriteNumber("status", created ? 201 : 200);
             json.WriteString("id", line.Posted!.Id.ToString());
+            if (known is not null && KeyRead.IsReplaced(reader, known))
+            {
+                json.WriteBoolean("replaced", true);
+            }
+
             WriteRoutes.WriteStored(json, line.Write!.Copies, known?.Ingested ?? line.At, known?.IsRetracted == true);
         }
         else

@@ -36,12 +36,12 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
             return;
         }
 
-        List<(ClusterPeer, JsonElement?)> answers = [];
+        List<Reply> answers = [];
         foreach (var peer in PeersToAsk(exchange).TakeWhile(_ => redacted < StepClaims))
         {
-            var answer = await AskAsync(exchange, peer);
-            redacted += answer?.GetProperty("redacted").GetInt32() ?? 0;
-            answers.Add((peer, answer));
+            var reply = await AskAsync(exchange, peer);
+            redacted += reply.Answer?.GetProperty("redacted").GetInt32() ?? 0;
+            answers.Add(reply);
         }
 
         exchange.Identity.AuditAdmin($"{redacted} claims"); // The subject itself must not reach a log.
@@ -52,6 +52,7 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
             json.WriteNumber(
                 "rangeBounds", exchange.Map.Ranges.Ranges.Count(range => selection.Includes(range.Start.Span)));
             WriteNodes(json, exchange.Map, answers);
+            WriteSkipped(json, exchange.Map);
         });
     }
 
@@ -65,8 +66,7 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         }
 
         service.Purger!.Hurry();
-        var answers =
-            await Task.WhenAll(PeersToAsk(exchange).Select(async peer => (peer, await AskAsync(exchange, peer))));
+        var answers = await Task.WhenAll(PeersToAsk(exchange).Select(peer => AskAsync(exchange, peer)));
         await exchange.AnswerAsync(200, json => WriteNodes(json, exchange.Map, answers));
     }
 
@@ -76,6 +76,22 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
 
     private static IEnumerable<ClusterPeer> PeersToAsk(Exchange exchange) =>
         exchange.IsPassedOn ? [] : PeersOf(exchange.Map);
+
+    /// <summary>Names the members that may have such claims on disk, but that this node cannot make erase
+    /// them.</summary>
+    private static void WriteSkipped(Utf8JsonWriter json, ClusterMap map)
+    {
+        json.WriteStartArray("skipped");
+        foreach (var peer in map.Peers.Except(PeersOf(map)))
+        {
+            json.WriteStartObject();
+            json.WriteString("address", peer.Api.ToString());
+            json.WriteString("reason", map.Ranges.ShardCount == 0 ? "separate" : "assertions_off");
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
 
     private static Invalid? CheckOwners(Exchange exchange, KeySelection selection) =>
         exchange.IsPassedOn || exchange.Map.IsAlone || Speakers.Choose(exchange.Map, selection.Path.Span, []) is not null
@@ -123,9 +139,9 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         return (claims, subjects);
     }
 
-    private Invalid? Problem() => service.Purger is null
+    private Invalid? Problem() => service.ChangeProblem("erase") ?? (service.Purger is null
         ? new(ProblemCodes.NotOnOneNode, "", "only a Trefoil node can purge its files")
-        : service.ChangeProblem("erase");
+        : null);
 
     private Invalid? Select(Exchange exchange, out KeySelection selection)
     {
@@ -172,17 +188,33 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         return stored.Count == StepClaims ? stored : [.. stored.Union(service.Purger!.Hinted(selection)).Take(StepClaims)];
     }
 
-    private async Task<JsonElement?> AskAsync(Exchange exchange, ClusterPeer peer)
+    private async Task<Reply> AskAsync(Exchange exchange, ClusterPeer peer)
     {
         var request = OwnerCalls.RequestOf(exchange, new Passage(exchange.Map.RangesVersion, []));
         var answer = peer.IsAlive
             ? await cluster.Http.AskAsync(peer.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted)
             : null;
-        return answer is { Status: 200 } ? JsonElement.Parse(answer.Body.Span) : null;
+        return answer switch
+        {
+            null => new(peer),
+            { Status: 200 } => new(peer, JsonElement.Parse(answer.Body.Span)),
+            _ => new(peer, Refusal: DetailOf(answer.Body.Span) ?? $"status {answer.Status}"),
+        };
     }
 
-    private void WriteNodes(
-        Utf8JsonWriter json, ClusterMap map, IEnumerable<(ClusterPeer Peer, JsonElement? Answer)> answers)
+    private static string? DetailOf(ReadOnlySpan<byte> problem)
+    {
+        try
+        {
+            return JsonElement.Parse(problem).TryGetProperty("detail", out var detail) ? detail.GetString() : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private void WriteNodes(Utf8JsonWriter json, ClusterMap map, IEnumerable<Reply> answers)
     {
         var own = map.Topology.Find(map.Self)?.Endpoints;
         json.WriteStartArray("nodes");
@@ -193,7 +225,7 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         json.WriteNumber("redactions", service.Counts.Redactions);
         json.WriteNumber("purged", service.Purger!.Purged);
         json.WriteEndObject();
-        foreach (var (peer, answer) in answers)
+        foreach (var (peer, answer, refusal) in answers)
         {
             if (answer is { } given)
             {
@@ -205,9 +237,16 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
             json.WriteString("node", peer.Id.ToString());
             json.WriteString("address", peer.Api.ToString());
             json.WriteString("state", peer.IsAlive ? "silent" : "down");
+            if (refusal is not null)
+            {
+                json.WriteString("refusal", refusal);
+            }
+
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
     }
+
+    private sealed record Reply(ClusterPeer Peer, JsonElement? Answer = null, string? Refusal = null);
 }

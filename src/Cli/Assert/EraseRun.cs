@@ -29,6 +29,9 @@ internal sealed class EraseRun(AssertClient client, TextWriter progress)
     /// <summary>The addresses of the nodes that may still hold the content.</summary>
     public List<string> Down { get; } = [];
 
+    /// <summary>The members that were not asked, each with its address and the reason.</summary>
+    public List<JsonElement> Skipped { get; } = [];
+
     public async Task<CliFailure?> RunAsync(string target, CancellationToken cancellation)
     {
         _counted = Number((await client.AskAsync(target, null, cancellation)).Answer, "claims");
@@ -45,6 +48,7 @@ internal sealed class EraseRun(AssertClient client, TextWriter progress)
             await ReportAsync($"about {_redactions} claims redacted so far");
             if (step.Said("more") != "true" && _silentSince is null)
             {
+                Skipped.AddRange(step.Each("skipped"));
                 return await AwaitPurgesAsync([.. step.Each("nodes")], cancellation);
             }
         }
@@ -55,6 +59,10 @@ internal sealed class EraseRun(AssertClient client, TextWriter progress)
 
     private static string Addresses(IEnumerable<JsonElement> nodes) =>
         Screen.Safe(string.Join(", ", nodes.Select(node => node.Said("address"))));
+
+    private static string Trouble(JsonElement node) => Screen.Safe(node.Said("refusal") is [_, ..] refusal
+        ? $"{node.Said("address")} refuses: {refusal}."
+        : $"no answer from {node.Said("address")}: see `trefoil cluster check`.");
 
     private async Task<CliFailure?> AwaitPurgesAsync(List<JsonElement> waiting, CancellationToken cancellation)
     {
@@ -119,9 +127,11 @@ internal sealed class EraseRun(AssertClient client, TextWriter progress)
             return (answer, null);
         }
 
+        var trouble = string.Join(' ', silent.Select(Trouble));
+        await ReportAsync(trouble);
         await Task.Delay(Poll, client.Time, cancellation);
         return client.Time.GetElapsedTime(since) < LongestSilence
             ? (answer, null)
-            : (answer, CliFailure.Failed($"no answer from {Addresses(silent)}: see `trefoil cluster check`."));
+            : (answer, CliFailure.Failed(trouble));
     }
 }

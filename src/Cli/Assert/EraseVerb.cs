@@ -55,6 +55,14 @@ internal sealed class EraseVerb
             yield return $"{Screen.Safe(address)} is down. It erases its copies when it returns; run this again then to confirm.";
         }
 
+        foreach (var node in run.Skipped)
+        {
+            var remedy = node.Said("reason") == "separate"
+                ? "it shares no claims with this node. Run this there too."
+                : "it has assertions off. If it ever had them on, turn them on and run this again.";
+            yield return $"{Screen.Safe(node.Said("address"))} was skipped: {remedy}";
+        }
+
         if (run.RangeBounds > 0)
         {
             yield return $"The cluster's map keeps an erased subject's name as the start of {Count($"{run.RangeBounds}", "range")}.";
@@ -68,6 +76,9 @@ internal sealed class EraseVerb
         json.WriteNumber("rangeBounds", run.RangeBounds);
         json.WriteStartArray("down");
         run.Down.ForEach(json.WriteStringValue);
+        json.WriteEndArray();
+        json.WriteStartArray("skipped");
+        run.Skipped.ForEach(node => node.WriteTo(json));
         json.WriteEndArray();
     });
 }

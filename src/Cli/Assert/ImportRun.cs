@@ -40,8 +40,12 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
     /// <summary>Claims that were already stored and retracted. Posting them again does not restore them.</summary>
     public long Retracted { get; private set; }
 
+    /// <summary>Stored or known claims that are not current, because their author has set a later value.</summary>
+    public long Replaced { get; private set; }
+
     public override string ToString() => DryRun is not null ? $"{Created} to store, {report.Refused} refused"
-        : $"{Created} stored, {Known} known already, {(Retracted > 0 ? $"{Retracted} known and retracted, " : "")}{report.Refused} refused";
+        : $"{Created} stored, {Known} known already, {(Retracted > 0 ? $"{Retracted} known and retracted, " : "")}{report.Refused} refused"
+            + (Replaced > 0 ? $"; {Replaced} replaced by a later value of the same author" : "");
 
     public async Task<CliFailure?> RunAsync(IEnumerable<ClaimLine> claims, CancellationToken cancellation)
     {
@@ -114,7 +118,8 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
         var (answer, failure) = await client.SendAsync("/v1/assertions:batch", _batch.WrittenSpan.ToArray(), "application/x-ndjson", cancellation);
         if (failure is not null)
         {
-            return failure with { Message = $"{failure.Message} Lines from {_numbers[0]} on may not be stored. Run the import again; duplicates are ignored." };
+            var rerun = Updates is null ? "duplicates are ignored" : "earlier lines then appear twice in the history";
+            return failure with { Message = $"{failure.Message} Lines from {_numbers[0]} on may not be stored. Run the import again; {rerun}." };
         }
 
         var results = Encoding.UTF8.GetString(answer).Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -136,6 +141,7 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
 
     private void Count(long number, string result)
     {
+        Replaced += result.Contains("\"replaced\":true", StringComparison.Ordinal) ? 1 : 0;
         if (result.StartsWith("{\"status\":201", StringComparison.Ordinal))
         {
             Created++;

@@ -74,6 +74,7 @@ internal sealed class ImportVerb(Terminal terminal)
         json.WriteNumber("stored", run.Created);
         json.WriteNumber("known", run.Known);
         json.WriteNumber("retracted", run.Retracted);
+        json.WriteNumber("replaced", run.Replaced);
         json.WriteNumber("refused", report.Refused);
     });
 

@@ -14,9 +14,6 @@ internal sealed class ClaimTools(ClaimClient client)
 
     private const int DefaultLimit = 20;
 
-    /// <summary>A search by text reads at most this many pages of this size per call.</summary>
-    private const int SearchPages = 10, SearchPage = 500;
-
     private static readonly ToolParameter
         Subject = new("subject", "A path of segments, such as drug/aspirin.") { IsRequired = true },
         Predicate = new("predicate", "A property of the subject, such as treats."),
@@ -111,20 +108,46 @@ internal sealed class ClaimTools(ClaimClient client)
 
     /// <summary>A node's cursor belongs to one instant, so the tool's cursor carries that instant before a
     /// dot.</summary>
+    private static (long? ValidAt, string? Cursor)? TimedCursor(JsonElement given) =>
+        given.Said("cursor").Split('.') is [var time, var rest] && long.TryParse(time, out var ms)
+            ? (ms, rest.Length == 0 ? null : rest)
+            : null;
+
     private async Task<JsonObject> AskAsync(JsonElement given, int limit, CancellationToken ended)
     {
-        var (validAt, cursor) =
-            given.Said("cursor").Split('.') is [var time, var rest] && long.TryParse(time, out var ms)
-                ? (ms, rest)
-                : (ValidAtOf(given), given.Text("cursor"));
+        var (validAt, cursor) = TimedCursor(given) ?? (ValidAtOf(given), given.Text("cursor"));
         var page =
             await ResolveAsync(given, given.Text("lens"), validAt, [("limit", $"{limit}"), ("cursor", cursor)], ended);
         var next = page.Text("next");
         return Page(page.Each("answers"), next is null || validAt is null ? next : $"{validAt}.{next}");
     }
 
-    /// <summary>The node's list ignores validity and spelling, so each entry is resolved again.</summary>
+    /// <summary>The node's list ignores validity and spelling, so each entry is resolved again. After it, a scan finds
+    /// the conflicts that it lacks.</summary>
     private async Task<JsonObject> ContestedAsync(JsonElement given, int limit, CancellationToken ended)
+    {
+        var scan = TimedCursor(given);
+        var (listed, next) = scan is null ? await ListedAsync(given, limit, ended) : ([], null);
+        if (next is not null)
+        {
+            return Page(listed, next);
+        }
+
+        var (validAt, start) = scan ?? (ValidAtOf(given), null);
+        var unlisted = await AnswerScan.RunAsync(
+            paging => ResolveAsync(given, "skeptic", validAt, [("prefix", given.Said("prefix")), .. paging], ended),
+            async answer => IsContested(answer) && !await IsListedAsync(answer, ended),
+            limit - listed.Count, AnswerScan.LargestPage, start);
+        return Page([.. listed, .. unlisted.Found], unlisted.IsDone ? null : $"{validAt}.{unlisted.Cursor}");
+    }
+
+    private static bool IsContested(JsonElement answer) => answer.Text("verdict") == "Contested";
+
+    private async Task<bool> IsListedAsync(JsonElement answer, CancellationToken ended) =>
+        (await GetAsync("/v1/query", answer, [("lens", "skeptic")], ended)).Each("answers").Any(IsContested);
+
+    private async Task<(List<JsonElement> Found, string? Next)> ListedAsync(
+        JsonElement given, int limit, CancellationToken ended)
     {
         var page = await GetAsync(
             "/v1/contested", given,
@@ -139,10 +162,10 @@ internal sealed class ClaimTools(ClaimClient client)
             }
 
             var now = await ResolveAsync(listed, "skeptic", ValidAtOf(given), [], ended);
-            contested.AddRange(now.Each("answers").Where(answer => answer.Text("verdict") == "Contested"));
+            contested.AddRange(now.Each("answers").Where(IsContested));
         }
 
-        return Page(contested, page.Text("next"));
+        return (contested, page.Text("next"));
     }
 
     private async Task<JsonObject> ExplainAsync(JsonElement given, CancellationToken ended)
@@ -163,31 +186,14 @@ internal sealed class ClaimTools(ClaimClient client)
     private Task<JsonObject> SearchAsync(JsonElement given, CancellationToken ended) =>
         BoundedAsync(LimitOf(given), limit => SearchAsync(given, limit, ended));
 
-    /// <summary>A page with too many matches is asked for again, shorter, so that the cursor skips none.</summary>
     private async Task<JsonObject> SearchAsync(JsonElement given, int limit, CancellationToken ended)
     {
-        var (cursor, text) = (given.Text("cursor"), given.Said("contains"));
-        var (found, size) = (new List<JsonElement>(), text.Length == 0 ? limit : SearchPage);
-        for (var turn = 0; turn < SearchPages && found.Count < limit; turn++)
-        {
-            var page = await GetAsync(
-                "/v1/query", given, [("prefix", given.Said("prefix")), ("limit", $"{size}"), ("cursor", cursor)],
-                ended);
-            var matches = page.Each("answers").Index().Where(each => each.Item.Said("candidates") != "0"
-                && each.Item.Said("subject").Contains(text, StringComparison.OrdinalIgnoreCase)).ToList();
-            if (found.Count + matches.Count > limit)
-            {
-                size = matches[limit - found.Count].Index;
-                continue;
-            }
-
-            found.AddRange(matches.Select(each => each.Item));
-            if ((cursor = page.Text("next")) is null)
-            {
-                break;
-            }
-        }
-
+        var text = given.Said("contains");
+        var (found, cursor, _) = await AnswerScan.RunAsync(
+            paging => GetAsync("/v1/query", given, [("prefix", given.Said("prefix")), .. paging], ended),
+            answer => Task.FromResult(answer.Said("candidates") != "0"
+                && answer.Said("subject").Contains(text, StringComparison.OrdinalIgnoreCase)),
+            limit, text.Length == 0 ? limit : AnswerScan.LargestPage, given.Text("cursor"));
         var subjects = found.GroupBy(each => each.Said("subject"), each => JsonValue.Create(each.Said("predicate")))
             .Select(each => new JsonObject { ["subject"] = each.Key, ["predicates"] = new JsonArray([.. each]) });
         return new() { ["subjects"] = new JsonArray([.. subjects]), ["next_cursor"] = cursor };

@@ -21,7 +21,9 @@ public sealed class AssertCommandTests
         const string Rows = "subject,predicate,value,confidence\nann,city,Rome,1\nann,city,Oslo,1\nann,city,Rome,1\nann,city,Bern,1\n";
 
         Assert.Contains("--set needs the author's --key", (await RunAsync(source, "", "import", "-", "--set")).Error);
-        Assert.StartsWith("4 stored", (await RunAsync(source, Rows, "import", "-", "--set", "--key", key)).Ok().Output);
+        Assert.StartsWith(
+            "4 stored, 0 known already, 0 refused; 3 replaced",
+            (await RunAsync(source, Rows, "import", "-", "--set", "--key", key)).Ok().Output);
         File.Delete(key);
         var exported = (await RunAsync(source, "", "export")).Ok().Output.Split('\n');
         (await RunAsync(target, string.Join('\n', Enumerable.Reverse(exported)), "import", "-")).Ok();

@@ -69,6 +69,18 @@ public sealed class ErasureTests
         Assert.Equal("51999", $"{(await client.AskAsync("person/51999", "p", cancellation: Token))!.Value}");
     }
 
+    [Fact]
+    public async Task A_member_with_assertions_off_is_named()
+    {
+        using var nodes = new SeededNodes("start", 4, 3);
+        nodes[3].Variables["TREFOIL_ASSERTIONS"] = "false";
+        await SeededNodes.StartAsync(nodes.All);
+
+        await Eventually.See(
+            "the erasure", "a skipped member", async () => (await EraseAsync(nodes[0])).Output,
+            output => output.Contains($"left 3 nodes\n{new Uri(nodes[3].Api).Authority} was skipped: it has assertions off"), FiveMinutes);
+    }
+
     private static ClaimClient ClientOf(SeededNode node) => new([node.Api], new() { Key = SigningKey.Generate(), Timeout = FiveMinutes });
 
     private static IEnumerable<Claim> Claims(string part) =>

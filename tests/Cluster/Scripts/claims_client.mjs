@@ -66,6 +66,15 @@ await assert.rejects(list(client.query({ prefix: "js-equal", lens: "reliability"
 const crowded = async () => Response.json({ answers: [{ ...equal, winner: null, tooManyClaims: true }] });
 await assert.rejects(list(new ClaimClient(urls, { fetch: crowded }).query()), { code: "too_many_claims" });
 
+const latest = async () => Response.json({ answers: [{ ...equal, winner: null, latestOnly: true }] });
+assert(Number.isNaN((await new ClaimClient(urls, { fetch: latest }).ask("a", "p")).conflict));
+assert((await client.putAll([{ ...equal, value: 45, confidence: 1, setAt: 2 }]))[0].replaced);
+const rightClock = Date.now;
+Date.now = () => rightClock() + 3_600_000;
+await assert.rejects(client.set({ ...equal, value: 46, confidence: 1 }), /check the clock/);
+Date.now = rightClock;
+assert(!(await client.set({ ...equal, value: 46, confidence: 1 })).replaced);
+
 const followed = { subject: "js-feed", predicate: "is", value: "a\u2028b", confidence: 1 };
 const { id } = await client.put(followed);
 const feed = new ClaimClient(urls, { timeout: 90_000 }).follow({ prefix: "js-feed", position: "start" });

@@ -57,6 +57,14 @@ crowded = {"answers": [{"subject": "a", "predicate": "p", "winner": None, "tooMa
 with mock.patch.object(client._link, "send", return_value=crowded), raises(ClaimError, "a has too many claims"):
     list(client.query(prefix="a"))
 
+latest = {"answers": [{"subject": "a", "predicate": "p", "winner": None, "latestOnly": True}]}
+with mock.patch.object(client._link, "send", return_value=latest):
+    assert str(client.ask("a", "p").conflict) == "nan"
+assert client.put_all([Claim("py-equal", "is", 45, 1, set_at=2)])[0].replaced
+with mock.patch("time.time_ns", return_value=4 * 10**18), raises(ClaimError, "check the clock"):
+    client.set(Claim("py-equal", "is", 46, 1))
+assert not client.set(Claim("py-equal", "is", 46, 1)).replaced
+
 claim_id = client.put(Claim("py-feed", "is", "a\u2028b", 1)).id
 feed = ClaimClient(urls, timeout=90).follow("py-feed", "start")
 assert next(feed).claim.value == "a\u2028b"

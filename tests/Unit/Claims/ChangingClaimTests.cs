@@ -81,6 +81,30 @@ public sealed class ChangingClaimTests : IAsyncLifetime
         _cluster.Level = 3;
         Assert.Equal("feature_level", await CodeOfAsync(_clients[0].SetAsync(claim, Token)));
         Assert.Contains("feature_level", (await _cluster.AskAsync(1, "/v1/models/learn?prefix=a&normalize=on", "")).Body);
+        Assert.Contains("feature_level", (await _cluster.AskAsync(1, "/v1/admin/erase?prefix=a", "")).Body);
+    }
+
+    [Fact]
+    public async Task A_batch_says_which_of_its_claims_are_not_current()
+    {
+        Claim plain = new("a", "p", 1, 1), early = plain with { SetAt = 1 }, late = plain with { SetAt = 2 };
+        await _clients[0].PutAsync(plain, Token);
+
+        var receipts = await _clients[3].PutAllAsync([late, early, plain], Token);
+
+        Assert.Equal([false, true, true], receipts.Select(receipt => receipt.Replaced));
+    }
+
+    [Fact]
+    public async Task A_refused_time_does_not_outlast_the_correction_of_the_clock()
+    {
+        var (clock, now) = (new UpdateClock(TimeProvider.System), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        await SetAsync(now + 30_000);
+
+        Assert.Equal("time_out_of_range", await CodeOfAsync(SetAsync(now + 3_600_000)));
+        Assert.False((await SetAsync(now)).Replaced);
+
+        Task<Receipt> SetAsync(long ms) => clock.SendAsync(ms, at => _clients[0].PutAsync(new("a", "p", 1, 1) { SetAt = at }, Token));
     }
 
     [Fact]
@@ -89,7 +113,8 @@ public sealed class ChangingClaimTests : IAsyncLifetime
         using var client = ClientOf(1, null);
         await client.PutAllAsync([.. Enumerable.Range(0, 20_001).Select(i => new Claim("s/a", "p", i, 1)), new("s/b", "p", 1, 1)], Token);
 
-        Assert.Equal("20000", $"{(await _clients[3].AskAsync("s/a", "p", cancellation: Token))!.Value}");
+        var latest = (await _clients[3].AskAsync("s/a", "p", cancellation: Token))!;
+        Assert.Equal(("20000", double.NaN), ($"{latest.Value}", latest.Conflict));
         await using var answers = client.QueryAsync(new() { Prefix = "s", Lens = "skeptic" }, Token).GetAsyncEnumerator(Token);
         Assert.True(await answers.MoveNextAsync() && answers.Current.Subject == "s/b");
         Assert.Equal("too_many_claims", await CodeOfAsync(answers.MoveNextAsync().AsTask()));

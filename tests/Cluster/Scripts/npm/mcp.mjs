@@ -85,6 +85,16 @@ assert.deepEqual((await all("list_contested", { prefix: "ann" }, "answers")).map
 assert.equal((await all("ask", { subject: "ann", limit: 1 }, "answers")).length, 4);
 await refuses("ask", { subject: "ann", valid_at: "2019" }, /valid_at must be a date such as 2024-05-01/);
 
+// Expired claims that agree do not hide a present conflict.
+const past = { subject: "bob", valid_to: "2020-01-01", confidence: 1 };
+for (let at = 0; at < 5; at++) await say("record_claim", "city", "Rome", { ...past, source: `chat ${at}` });
+for (const city of ["Oslo", "Bern"]) await say("record_claim", "city", city, { subject: "bob", confidence: 0.1 });
+for (const age of [30, 31]) await say("record_claim", "age", age, { subject: "bob" });
+for (const limit of [1, 20]) {
+  const found = await all("list_contested", { prefix: "bob", limit }, "answers");
+  assert.deepEqual(found.map((each) => each.predicate), ["age", "city"]);
+}
+
 // Long results come in pages that skip nothing.
 const subjects = Array.from({ length: 60 }, (_, at) => `long/${at % 2 ? "Odd" : "even"}${100 + at}`).sort();
 const lines = subjects.flatMap((subject) => ["a", "b"].map((letter) =>
