@@ -82,6 +82,7 @@ internal sealed class SimulatedPoints
             SegmentBytes = 8000,
             SealBytes = salt % 2 == 0 ? 1500 : 5000,
             SealBatchBytes = 1000,
+            ColdAfterNs = salt % 3 == 0 ? long.MaxValue : long.MinValue, // never, or after one seal without a point
             Salt = salt,
             UsesGroups = () =>
                 !_world.Points.FollowsTopology || FeatureLevel.Of(_node.Control.Topology) >= FeatureLevel.RangeCopies,

@@ -7,12 +7,15 @@ namespace Trefoil.TimeSeries.Blocks;
 /// <remarks>Cursors are used again: to make one costs ten times what it costs to move it to another series.</remarks>
 /// <param name="stored">The snapshot.</param>
 /// <param name="readsOnce">Series are read in order and to be replaced: short ones stay out of the cache.</param>
-internal sealed class CursorPool(OrderedSnapshot stored, bool readsOnce = false) : IDisposable
+/// <param name="firstUnsealed">Series from this number on are not looked for. A seek for one would step over all that
+/// a seal has written since the snapshot.</param>
+internal sealed class CursorPool(OrderedSnapshot stored, bool readsOnce = false, int firstUnsealed = int.MaxValue)
+    : IDisposable
 {
     private readonly Stack<OrderedCursor> _ascending = new();
     private readonly Stack<OrderedCursor> _descending = new();
-    private readonly ShortSeries _blocks = new(stored, BlockKeys.Table, readsOnce);
-    private readonly ShortSeries _versions = new(stored, BlockKeys.VersionTable, readsOnce);
+    private readonly ShortSeries _blocks = new(stored, BlockKeys.Table, readsOnce, firstUnsealed);
+    private readonly ShortSeries _versions = new(stored, BlockKeys.VersionTable, readsOnce, firstUnsealed);
 
     /// <summary>A cursor that stands anywhere: seek first. It may end with the series that was sought.</summary>
     public OrderedCursor Rent(bool descending) =>

@@ -7,7 +7,7 @@ namespace Trefoil.TimeSeries.Blocks;
 /// A lookup or a seek visits every level of the ordered store, and costs as much as dozens of steps of a cursor. Short
 /// series that are read in the order of their numbers need none at all.
 /// </remarks>
-internal sealed class ShortSeries(OrderedSnapshot stored, byte table, bool readsOnce) : IDisposable
+internal sealed class ShortSeries(OrderedSnapshot stored, byte table, bool readsOnce, int firstUnsealed) : IDisposable
 {
     private const int MaxBlocks = 48;
     private const int MaxBytes = 8 << 10;
@@ -26,6 +26,11 @@ internal sealed class ShortSeries(OrderedSnapshot stored, byte table, bool reads
     /// <summary>The blocks in order, each its key and its value; null if they are to be looked up one by one.</summary>
     public byte[][]? Of(int series)
     {
+        if (series >= firstUnsealed)
+        {
+            return [];
+        }
+
         if (series == _series)
         {
             return _blocks;

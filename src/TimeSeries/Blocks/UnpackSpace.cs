@@ -1,15 +1,14 @@
 using Trefoil.Primitives;
-using Trefoil.Storage.Ordered;
 
 namespace Trefoil.TimeSeries.Blocks;
 
 /// <summary>What it takes to read blocks, shared by all columns of one reader: a question over thousands of series opens as many, one after the other.</summary>
-internal sealed class UnpackSpace(OrderedSnapshot stored) : IDisposable
+internal sealed class UnpackSpace(CursorPool cursors) : IDisposable
 {
     private const int MaxKept = 64;
     private readonly Stack<ColumnBuffer> _free = new();
 
-    public CursorPool Cursors { get; } = new(stored);
+    public CursorPool Cursors => cursors;
 
     public long[] Times => field ??= new long[SealedBlock.MaxRows];
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using Trefoil.Primitives;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
@@ -31,16 +32,14 @@ internal sealed class ShardExport
 
     public static ExportPage Read(TimeSeriesStore store, ExportRequest request, CancellationToken cancellation)
     {
-        using var reader = store.Read();
+        using var reader = store.Read(request.Placement is null ? null : new HashSet<int> { request.Shard });
         var export = new ShardExport(request, reader.Rows());
         foreach (var measurement in Measurements(reader, request.After?.Series))
         {
-            var all = measurement.Index.All.InOrder;
-            foreach (var series in all[CountBefore(all, request.After?.Series)..])
+            foreach (var series in SeriesFrom(reader, measurement, request.After?.Series))
             {
                 cancellation.ThrowIfCancellationRequested();
-                if ((request.Placement is null || series.Shard == request.Shard) && series.IsAt(reader.Lsn)
-                    && !export.Add(series))
+                if (series.Bounds.Overlaps(new(request.FromNs, request.ToNs)) && !export.Add(series))
                 {
                     return new(export._records, export._end);
                 }
@@ -62,16 +61,12 @@ internal sealed class ShardExport
     private static int Compare(Series series, SeriesName name) =>
         Compare(series.Measurement.Policy, name) is not 0 and var order ? order : SeriesName.CompareKeys(series.Key, name.Key);
 
-    private static int CountBefore(ReadOnlySpan<Series> sorted, SeriesName? first)
+    private static IEnumerable<Series> SeriesFrom(StoreReader reader, Measurement measurement, SeriesName? first)
     {
-        var (low, high) = (0, first is null ? 0 : sorted.Length);
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            (low, high) = Compare(sorted[middle], first!) < 0 ? (middle + 1, high) : (low, middle);
-        }
-
-        return low;
+        var order = first is null ? 1 : Compare(measurement.Policy, first);
+        order = order != 0 ? order
+            : TagReader.Compare(Encoding.UTF8.GetBytes(measurement.Name), SeriesKey.MeasurementOf(first!.Key));
+        return order < 0 ? [] : reader.Finder.ByName(measurement, order == 0 ? first!.Key : null);
     }
 
     /// <summary>False once the page is full.</summary>

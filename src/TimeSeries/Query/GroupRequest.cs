@@ -22,6 +22,11 @@ internal sealed record GroupRequest(IReadOnlyList<Measurement> Measurements, Exp
     /// <summary>No group behind this one; null for the end.</summary>
     public Group? Last { get; init; }
 
+    /// <summary>Series outside these times do not matter. SLIMIT and SOFFSET count those of any time.</summary>
+    public TimeBounds Times => Reads.Count > 0 && Paging is { SeriesLimit: 0, SeriesOffset: 0 }
+        ? new(Reads.Min(read => read.Windows.From), Reads.Max(read => read.Windows.To))
+        : TimeBounds.All;
+
     /// <summary>Whether a group is between the first and the last.</summary>
     public bool Includes(Group group) => (First is null || group.CompareTo(First) >= 0) && (Last is null || group.CompareTo(Last) <= 0);
 }

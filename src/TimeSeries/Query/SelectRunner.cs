@@ -62,7 +62,8 @@ internal sealed class SelectRunner(SelectPlan plan, IPoints points, Budget budge
             .Select((pair, i) => new PointRead(i, pair.Second.Request, windows) { End = "first" }).ToList();
         bool HasPoint(Group group) => probes.Exists(probe =>
             group.Sources.Exists(source => source.Pages(probe, new RowTable(probe.Request.Width)).Any()));
-        var groups = probes.Count == 0 ? 0 : budget.Aside(() => _grouping.Groups(plan, tags, windows, []).Count());
+        var names = new PointRead(0, new ReadRequest([], hasDriver: false, condition: null, budget), windows);
+        var groups = probes.Count == 0 ? 0 : budget.Aside(() => _grouping.Groups(plan, tags, windows, [names]).Count());
         if (groups * intervals > budget.MaxRows)
         {
             groups = budget.Aside(() => _grouping.Groups(plan, tags, windows, probes).Count(HasPoint));

@@ -7,6 +7,18 @@ namespace Trefoil.TimeSeries.Query;
 /// <summary>SHOW with a time condition: a series counts only if it has a point at such a time.</summary>
 internal static class SeriesInTime
 {
+    /// <summary>No point outside these times meets the condition.</summary>
+    public static TimeBounds BoundsOf(Expression? condition)
+    {
+        if (!TimeConditions.AreIn(condition))
+        {
+            return TimeBounds.All;
+        }
+
+        var (_, range) = TimeRange.Split(condition, new Folding(null, null));
+        return new(range.From ?? TimeRange.Earliest, range.To ?? TimeRange.Latest);
+    }
+
     /// <summary>Says whether a series has such a point; null if there is no time in the condition.</summary>
     public static Func<Series, bool>? Test(
         Measurement measurement, Expression? condition, StoreReader reader, Budget budget)

@@ -10,6 +10,7 @@ namespace Trefoil.TimeSeries.Query;
 internal sealed class StoredPoints(StoreReader reader, Budget budget) : IPoints
 {
     private const int BytesPerSeries = 96;
+    private const int BytesPerColdSeries = 160;
 
     public Database? Find(string database) => reader.Find(database);
 
@@ -39,7 +40,7 @@ internal sealed class StoredPoints(StoreReader reader, Budget budget) : IPoints
         var predicate = TagConditions.Of(request.Condition, budget.Stop);
         foreach (var (place, measurement) in request.Measurements.Index())
         {
-            var selected = Select(measurement, predicate);
+            var selected = Select(measurement, predicate, request.Times);
             var found = new GroupSet(budget);
             var access = new SeriesAccess(reader, place, request.Descending, budget);
             var only = request.Tags.Count == 0 && selected.Count > 0 ? found.Take(measurement.Name, []) : null;
@@ -75,13 +76,14 @@ internal sealed class StoredPoints(StoreReader reader, Budget budget) : IPoints
     {
         var predicate = TagConditions.Of(condition, budget.Stop);
         var hasPoint = SeriesInTime.Test(measurement, condition, reader, budget);
+        var times = SeriesInTime.BoundsOf(condition);
         if (kind == SchemaKind.Series)
         {
-            var selected = Select(measurement, predicate);
+            var selected = Select(measurement, predicate, times);
             return hasPoint is null ? selected : [.. selected.Where(hasPoint)];
         }
 
-        var examples = new SeriesExamples(reader, measurement.Index, predicate, hasPoint, budget.Stop);
+        var examples = new SeriesExamples(reader, measurement, predicate, hasPoint, budget.Stop) { Times = times };
         return Counted(kind switch
         {
             SchemaKind.TagKeys => examples.OfKeys(),
@@ -90,8 +92,9 @@ internal sealed class StoredPoints(StoreReader reader, Budget budget) : IPoints
         });
     }
 
-    private IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? predicate) =>
-        Counted(reader.Select(measurement, predicate, budget.Stop));
+    private IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? predicate, TimeBounds times) =>
+        Counted(reader.Finder.Select(
+            measurement, predicate, times, cold => budget.Hold(BytesPerColdSeries + cold.Key.Length), budget.Stop));
 
     private static Tag[] TagsOf(Series series, IReadOnlyList<string> keys) =>
         [.. keys.Select(key => new Tag(key, series[key]))];

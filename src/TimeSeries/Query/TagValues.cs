@@ -36,10 +36,10 @@ internal static class TagValues
 
     /// <summary>The same of all series of a measurement, from its index.</summary>
     public static Tag[] Of(StoreReader reader, Measurement measurement, Func<string, bool> hasKey, Budget budget) =>
-        Joined(measurement.Index.Keys.Where(hasKey).Select(key =>
+        Joined(reader.TagKeys(measurement).Where(hasKey).Select(key =>
         {
             // A value counts as the one series that a search with a condition would find for it.
-            var values = reader.TagValues(measurement, key);
+            var values = reader.TagValues(measurement, key, budget.Stop);
             budget.TakeSeries(values.Count);
             budget.Hold(BytesPerValue * values.Count);
             return new Sorted(key, values);

@@ -7,7 +7,7 @@ namespace Trefoil.TimeSeries.Store;
 internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
 {
     private readonly List<PointRefusal> _refusals = [];
-    private readonly LimitCheck _limits = new(options);
+    private readonly LimitCheck _limits = new(catalog, options);
     private NamedSeries[] _series = new NamedSeries[64];
     private NamedShape[] _shapes = new NamedShape[16];
     private int _seriesCount;
@@ -148,9 +148,9 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         var name = named.Series is null ? Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key)) : named.Series.Measurement.Name;
         var measurement = policy.Find(name);
 
-        // Not there when the batch named it: a point that spells the same series in another way may have made it since.
+        // Not in memory when the batch named it: it may be cold, or a point that spells it in another way has made it since.
         var shard = catalog.ShardOf(key, named.Id, reader.Time);
-        named = named with { Series = named.Series ?? policy.Series.Find(key, named.Id, shard) };
+        named = named with { Series = named.Series ?? catalog.FindSeries(policy, key, named.Id, shard, intake.Lsn) };
         var maxFields = intake.HasLimits ? options.MaxFieldsPerMeasurement : GroupStage.MaxFields;
         if (intake.IsNew && !Fits(measurement, name, fields, maxFields))
         {

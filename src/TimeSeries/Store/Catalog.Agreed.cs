@@ -57,7 +57,7 @@ internal sealed partial class Catalog
 
     private void Forget(Measurement measurement)
     {
-        if (measurement is { IsAgreed: true, LiveSeries: 0 })
+        if (measurement is { IsAgreed: true, IsEmpty: true })
         {
             Remove(measurement);
         }

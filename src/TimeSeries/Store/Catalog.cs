@@ -1,22 +1,26 @@
 using System.Text;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
+using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Databases, policies, measurements and series, as the records of the log made them. One thread changes it, any thread reads what it shows.</summary>
-internal sealed partial class Catalog
+internal sealed partial class Catalog(IOrderedReader stored)
 {
     private readonly Dictionary<uint, Policy> _policies = []; // looked up, never walked
-    private readonly List<Series?> _series = [null]; // by number, for records that name series so; null where one was dropped
+    private readonly SeriesNumbers _series = new();
+    private readonly Queue<int> _unmeasured = new();
     private readonly List<Series> _created = [];
     private readonly List<Series> _dropped = [];
     private readonly List<Measurement> _removed = [];
     private readonly KeyChunks _keys = new();
     private Database[] _databases = [];
     private ulong _loadedVersion;
+    private volatile IndexEpoch _epoch = new(firstSeries: 1);
+    private ColdReader? _cold;
 
     /// <summary>By name.</summary>
     public IReadOnlyList<Database> Databases => Volatile.Read(ref _databases);
@@ -36,7 +40,7 @@ internal sealed partial class Catalog
     /// <summary>The number of the next policy.</summary>
     public uint NextPolicy { get; private set; } = 1;
 
-    /// <summary>Series made since the last <see cref="Saved"/>, and still there.</summary>
+    /// <summary>Series made, or written to after they were cold, since the last <see cref="Saved"/>, and still there.</summary>
     public IEnumerable<Series> Created => _created.Where(series => series.Until == ulong.MaxValue);
 
     /// <summary>How many were made since, dropped or not.</summary>
@@ -49,13 +53,25 @@ internal sealed partial class Catalog
     public IReadOnlyList<Measurement> Removed => _removed;
 
     /// <summary>The number of the next series.</summary>
-    public int NextSeries => _series.Count;
+    public int NextSeries { get; private set; } = 1;
+
+    /// <summary>The oldest whose seal has not ended.</summary>
+    public IndexEpoch Epoch => _epoch;
+
+    private ColdReader Cold => _cold ??= new(stored, this, _epoch, ulong.MaxValue);
 
     public Database? Find(string database) => Array.Find(Volatile.Read(ref _databases), other => other.Name == database);
 
     public Policy? Find(uint policy) => _policies.GetValueOrDefault(policy);
 
-    public Series? FindSeries(int number) => number < _series.Count ? _series[number] : null;
+    /// <summary>The series that a record writes to. A cold one returns to memory.</summary>
+    public Series? FindSeries(Policy policy, ReadOnlySpan<byte> key, ulong id, int shard, ulong lsn) =>
+        policy.Series.Find(key, id, shard)
+        ?? (policy.MayHaveCold && Cold.Find(policy, key, shard) is { } cold ? InMemory(cold, lsn) : null);
+
+    /// <summary>Whether the series exists in any shard.</summary>
+    public bool HasSeries(Policy policy, ReadOnlySpan<byte> key, ulong id) =>
+        policy.Series.Find(key, id) is not null || (policy.MayHaveCold && Cold.HasInAnyShard(policy, key));
 
     /// <summary>The shard of a point of the series with this key and id.</summary>
     public int ShardOf(ReadOnlySpan<byte> key, ulong id, long timeNs) => Placement?.ShardOf(Hash64.Of(SeriesKey.MeasurementOf(key)), id, timeNs) ?? 0;
@@ -63,7 +79,9 @@ internal sealed partial class Catalog
     /// <summary>Makes a series of a measurement whose fields are known already.</summary>
     public Series Create(Policy policy, ReadOnlySpan<byte> key, ulong id, int shard, ulong lsn)
     {
-        var series = Add(policy, NextSeries, key, id, shard, lsn);
+        policy.Series.Count += HasOtherPart(policy, key, id) ? 0 : 1;
+        var series = Add(policy, NextSeries++, key, id, shard, lsn);
+        series.Know(TimeBounds.None);
         series.LastGroup = default(GroupExtent);
         series.Front = KeepsVersions ? new SeriesFront(0, knowsLast: true) : null;
         _created.Add(series);
@@ -73,7 +91,7 @@ internal sealed partial class Catalog
     /// <summary>Values of this version are on their way into the store.</summary>
     public void Reach(ulong version) => HighestVersion = Math.Max(HighestVersion, version);
 
-    /// <summary>How far a series has come: of one that was there before the store was opened no more is known than of the store.</summary>
+    /// <summary>How far a series has come: of one that was loaded from disk no more is known than of the store.</summary>
     public SeriesFront FrontOf(Series series) => series.Front ??= new SeriesFront(_loadedVersion, knowsLast: false);
 
     /// <summary>Takes in a series that was saved; they come in the order of their numbers.</summary>
@@ -83,9 +101,24 @@ internal sealed partial class Catalog
     /// <param name="shard">Its own; null if that follows from the key.</param>
     public void Load(Policy policy, int number, ReadOnlySpan<byte> key, int? shard)
     {
-        Continue(NextPolicy, number);
         var id = SeriesKey.IdOf(key);
-        Add(policy, number, key, id, shard ?? ShardOf(key, id, 0), lsn: 0);
+        policy.Series.Count += SplitsSeries && policy.Series.Find(key, id) is not null ? 0 : 1;
+        var series = Add(policy, number, key, id, shard ?? ShardOf(key, id, 0), lsn: 0);
+        series.IsInColdIndex = series.Measurement.Cold.Count > 0 && Cold.Has(number);
+        _unmeasured.Enqueue(number);
+    }
+
+    /// <summary>The next of the series that were loaded without their bounds.</summary>
+    public Series[] TakeUnmeasured(int most)
+    {
+        List<Series> taken = [];
+        while (taken.Count < most && _unmeasured.TryDequeue(out var number))
+        {
+            taken.AddRange(_series.Find(number) is { } series ? [series] : []);
+        }
+
+        _unmeasured.TrimExcess();
+        return [.. taken];
     }
 
     /// <summary>The series that are loaded have values up to this version.</summary>
@@ -94,11 +127,8 @@ internal sealed partial class Catalog
     /// <summary>Numbers up to these have been given out.</summary>
     public void Continue(uint nextPolicy, int nextSeries)
     {
-        NextPolicy = nextPolicy;
-        while (_series.Count < nextSeries)
-        {
-            _series.Add(null);
-        }
+        (NextPolicy, NextSeries) = (nextPolicy, nextSeries);
+        (_epoch, _cold) = (new IndexEpoch(nextSeries), null);
     }
 
     /// <summary>Everything that changed is on its way into the ordered store.</summary>
@@ -107,7 +137,26 @@ internal sealed partial class Catalog
         _created.Clear();
         _dropped.Clear();
         _removed.Clear();
+        _epoch.Last.End(NextSeries);
     }
+
+    /// <summary>Frees series that a seal has put into the cold index. Readers from an LSN on find them there.</summary>
+    /// <param name="evicted">They have not changed since the seal began.</param>
+    /// <param name="kept">They have, so the next seal saves them as series in memory again.</param>
+    /// <param name="lsn">Of the next record.</param>
+    public void Evict(Series[] evicted, IEnumerable<Series> kept, ulong lsn)
+    {
+        _created.AddRange(kept);
+        _epoch.Evict(evicted);
+        _loadedVersion = evicted.Length > 0 ? HighestVersion : _loadedVersion;
+        foreach (var group in evicted.GroupBy(series => series.Measurement))
+        {
+            group.Key.Forget(group.Count(series => Unlink(series, lsn)));
+        }
+    }
+
+    /// <summary>The ordered store has all that was <see cref="Saved"/>.</summary>
+    public void Sealed() => (_epoch, _cold) = (_epoch.Last, null);
 
     /// <summary>Makes a record of the log true, at its LSN; what it says about points goes into the heads, if there are any.</summary>
     public void Apply(CatalogRecord record, ulong lsn, Heads? heads)
@@ -135,9 +184,9 @@ internal sealed partial class Catalog
                 Drop([.. numbers.Distinct().Select(FindSeries).OfType<Series>()], lsn);
                 break;
             case CatalogRecord.DeletePoints(var numbers, var from, var to):
-                foreach (var series in numbers.Select(FindSeries).OfType<Series>())
+                foreach (var series in numbers.Select(FindSeries).Where(one => one?.Bounds.Overlaps(new(from, to)) == true))
                 {
-                    heads?.Delete(series, from, to, lsn);
+                    heads?.Delete(InMemory(series!, lsn), from, to, lsn);
                 }
 
                 break;
@@ -168,13 +217,44 @@ internal sealed partial class Catalog
     {
         (Placement, SplitsSeries) = (placement, placement is { SplitsSeries: true });
         Agreed ??= placement is null ? null : Registers;
-        foreach (var series in _series.OfType<Series>())
+        foreach (var series in _series.All)
         {
             series.Shard = ShardOf(series.Key, series.Id, 0);
 
             // No front has noted the rows that the heads have of it.
             FrontOf(series).Cover(version: 0, long.MaxValue);
         }
+    }
+
+    private Series? FindSeries(int number) => _series.Find(number) ?? Cold.Find(number);
+
+    private bool HasOtherPart(Policy policy, ReadOnlySpan<byte> key, ulong id) => SplitsSeries && HasSeries(policy, key, id);
+
+    private Series InMemory(Series found, ulong lsn)
+    {
+        if (_series.Find(found.Number) is not { } series)
+        {
+            series = Add(found.Measurement.Policy, found.Number, found.Key, found.Id, found.Shard, lsn);
+            series.Know(found.Bounds);
+            series.IsInColdIndex = true;
+            _created.Add(series);
+        }
+
+        return series;
+    }
+
+    /// <summary>Ends a series object. False if it was read from the cold index, and so was in no table.</summary>
+    private bool Unlink(Series series, ulong lsn)
+    {
+        series.Drop(lsn);
+        if (_series.Find(series.Number) != series)
+        {
+            return false;
+        }
+
+        series.Measurement.Policy.Series.Remove(series);
+        _series.Remove(series);
+        return true;
     }
 
     private Series Add(Policy policy, int number, ReadOnlySpan<byte> key, ulong id, int shard, ulong lsn)
@@ -214,29 +294,37 @@ internal sealed partial class Catalog
         }
 
         Drop([.. policy.Series.All()], lsn);
+        Drop(policy.MayHaveCold ? [.. Cold.ByName(policy)] : [], lsn);
         policy.Database.Remove(policy);
         _policies.Remove(policy.Number);
     }
 
     private void Drop(Series[] dropped, ulong lsn)
     {
-        foreach (var series in dropped)
-        {
-            series.Drop(lsn);
-            series.Measurement.Policy.Series.Remove(series);
-            _series[series.Number] = null;
-            _dropped.Add(series);
-        }
-
         foreach (var group in dropped.GroupBy(series => series.Measurement))
         {
-            group.Key.Forget(group.Count());
-            if (group.Key is { LiveSeries: 0, IsAgreed: false })
+            group.Key.Forget(group.Count(series => Drop(series, lsn)));
+            group.Key.Cold = group.Key.Cold.Without(group);
+            if (group.Key is { IsEmpty: true, IsAgreed: false })
             {
                 // Without series it has no name either, and its fields may come back with other types.
                 Remove(group.Key);
             }
         }
+    }
+
+    /// <summary>True if it was in memory.</summary>
+    private bool Drop(Series series, ulong lsn)
+    {
+        var (policy, wasInMemory) = (series.Measurement.Policy, Unlink(series, lsn));
+        _dropped.Add(series);
+        if (series.IsInColdIndex)
+        {
+            _epoch.Last.Drop(series);
+        }
+
+        policy.Series.Count -= HasOtherPart(policy, series.Key, series.Id) ? 0 : 1;
+        return wasInMemory;
     }
 
     private void Remove(Measurement measurement)

@@ -10,12 +10,17 @@ namespace Trefoil.TimeSeries.Store;
 /// <remarks>
 /// A: format, in format 2 the <see cref="PlacementCodec">placement</see> and the highest version u64, next policy u32, next series u32, databases, each with its name, policies and default. F, policy u32, name of the measurement: fields, each a type and
 /// a name. S, series u32: policy u32, the shard as u16 if the placement splits series, <see cref="SeriesKey"/>. Numbers in keys are big-endian. Blocks of points are beside them under B, see <see cref="Blocks.BlockKeys"/>.
+/// A store with cold series (<see cref="ColdKeys"/>) has format 3: A is that byte, the number of policies, each one's
+/// number and count of series, and then the value of format 1 or 2. S has only the series in memory, and C, with the
+/// key of F, a <see cref="ColdSummary"/>.
 /// </remarks>
 internal static class CatalogTables
 {
     /// <summary>Of everything in the ordered store; a higher one is refused. Of a node by itself it is 1: versions that know no shards read that.</summary>
-    public const byte Format = 2;
+    public const byte Format = 3;
 
+    private const byte Sharded = 2;
+    private const byte Cold = (byte)'C';
     private const byte All = (byte)'A';
     private const byte Fields = (byte)'F';
     private const byte Series = (byte)'S';
@@ -25,23 +30,27 @@ internal static class CatalogTables
     /// <param name="batch">Gets everything.</param>
     /// <param name="ahead">Gets new fields of measurements that the store knows, whose groups may be written before the rest is.</param>
     /// <param name="before">The LSN that the store is at.</param>
-    public static void Save(Catalog catalog, OrderedBatch batch, OrderedBatch ahead, ulong before)
+    /// <param name="cooled">The series that the batch puts into the cold index.</param>
+    public static void Save(Catalog catalog, OrderedBatch batch, OrderedBatch ahead, ulong before, IEnumerable<Series> cooled)
     {
         var (key, value) = (new ByteWriter(), new ByteWriter());
+        WriteCounts(value, [.. catalog.Databases.SelectMany(database => database.Policies)]);
         WriteDatabases(value, catalog);
         batch.Put([All], value.Written);
         foreach (var measurement in catalog.Removed)
         {
-            batch.Delete(FieldsKey(key, measurement));
+            batch.Delete(KeyOf(key, Fields, measurement));
+            SaveSummary(measurement, batch);
         }
 
         foreach (var measurement in catalog.Databases.SelectMany(database => database.Policies).SelectMany(policy => policy.Measurements))
         {
+            SaveSummary(measurement, batch);
             if (measurement.IsChanged)
             {
                 value.Clear();
                 WriteFields(value, measurement);
-                batch.Put(FieldsKey(key, measurement), value.Written);
+                batch.Put(KeyOf(key, Fields, measurement), value.Written);
                 if (measurement.IsOlderThan(before))
                 {
                     ahead.Put(key.Written, value.Written);
@@ -64,7 +73,7 @@ internal static class CatalogTables
             batch.Put(SeriesKeyOf(key, series.Number), value.Written);
         }
 
-        foreach (var series in catalog.Dropped)
+        foreach (var series in catalog.Dropped.Concat(cooled))
         {
             batch.Delete(SeriesKeyOf(key, series.Number));
         }
@@ -89,7 +98,8 @@ internal static class CatalogTables
             return format;
         }
 
-        if (format == Format)
+        var counts = format == Format ? ReadCounts(ref reader) : [];
+        if ((format == Format ? reader.Byte() : format) == Sharded)
         {
             // First the placement: the shards of series follow from it.
             catalog.Apply(new CatalogRecord.Place(PlacementCodec.Read(ref reader)), 0, null);
@@ -107,6 +117,7 @@ internal static class CatalogTables
             }
         }
 
+        LoadSummaries(catalog, stored);
         using (var cursor = stored.Scan([Series], [Series + 1]))
         {
             while (cursor.MoveNext())
@@ -118,15 +129,75 @@ internal static class CatalogTables
             }
         }
 
+        counts.ForEach(each => (catalog.Find(each.Policy) ?? throw Damaged("databases")).Series.Count = each.Series);
         catalog.Continue(nextPolicy, nextSeries);
         AgreedTable.Load(catalog.Registers, stored);
         catalog.MarkAgreed();
         return Format;
     }
 
+    private static void WriteCounts(ByteWriter writer, List<Policy> policies)
+    {
+        if (policies.SelectMany(policy => policy.Measurements).All(measurement => measurement.Cold.Count == 0))
+        {
+            return;
+        }
+
+        writer.Byte(Format);
+        writer.Varint((ulong)policies.Count);
+        foreach (var policy in policies)
+        {
+            writer.UInt32(policy.Number);
+            writer.Varint((ulong)policy.Series.Count);
+        }
+    }
+
+    private static List<(uint Policy, int Series)> ReadCounts(ref ByteReader reader)
+    {
+        List<(uint, int)> counts = [];
+        for (var policies = reader.Count(reader.Remaining); policies > 0; policies--)
+        {
+            counts.Add((reader.UInt32(), reader.Count(int.MaxValue)));
+        }
+
+        return counts;
+    }
+
+    private static void SaveSummary(Measurement measurement, OrderedBatch batch)
+    {
+        if (ReferenceEquals(measurement.Cold, measurement.StoredCold))
+        {
+            return;
+        }
+
+        measurement.StoredCold = measurement.Cold;
+        var key = KeyOf(new ByteWriter(), Cold, measurement);
+        if (measurement.Cold.Count == 0)
+        {
+            batch.Delete(key);
+            return;
+        }
+
+        var value = new ByteWriter();
+        measurement.Cold.Write(value);
+        batch.Put(key, value.Written);
+    }
+
+    private static void LoadSummaries(Catalog catalog, IOrderedReader stored)
+    {
+        using var cursor = stored.Scan([Cold], [Cold + 1]);
+        while (cursor.MoveNext())
+        {
+            var policy = catalog.Find(BinaryPrimitives.ReadUInt32BigEndian(cursor.Key[1..])) ?? throw Damaged("cold series");
+            var measurement = policy.Take(Encoding.UTF8.GetString(cursor.Key[5..]));
+            measurement.StoredCold = measurement.Cold = ColdSummary.Read(cursor.Value);
+            policy.MayHaveCold = true;
+        }
+    }
+
     private static void WriteDatabases(ByteWriter writer, Catalog catalog)
     {
-        writer.Byte((byte)(catalog.Agreed is null ? 1 : Format));
+        writer.Byte((byte)(catalog.Agreed is null ? 1 : Sharded));
         if (catalog.Agreed is not null)
         {
             PlacementCodec.Write(writer, catalog.Placement);
@@ -198,9 +269,9 @@ internal static class CatalogTables
         }
     }
 
-    private static ReadOnlySpan<byte> FieldsKey(ByteWriter key, Measurement measurement)
+    private static ReadOnlySpan<byte> KeyOf(ByteWriter key, byte table, Measurement measurement)
     {
-        Numbered(key, Fields, measurement.Policy.Number);
+        Numbered(key, table, measurement.Policy.Number);
         key.Raw(Encoding.UTF8.GetBytes(measurement.Name));
         return key.Written;
     }

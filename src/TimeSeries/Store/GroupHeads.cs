@@ -20,7 +20,8 @@ internal sealed class GroupHeads(Catalog catalog, TouchedSlices touched)
     {
         var (rows, id) = (group.Rows, SeriesKey.IdOf(group.Key));
         var shard = catalog.ShardOf(group.Key, id, rows.Times[0]);
-        var series = policy.Series.Find(group.Key, id, shard) ?? catalog.Create(policy, group.Key, id, shard, lsn);
+        var series = catalog.FindSeries(policy, group.Key, id, shard, lsn)
+            ?? catalog.Create(policy, group.Key, id, shard, lsn);
         catalog.Reach(group.Highest);
         catalog.FrontOf(series).Cover(group.Highest, rows.Times[^1]);
         touched.Touch(shard, rows.Times, lsn);

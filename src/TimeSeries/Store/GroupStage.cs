@@ -46,7 +46,7 @@ internal sealed class GroupStage(Catalog catalog, TouchedSlices touched)
             var fit = CountValues();
             (written, refused) = (written + fit, refused + offered - fit);
             _dropped.Remove(catalog.Agreed!, intake.Policy, _group.Key, _group.Rows);
-            if (CountValues() > 0 && intake.Policy.Series.Find(_group.Key, id, shard) is { } series)
+            if (CountValues() > 0 && catalog.FindSeries(intake.Policy, _group.Key, id, shard, intake.Lsn) is { } series)
             {
                 _known.RemoveFrom(_group.Rows, series, stored);
             }

@@ -160,6 +160,11 @@ internal sealed class Heads(SealSpace space)
             (FirstLsn, BaseNs) = (lsn, time - (time % 1_000_000_000));
         }
 
+        if (shape != 0)
+        {
+            series.Cover(time);
+        }
+
         var count = values.Length / sizeof(long);
         if (_row.Length < MaxRowBytes(count))
         {

@@ -8,7 +8,7 @@ internal readonly record struct Excess(RefusalKind Kind, string Error);
 
 /// <summary>The limits on series, tag values and fields. For the store's writer, except <see cref="RoomIn"/>.</summary>
 /// <remarks>What <see cref="Admit(Policy, PointBatch)"/> has let through counts as stored while this object lives.</remarks>
-internal sealed class LimitCheck(TimeSeriesOptions options)
+internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options)
 {
     // These are looked up, never walked.
     private readonly HashSet<ulong> _series = [];
@@ -26,7 +26,7 @@ internal sealed class LimitCheck(TimeSeriesOptions options)
     /// <summary>Null if the series exists or may be added.</summary>
     public Excess? OfSeries(Policy policy, string name, ReadOnlySpan<byte> key, ulong id)
     {
-        if (RoomIn(policy.Database, options) > _series.Count || _series.Contains(id) || policy.Series.Find(key, id) is not null)
+        if (RoomIn(policy.Database, options) > _series.Count || _series.Contains(id) || catalog.HasSeries(policy, key, id))
         {
             return null;
         }
@@ -38,7 +38,18 @@ internal sealed class LimitCheck(TimeSeriesOptions options)
 
         var measurement = policy.Find(name);
         var mayExceed = (measurement?.LiveSeries ?? 0) + _series.Count >= options.MaxValuesPerTag;
-        foreach (var tag in mayExceed ? SeriesKey.TagsOf(key) : [])
+        if (!mayExceed || OfTags(measurement, name, key) is null)
+        {
+            return null;
+        }
+
+        measurement?.CompactIndex(); // Values of dropped and cold series do not count.
+        return OfTags(measurement, name, key);
+    }
+
+    private Excess? OfTags(Measurement? measurement, string name, ReadOnlySpan<byte> key)
+    {
+        foreach (var tag in SeriesKey.TagsOf(key))
         {
             var admitted = _values.GetValueOrDefault((name, tag.Key));
             var isKnown = measurement?.Index.Find(tag.Key, tag.Value) is not null || admitted?.Contains(tag.Value) == true;
@@ -124,7 +135,7 @@ internal sealed class LimitCheck(TimeSeriesOptions options)
         }
 
         _fields[name] = admitted;
-        if (policy.Series.Find(key, id) is null && _series.Add(id))
+        if (!catalog.HasSeries(policy, key, id) && _series.Add(id))
         {
             foreach (var tag in SeriesKey.TagsOf(key).Where(tag => measurement?.Index.Find(tag.Key, tag.Value) is null))
             {

@@ -8,6 +8,7 @@ public sealed class Measurement
     private Field[] _byNumber = [];
     private Field[] _byName = [];
     private TagIndex _index = new();
+    private volatile ColdSummary _cold = ColdSummary.Empty;
 
     internal Measurement(Policy policy, string name) => (Policy, Name) = (policy, name);
 
@@ -25,8 +26,16 @@ public sealed class Measurement
 
     internal TagIndex Index => Volatile.Read(ref _index);
 
-    /// <summary>Series that are not dropped; for the writer.</summary>
+    /// <summary>Series in memory that are not dropped; for the writer.</summary>
     internal int LiveSeries { get; private set; }
+
+    internal ColdSummary Cold { get => _cold; set => _cold = value; }
+
+    /// <summary>What the ordered store has as <see cref="Cold"/>; for the writer.</summary>
+    internal ColdSummary StoredCold { get; set; } = ColdSummary.Empty;
+
+    /// <summary>It has no series, in memory or cold; for the writer.</summary>
+    internal bool IsEmpty => LiveSeries == 0 && Cold.Count == 0;
 
     /// <summary>It differs from what the ordered store has; for the writer.</summary>
     internal bool IsChanged { get; set; }
@@ -59,7 +68,7 @@ public sealed class Measurement
     {
         foreach (var series in _index.All.All)
         {
-            if (series.Since <= lsn)
+            if (series.IsStoredAt(lsn))
             {
                 return true;
             }
@@ -89,11 +98,20 @@ public sealed class Measurement
         LiveSeries++;
     }
 
-    /// <summary>The series are dropped already. The index forgets them when they are more than those that stay: readers skip them until then.</summary>
+    /// <summary>The series are dropped or evicted already. The index forgets them when they are more than those that stay: readers skip them until then.</summary>
     internal void Forget(int count)
     {
         LiveSeries -= count;
         if (_index.All.All.Length > 2 * LiveSeries)
+        {
+            CompactIndex();
+        }
+    }
+
+    /// <summary>Leaves only the live series, and their tag values, in the index.</summary>
+    internal void CompactIndex()
+    {
+        if (_index.All.All.Length > LiveSeries)
         {
             var index = new TagIndex();
             foreach (var series in _index.All.All)

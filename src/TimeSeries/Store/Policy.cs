@@ -28,8 +28,15 @@ public sealed class Policy
     /// <summary>This store's number for it, never given again.</summary>
     internal uint Number { get; }
 
-    /// <summary>For the writer.</summary>
+    /// <summary>Those in memory; for the writer.</summary>
     internal SeriesTable Series { get; } = new();
+
+    /// <summary>The cold index has had series of it since the store was opened; for the writer.</summary>
+    internal bool MayHaveCold { get; set; }
+
+    /// <summary>The last points of the sealed series in memory are within these times. It belongs to the seal that
+    /// runs, and otherwise to the writer.</summary>
+    internal TimeBounds Ends { get; set; } = TimeBounds.None;
 
     /// <summary>In no order; some may have no series.</summary>
     internal IEnumerable<Measurement> Measurements => _measurements.Select(pair => pair.Value);
@@ -50,6 +57,12 @@ public sealed class Policy
         }
 
         Volatile.Write(ref _settings, settings);
+    }
+
+    internal void NoteEnd(Series series)
+    {
+        var lastNs = series.Bounds.LastNs;
+        Ends = series.HasBounds ? Ends.Union(new(lastNs, lastNs)) : Ends;
     }
 
     internal void Expire(long cutoffNs) => Volatile.Write(ref _cutoff, Math.Max(_cutoff, cutoffNs));

@@ -20,27 +20,35 @@ public sealed class SealTask
     private readonly int _batchBytes;
     private readonly ulong _before;
     private readonly Series[] _dropped;
-    private readonly (Series[] Series, long CutoffNs)[] _expired;
-    private readonly List<Series> _emptied = [];
+    private readonly Catalog _catalog;
+    private readonly IndexUpkeep? _upkeep;
     private readonly ulong _lsn;
     private readonly bool _keepsVersions;
     private readonly StoredSums _storedSums;
     private readonly SortedDictionary<int, List<WindowSum>>? _sums;
 
     /// <summary>Takes the current heads, and puts empty ones in their place.</summary>
-    internal SealTask(IOrderedStore ordered, LogRecords records, ulong lsn, int batchBytes)
+    /// <remarks>A seal that nobody will end has no <paramref name="upkeep"/>, and sweeps nothing.</remarks>
+    internal SealTask(IOrderedStore ordered, LogRecords records, ulong lsn, int batchBytes, IndexUpkeep? upkeep)
     {
         var (catalog, heads) = (records.Catalog, records.Heads);
         (_ahead, _last, records.Heads) = (records.Space.Ahead, records.Space.Last, new Heads(records.Space));
         (_ordered, Heads, _lsn, _before, _batchBytes, _keepsVersions) = (ordered, heads, lsn, ordered.AppliedLsn, batchBytes, catalog.KeepsVersions);
         (_storedSums, _sums) = (records.Sums, records.SumsToStore());
         _dropped = [.. catalog.Dropped];
-        _expired = [.. Expiry.Due(catalog).Select(policy => (policy.Series.All().ToArray(), policy.SweptNs = policy.CutoffNs))];
-        CatalogTables.Save(catalog, _last, _ahead, _before); // now: what the catalog gets later is not part of this
+        (_catalog, _upkeep) = (catalog, upkeep);
+        Sweeps = upkeep is null ? [] : [.. Expiry.Due(catalog).Select(policy => new RetentionSweep(policy))];
+        upkeep?.Begin(heads);
+        foreach (var series in catalog.Created)
+        {
+            series.Measurement.Policy.NoteEnd(series);
+        }
+
+        // Now: what the catalog gets later is not part of this.
+        CatalogTables.Save(catalog, _last, _ahead, _before, upkeep?.Cooled ?? []);
     }
 
-    /// <summary>Series whose last points were too old for their retention policy.</summary>
-    internal IReadOnlyList<Series> Emptied => _emptied;
+    internal IReadOnlyList<RetentionSweep> Sweeps { get; }
 
     /// <inheritdoc cref="SeriesSealer.HasRemoved"/>
     internal bool HasRemoved { get; private set; }
@@ -56,7 +64,10 @@ public sealed class SealTask
         using (var cursors = new CursorPool(snapshot, readsOnce: true))
         {
             var (ahead, last) = (new GroupWriter(_ahead, _keepsVersions, () => WriteAhead(_batchBytes)), new GroupWriter(_last, _keepsVersions));
-            Fill(new SeriesSealer(cursors, ahead), new SeriesSealer(cursors, last));
+            var sealer = new SeriesSealer(cursors, ahead);
+            Remove(sealer, snapshot);
+            Fill(sealer, new SeriesSealer(cursors, last));
+            _upkeep?.Run(new StoredGroups(cursors), new ColdWriter(snapshot, _last));
         }
 
         WriteAhead(atLeast: 1);
@@ -85,29 +96,40 @@ public sealed class SealTask
         batch.Clear();
     }
 
+    private void Remove(SeriesSealer sealer, OrderedSnapshot snapshot)
+    {
+        var index = new ColdWriter(snapshot, _last);
+        foreach (var series in _dropped.OrderBy(series => series.Number))
+        {
+            sealer.Drop(series);
+            if (series.IsInColdIndex)
+            {
+                index.Remove(series, _ahead);
+                WriteAhead(_batchBytes);
+                HasRemoved = true;
+            }
+        }
+
+        foreach (var sweep in Sweeps)
+        {
+            sweep.Run(sealer, new ColdReader(snapshot, _catalog, _catalog.Epoch, _lsn), Heads);
+        }
+    }
+
     /// <param name="sealer">For series that the store knows.</param>
     /// <param name="newcomers">For the others: without the catalog nobody would know whose groups those are.</param>
     private void Fill(SeriesSealer sealer, SeriesSealer newcomers)
     {
-        foreach (var series in _dropped)
-        {
-            sealer.Drop(series);
-        }
-
-        foreach (var (all, cutoff) in _expired)
-        {
-            _emptied.AddRange(all.Where(series => sealer.Sweep(series, cutoff) && Heads.Find(series) is null));
-        }
-
         foreach (var head in Heads.All)
         {
             // What was dropped since is still there at this record of the log.
             if (head.Series.IsAt(_lsn))
             {
-                (head.Series.Since <= _before ? sealer : newcomers).Seal(Heads, head, _lsn);
+                (head.Series.IsStoredAt(_before) ? sealer : newcomers).Seal(Heads, head, _lsn);
+                head.Series.Measurement.Policy.NoteEnd(head.Series);
             }
         }
 
-        HasRemoved = sealer.HasRemoved;
+        HasRemoved |= sealer.HasRemoved;
     }
 }

@@ -17,6 +17,9 @@ public sealed class Series
     private long _lastStartNs;
     private long _lastEndNs;
     private short _lastRows = -1;
+    private long _firstNs = long.MaxValue;
+    private long _lastNs = long.MinValue;
+    private volatile bool _knowsBounds;
 
     internal Series(int number, Measurement measurement, ArraySegment<byte> key, ulong id, int shard, ulong since)
     {
@@ -49,11 +52,20 @@ public sealed class Series
     /// <summary>This store's number for it, never given again.</summary>
     internal int Number { get; }
 
-    /// <summary>LSN of the batch that made it.</summary>
+    /// <summary>LSN of the record that made it, or brought it back into memory.</summary>
     internal ulong Since { get; }
 
-    /// <summary>LSN of the change that dropped it.</summary>
+    /// <summary>LSN of the change that dropped it, or from which only the cold index has it.</summary>
     internal ulong Until => Volatile.Read(ref _until);
+
+    /// <summary>It has no committed point outside these times. They never shrink once they are known.</summary>
+    internal TimeBounds Bounds => _knowsBounds ? new(_firstNs, _lastNs) : TimeBounds.All;
+
+    /// <summary>Its bounds are known, and it has had a point.</summary>
+    internal bool HasBounds => _knowsBounds && _firstNs <= _lastNs;
+
+    /// <summary>It stays there until it is dropped, even if it gets points again. Set by the writer.</summary>
+    internal bool IsInColdIndex { get; set; }
 
     /// <summary>The next of its bucket in <see cref="SeriesTable"/>; for the writer only.</summary>
     internal Series? Next { get; set; }
@@ -132,6 +144,19 @@ public sealed class Series
     internal bool HasKey(ReadOnlySpan<byte> key, ulong id) => _idBits == BitsOf(id) && Key.SequenceEqual(key);
 
     internal bool IsAt(ulong lsn) => Since <= lsn && lsn < Until;
+
+    /// <summary>Whether the catalog that was stored at an LSN has it.</summary>
+    internal bool IsStoredAt(ulong lsn) => Since <= lsn || IsInColdIndex;
+
+    /// <summary>Takes note of a point, before its commit.</summary>
+    internal void Cover(long timeNs) => (_firstNs, _lastNs) = (Math.Min(_firstNs, timeNs), Math.Max(_lastNs, timeNs));
+
+    /// <summary>Takes note of all points that <see cref="Cover"/> was not told of.</summary>
+    internal void Know(TimeBounds stored)
+    {
+        (_firstNs, _lastNs) = stored.Union(new(_firstNs, _lastNs));
+        _knowsBounds = true;
+    }
 
     internal void Drop(ulong lsn) => Volatile.Write(ref _until, lsn);
 

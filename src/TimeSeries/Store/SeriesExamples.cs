@@ -5,31 +5,43 @@ namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Finds a few series that stand for all that a condition holds for: SHOW needs no more.</summary>
 /// <param name="reader">Says which series are there.</param>
-/// <param name="index">The measurement's.</param>
+/// <param name="measurement">Whose series.</param>
 /// <param name="where">The condition; null means all series.</param>
 /// <param name="hasPoint">A further condition that reads points, and is asked as seldom as possible.</param>
 /// <param name="stop">The query is not wanted any more.</param>
 internal sealed class SeriesExamples(
-    StoreReader reader, TagIndex index, TagPredicate? where, Func<Series, bool>? hasPoint, CancellationToken stop)
+    StoreReader reader, Measurement measurement, TagPredicate? where, Func<Series, bool>? hasPoint,
+    CancellationToken stop)
 {
-    private readonly SeriesList _candidates = (where is null ? index.All : where.Narrow(index)) ?? new();
+    private readonly TagIndex _index = measurement.Index;
+
+    /// <summary>No series outside these times has a point that counts.</summary>
+    public TimeBounds Times { get; init; } = TimeBounds.All;
+
+    private SeriesList Hot => (where is null ? _index.All : where.Narrow(_index)) ?? new();
+
+    private IEnumerable<Series> Cold => reader.Finder.Cold(measurement, where, Times);
+
+    private IEnumerable<string> Keys => _index.Keys.Union(measurement.Cold.TagKeys.Keys);
+
+    private bool IsUnconditional => where is null && hasPoint is null;
 
     /// <summary>Series that were looked at.</summary>
     public int Visited { get; private set; }
 
     /// <summary>One series, if there is any.</summary>
-    public List<Series> OfMeasurement() => First(_candidates) is { } series ? [series] : [];
+    public List<Series> OfMeasurement() => (First(Hot) ?? Cold.FirstOrDefault(Counts)) is { } series ? [series] : [];
 
     /// <summary>A series for each tag key.</summary>
-    public List<Series> OfKeys() => where is null && hasPoint is null
-        ? [.. index.Keys.Select(key => FirstOfEach(key).FirstOrDefault()).OfType<Series>()]
+    public List<Series> OfKeys() => IsUnconditional
+        ? [.. Keys.Select(key => FirstOfEach(key).FirstOrDefault()).OfType<Series>()]
         : Walk(_ => true, byValue: false);
 
     /// <summary>A series for each value of some tag keys.</summary>
     public List<Series> OfValues(Func<string, bool> hasKey)
     {
-        var found = _candidates == index.All
-            ? [.. index.Keys.Where(hasKey).SelectMany(FirstOfEach)]
+        var found = IsUnconditional || (Hot == _index.All && !measurement.Cold.MayHave(Times))
+            ? [.. Keys.Where(hasKey).SelectMany(FirstOfEach)]
             : Walk(hasKey, byValue: true);
 
         // A measurement without these keys still counts, with no values.
@@ -37,13 +49,16 @@ internal sealed class SeriesExamples(
     }
 
     private IEnumerable<Series> FirstOfEach(string key) =>
-        index.Values(key).Select(value => First(value.Value)).OfType<Series>();
+        _index.Values(key).Select(value => First(value.Value)).OfType<Series>()
+            .Concat(IsUnconditional ? reader.Finder.ColdOfEach(measurement, key).Where(Visit) : []);
+
+    private bool Counts(Series series) => Visit(series) && hasPoint?.Invoke(series) != false;
 
     private Series? First(SeriesList list)
     {
         foreach (var series in list.All)
         {
-            if (Visit(series) && hasPoint?.Invoke(series) != false)
+            if (Counts(series))
             {
                 return series;
             }
@@ -79,7 +94,7 @@ internal sealed class SeriesExamples(
             return hasNews;
         }
 
-        foreach (var series in _candidates.All)
+        foreach (var series in Hot.All.ToArray().Concat(Cold))
         {
             if (Visit(series) && HasNews(series, remember: false) && hasPoint?.Invoke(series) != false)
             {
@@ -95,6 +110,6 @@ internal sealed class SeriesExamples(
     {
         stop.ThrowIfCancellationRequested();
         Visited++;
-        return reader.Sees(series) && where?.Holds(series) != false;
+        return series.Bounds.Overlaps(Times) && reader.Finder.Sees(series) && where?.Holds(series) != false;
     }
 }

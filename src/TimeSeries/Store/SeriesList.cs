@@ -22,7 +22,7 @@ internal sealed class SeriesList(string tagValue = "")
     }
 
     /// <summary>All so far in the order of <see cref="Series.Compare"/>, which is remembered: only those that came since are sorted.</summary>
-    public ReadOnlySpan<Series> InOrder
+    public Series[] InOrder
     {
         get
         {

@@ -51,7 +51,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
     /// <summary>Takes the groups away that end before a time; true if none is left.</summary>
     public bool Sweep(Series series, long cutoffNs)
     {
-        foreach (var group in _groups.Between(series.Number, long.MinValue, long.MaxValue))
+        foreach (var group in _groups.Between(series.Number, long.MinValue, cutoffNs))
         {
             if (group.LastNs >= cutoffNs)
             {
@@ -64,7 +64,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
             series.LastGroup = null;
         }
 
-        return true;
+        return _groups.StartAfter(series.Number, cutoffNs) is null;
     }
 
     private void Append(Series series, GroupExtent last)

@@ -7,8 +7,8 @@ internal sealed class SeriesTable
     private Series?[] _buckets = new Series?[64];
     private int _linked;
 
-    /// <summary>How many there are: one whose points lie in several shards counts once.</summary>
-    public int Count { get; private set; }
+    /// <summary>How many the policy has, with the cold ones: one whose points lie in several shards counts once.</summary>
+    public int Count { get; set; }
 
     /// <summary>The series with this key and id, in a shard or in any.</summary>
     public Series? Find(ReadOnlySpan<byte> key, ulong id, int shard = AnyShard)
@@ -29,7 +29,6 @@ internal sealed class SeriesTable
             Grow();
         }
 
-        Count += Find(series.Key, series.Id) is null ? 1 : 0;
         Link(series);
         _linked++;
     }
@@ -53,7 +52,7 @@ internal sealed class SeriesTable
         }
 
         _linked--;
-        Count -= Find(series.Key, series.Id) is null ? 1 : 0;
+        series.Next = null;
     }
 
     /// <summary>All of them, in no order that means anything.</summary>

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Trefoil.Primitives;
 
 namespace Trefoil.TimeSeries.Store;
@@ -22,17 +21,12 @@ public sealed class ShardReader : IDisposable
 {
     private readonly StoreReader _reader;
     private readonly SeriesRows _rows;
-    private List<(long Key, Series Series)>? _byPlace;
-    private List<(long Key, Series Series)>? _byKey;
 
     /// <param name="reader">Of this shard only; disposed with this.</param>
     internal ShardReader(StoreReader reader) => (_reader, _rows) = (reader, reader.Rows());
 
     /// <summary>The record of the log up to which it is.</summary>
     internal ulong Lsn => _reader.Lsn;
-
-    /// <summary>Listed on first use: that visits every series, which a question about known sums does not need.</summary>
-    private List<(long Key, Series Series)> ByPlace => _byPlace ??= ListSeries();
 
     /// <summary>What points come to by time: parts of 2^<paramref name="bits"/> ns, each under its first nanosecond. Those without points are left out.</summary>
     /// <param name="bits">0..62.</param>
@@ -58,7 +52,7 @@ public sealed class ShardReader : IDisposable
     public SortedDictionary<long, ulong> DigestSeries(long fromNs, long toNs, ulong through)
     {
         var sums = new SortedDictionary<long, ulong>();
-        foreach (var (key, series) in ByPlace)
+        foreach (var (key, series) in ByPlace(fromNs, toNs))
         {
             var sum = new DigestSum();
             foreach (var slice in _rows.Read(series, fromNs, toNs))
@@ -84,10 +78,12 @@ public sealed class ShardReader : IDisposable
     public ShardPage Read(IReadOnlyList<long> series, long fromNs, long toNs, long firstFromNs, int maxBytes)
     {
         ArgumentNullException.ThrowIfNull(series);
-        var points = new VersionedRows();
+        var (points, wanted) = (new VersionedRows(), series.ToHashSet());
+        var byKey = ByPlace(fromNs, toNs).Where(each => wanted.Contains(each.Key))
+            .ToLookup(each => each.Key, each => each.Series);
         for (var looked = 0; looked < series.Count; looked++)
         {
-            var found = Find(series[looked]);
+            var found = byKey[series[looked]].ToList();
             foreach (var one in found)
             {
                 foreach (var (rows, start, end) in _rows.Read(one, looked == 0 ? Math.Max(fromNs, firstFromNs) : fromNs, toNs))
@@ -122,10 +118,10 @@ public sealed class ShardReader : IDisposable
     internal GroupCursor? ReadGroups(
         IReadOnlySet<long>? wanted, long fromNs, long toNs, GroupCursor from, GroupPage page)
     {
-        foreach (var (key, series) in ByPlace)
+        foreach (var (key, series) in ByPlace(fromNs, toNs, from.Series))
         {
             var place = PlaceOf(series);
-            if (place < from.Series || wanted?.Contains(key) == false)
+            if (wanted?.Contains(key) == false)
             {
                 continue;
             }
@@ -150,7 +146,7 @@ public sealed class ShardReader : IDisposable
     internal Dictionary<long, DigestSum> Sum(int bits, long fromNs, long toNs, ulong through, CancellationToken cancel)
     {
         var sums = new Dictionary<long, DigestSum>();
-        foreach (var (key, series) in ByPlace)
+        foreach (var (key, series) in ByPlace(fromNs, toNs))
         {
             cancel.ThrowIfCancellationRequested();
             foreach (var (rows, start, end) in _rows.Read(series, fromNs, toNs))
@@ -175,36 +171,18 @@ public sealed class ShardReader : IDisposable
     /// <summary>Orders series by policy, and within one as the ordered store does.</summary>
     private static long PlaceOf(Series series) => ((long)series.Measurement.Policy.Number << 32) | (uint)series.Number;
 
-    private List<(long Key, Series Series)> ListSeries()
+    /// <summary>The series that may have points from one time to another, from a place on.</summary>
+    private IEnumerable<(long Key, Series Series)> ByPlace(long fromNs, long toNs, long place = 0)
     {
-        var found = new List<(long Key, Series Series)>();
-        foreach (var policy in _reader.Databases.SelectMany(database => database.Policies))
+        var policies = _reader.Databases.SelectMany(database => database.Policies);
+        foreach (var policy in policies.Where(policy => policy.Number >= place >> 32).OrderBy(policy => policy.Number))
         {
             var hash = PointHash.OfPolicy(policy.Database.Name, policy.Settings.Name);
-            found.AddRange(_reader.Series(policy).Select(series => (PointHash.OfSeries(hash, series.Id), series)));
+            var first = policy.Number == place >> 32 ? int.CreateSaturating((uint)place) : 0;
+            foreach (var series in _reader.Finder.ByNumber(policy, new(Math.Max(fromNs, policy.CutoffNs), toNs), first))
+            {
+                yield return (PointHash.OfSeries(hash, series.Id), series);
+            }
         }
-
-        long[] places = [.. found.Select(each => PlaceOf(each.Series))];
-        places.AsSpan().Sort(CollectionsMarshal.AsSpan(found));
-        return found;
-    }
-
-    private List<Series> Find(long key)
-    {
-        _byKey ??= [.. ByPlace.OrderBy(each => each.Key)];
-        var found = new List<Series>();
-        var (low, high) = (0, _byKey.Count);
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            (low, high) = _byKey[middle].Key < key ? (middle + 1, high) : (low, middle);
-        }
-
-        for (; low < _byKey.Count && _byKey[low].Key == key; low++)
-        {
-            found.Add(_byKey[low].Series);
-        }
-
-        return found;
     }
 }

@@ -28,7 +28,7 @@ public sealed record StoreReport(ulong SealedLsn, long Replayed, long ReplayedBy
 /// <summary>Opens a time-series store: loads the catalog, replays the WAL and checks the placement.</summary>
 internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions options)
 {
-    private readonly LogRecords _records = new(new Catalog(), options, new SealSpace());
+    private readonly LogRecords _records = new(new Catalog(ordered), options, new SealSpace());
 
     public StoreOpenResult Open(IDisk disk, string directory)
     {
@@ -71,8 +71,9 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
         var isKnown = _records.TryReplay(lsn, record);
         if (isKnown && _records.IsSealDue)
         {
-            var task = new SealTask(ordered, _records, lsn, options.SealBatchBytes);
+            var task = new SealTask(ordered, _records, lsn, options.SealBatchBytes, upkeep: null);
             task.Run();
+            _records.Catalog.Sealed();
             task.Heads.Release();
         }
 

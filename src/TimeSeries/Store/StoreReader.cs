@@ -5,7 +5,8 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>The store as it was when this was made: whole commits, and nothing that came later. One thread; dispose it.</summary>
-/// <remarks>Series are to be selected first: what is dropped later can be read from those that were, and is not found any more. Names of fields and settings of policies are as they are now.</remarks>
+/// <remarks>Series are to be selected first: what is dropped later can be read from those that were, and is not found any more. Names of fields and settings of policies are as they are now.
+/// The names of measurements and tag keys include those of cold series in any shard.</remarks>
 public sealed class StoreReader : IDisposable
 {
     private readonly Catalog _catalog;
@@ -13,11 +14,18 @@ public sealed class StoreReader : IDisposable
     private readonly OrderedSnapshot _snapshot;
     private readonly UnpackSpace _space;
     private readonly ulong _lsn;
-    private readonly IReadOnlySet<int>? _shards;
     private bool _isDisposed;
 
-    internal StoreReader(Catalog catalog, Generations generations, OrderedSnapshot snapshot, ulong lsn, IReadOnlySet<int>? shards) =>
-        (_catalog, _generations, _snapshot, _lsn, _shards, _space) = (catalog, generations, snapshot, lsn, shards, new UnpackSpace(snapshot));
+    internal StoreReader(
+        Catalog catalog, IndexEpoch epoch, Generations generations, OrderedSnapshot snapshot, ulong lsn,
+        IReadOnlySet<int>? shards)
+    {
+        (_catalog, _generations, _snapshot, _lsn) = (catalog, generations, snapshot, lsn);
+        _space = new UnpackSpace(new CursorPool(snapshot, firstUnsealed: epoch.FirstSeries));
+        Finder = new SeriesFinder(catalog, epoch, snapshot, lsn, shards);
+    }
+
+    internal SeriesFinder Finder { get; }
 
     /// <summary>The record of the log up to which it sees.</summary>
     internal ulong Lsn => _lsn;
@@ -44,35 +52,25 @@ public sealed class StoreReader : IDisposable
 
     /// <summary>The series of a measurement that a predicate holds for, null meaning all, in the order of their keys.</summary>
     /// <remarks>One whose points lie in several shards comes once for each, one after the other.</remarks>
-    public IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? where = null) =>
-        Select(measurement, where, CancellationToken.None);
-
-    internal IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? where, CancellationToken stop)
+    public IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? where = null)
     {
         ArgumentNullException.ThrowIfNull(measurement);
-        var candidates = where is null ? measurement.Index.All : where.Narrow(measurement.Index);
-        var found = new List<Series>(where is null ? candidates!.All.Length : 0);
-        foreach (var series in candidates is null ? [] : candidates.InOrder)
-        {
-            stop.ThrowIfCancellationRequested();
-            if (Sees(series) && where?.Holds(series) != false)
-            {
-                found.Add(series);
-            }
-        }
-
-        return found;
+        return Finder.Select(measurement, where, TimeBounds.All, loaded: null, CancellationToken.None);
     }
 
     /// <summary>The keys of the tags that series of a measurement have, in order.</summary>
     public IReadOnlyList<string> TagKeys(Measurement measurement)
     {
         ArgumentNullException.ThrowIfNull(measurement);
-        return [.. measurement.Index.Keys.Where(key => measurement.Index.Values(key).Any(value => HasSeries(value.Value))).Order(StringComparer.Ordinal)];
+        var hot = measurement.Index.Keys.Where(key => measurement.Index.Values(key).Any(value => HasSeries(value.Value)));
+        return [.. hot.ToList().Union(measurement.Cold.TagKeys.Keys).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>The values of a tag that series of a measurement have, in order.</summary>
-    public IReadOnlyList<string> TagValues(Measurement measurement, string key)
+    public IReadOnlyList<string> TagValues(Measurement measurement, string key) =>
+        TagValues(measurement, key, CancellationToken.None);
+
+    internal IReadOnlyList<string> TagValues(Measurement measurement, string key, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(measurement);
         var values = measurement.Index.SortedValues(key);
@@ -85,7 +83,14 @@ public sealed class StoreReader : IDisposable
             }
         }
 
-        return found;
+        var hot = found.Count;
+        foreach (var series in Finder.ColdOfEach(measurement, key))
+        {
+            stop.ThrowIfCancellationRequested();
+            found.Add(series[key]);
+        }
+
+        return found.Count == hot ? found : [.. found.Distinct().Order(StringComparer.Ordinal)];
     }
 
     /// <summary>The values of a field of a series.</summary>
@@ -106,26 +111,9 @@ public sealed class StoreReader : IDisposable
         return new ColumnCursor(field.Type, _space, new StoredColumn(_space, series.Number, field, fromNs, toNs, descending), column, descending);
     }
 
-    /// <summary>The series of a policy, in no order.</summary>
-    internal List<Series> Series(Policy policy)
-    {
-        var found = new List<Series>();
-        foreach (var measurement in policy.Measurements)
-        {
-            foreach (var series in measurement.Index.All.All)
-            {
-                if (Sees(series))
-                {
-                    found.Add(series);
-                }
-            }
-        }
-
-        return found;
-    }
-
     /// <summary>Those of all policies.</summary>
-    internal IEnumerable<Series> AllSeries() => Databases.SelectMany(database => database.Policies).SelectMany(Series);
+    internal IEnumerable<Series> AllSeries() =>
+        Databases.SelectMany(database => database.Policies).SelectMany(policy => Finder.ByNumber(policy, TimeBounds.All));
 
     /// <summary>Reads whole rows, of one series after the other.</summary>
     internal SeriesRows Rows() => new(_generations, _space.Cursors, _lsn);
@@ -149,13 +137,13 @@ public sealed class StoreReader : IDisposable
         }
     }
 
-    private bool HasSeries(Measurement measurement) => HasSeries(measurement.Index.All);
+    private bool HasSeries(Measurement measurement) => HasSeries(measurement.Index.All) || measurement.Cold.Count > 0;
 
     private bool HasSeries(SeriesList list)
     {
         foreach (var series in list.All)
         {
-            if (Sees(series))
+            if (Finder.Sees(series))
             {
                 return true;
             }
@@ -163,6 +151,4 @@ public sealed class StoreReader : IDisposable
 
         return false;
     }
-
-    internal bool Sees(Series series) => series.IsAt(_lsn) && _shards?.Contains(series.Shard) != false;
 }

@@ -14,6 +14,8 @@ public abstract record TagPredicate
     /// <summary>The tag has exactly this value.</summary>
     public sealed record Equal(string Key, string Value) : TagPredicate
     {
+        internal override IEnumerable<Tag> Required => Value.Length == 0 ? [] : [new(Key, Value)];
+
         internal override bool Holds(Series series) => TagReader.Is(series.ValueOf(Key), Value);
 
         /// <summary>Without a value the tag is missing: that is in no list.</summary>
@@ -46,6 +48,8 @@ public abstract record TagPredicate
     /// <summary>Both hold.</summary>
     public sealed record And(TagPredicate Left, TagPredicate Right) : TagPredicate
     {
+        internal override IEnumerable<Tag> Required => Left.Required.Concat(Right.Required);
+
         internal override bool Holds(Series series) => Left.Holds(series) && Right.Holds(series);
 
         internal override SeriesList? Narrow(TagIndex index)
@@ -72,6 +76,9 @@ public abstract record TagPredicate
     {
         internal override bool Holds(Series series) => Values.Contains(series[Key]);
     }
+
+    /// <summary>Tags that every series has that is meant.</summary>
+    internal virtual IEnumerable<Tag> Required => [];
 
     /// <summary>Whether the series is meant. One thread at a time: patterns remember what they were asked.</summary>
     internal abstract bool Holds(Series series);

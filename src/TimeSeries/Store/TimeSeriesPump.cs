@@ -22,6 +22,7 @@ public sealed class TimeSeriesPump : IDisposable
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1); // how often points are looked for that are too old
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1); // so long without writes is idle
+    private const long UpkeepPauseMs = 10_000; // from the end of a seal, while writes go on
     private const int ChangeBytes = 1000; // what a change counts as, about
     private static readonly WriteResult Full = new WriteResult.Full(), Closed = new WriteResult.Closed();
     private static readonly WriteResult NoRoom = new WriteResult.NoRoom();
@@ -32,6 +33,8 @@ public sealed class TimeSeriesPump : IDisposable
     private SealTask? _sealing;
     private IOException? _sealFailure;
     private bool _isSealed;
+    private long _committedMs;
+    private long _sealedMs;
 
     /// <summary>Starts it. Nobody else may stage or commit.</summary>
     /// <param name="store">Read by others, written by this only. It is not closed by this.</param>
@@ -47,7 +50,7 @@ public sealed class TimeSeriesPump : IDisposable
             Starting = Begin,
             Committed = Seal,
             Stopping = EndSeal,
-            IdleTimeout = () => _sealer is null && _store.WantsSealWhenIdle ? Pause : Minute,
+            IdleTimeout = () => _sealer is null && (_store.WantsSealWhenIdle || _store.WantsUpkeep()) ? Pause : Minute,
         };
         _writer.Start("time-series");
     }
@@ -150,7 +153,9 @@ public sealed class TimeSeriesPump : IDisposable
             post.Stage(_clock());
         }
 
-        _store.Expire(_clock());
+        var now = _clock();
+        _committedMs = now.PhysicalMs;
+        _store.Expire(now);
         _store.Commit();
     }
 
@@ -162,9 +167,10 @@ public sealed class TimeSeriesPump : IDisposable
             EndSeal();
         }
 
-        if (_sealer is null && (_store.WantsSeal || (isIdle && _store.WantsSealWhenIdle)))
+        var isUpkeepDue = (isIdle || _committedMs - _sealedMs >= UpkeepPauseMs) && _store.WantsUpkeep(Room.AdmitsWrites);
+        if (_sealer is null && (_store.WantsSeal || (isIdle && _store.WantsSealWhenIdle) || isUpkeepDue))
         {
-            _sealing = _store.BeginSeal();
+            _sealing = isUpkeepDue ? _store.BeginUpkeep(_clock()) : _store.BeginSeal();
             _sealer = new Thread(RunSeal) { IsBackground = true, Name = "time-series-seal" };
             _sealer.Start();
         }
@@ -204,7 +210,7 @@ public sealed class TimeSeriesPump : IDisposable
 
         _store.EndSeal(_sealing!, _clock());
         _store.Commit();
-        (_sealer, _sealing, _isSealed) = (null, null, false);
+        (_sealer, _sealing, _isSealed, _sealedMs) = (null, null, false, _committedMs);
     }
 
     private interface IPost : IPendingWrite

@@ -36,6 +36,8 @@ public sealed class TimeSeriesStore : IDisposable
     private readonly SchemaMutation _said;
     private readonly AgreedSchema _agreed;
     private Generations _generations;
+    private IndexUpkeep _upkeep;
+    private bool _isSweepUnfinished;
     private ulong _visible;
     private bool _isSweepDue;
     private long? _deletedAtMs; // the first deletion since the last seal
@@ -51,6 +53,7 @@ public sealed class TimeSeriesStore : IDisposable
         _generations = new Generations(records.Heads, null);
         _visible = wal.NextLsn - 1;
         _deletedAtMs = _catalog.Dropped.Any() ? 0 : null;
+        _upkeep = new IndexUpkeep(_catalog, options, nowNs: long.MinValue);
     }
 
     /// <summary>True if enough is unsealed to need a seal. At twice that amount, writers should wait for it.</summary>
@@ -83,6 +86,10 @@ public sealed class TimeSeriesStore : IDisposable
 
     /// <summary>Approximate memory used by unsealed points, in bytes.</summary>
     public long UnsealedBytes => _records.Heads.Bytes + (_generations.Sealing?.Bytes ?? 0);
+
+    /// <summary>The series index has work for a seal, even if no point has come: see <see cref="BeginUpkeep"/>.</summary>
+    internal bool WantsUpkeep(bool hasRoom = true) =>
+        _generations.Sealing is null && ((hasRoom && _upkeep.IsDue) || _isSweepUnfinished);
 
     /// <summary>The continuous queries of the databases that exist. Any thread.</summary>
     internal IEnumerable<SchemaRecord.KeepQuery> ContinuousQueries =>
@@ -157,7 +164,7 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>The points of each batch that exceed a limit if the batches are stored in this order.</summary>
     internal List<PointRefusal>[] Admit(string database, string policy, IReadOnlyList<PointBatch> batches)
     {
-        var (check, target) = (new LimitCheck(_options), Find(database, policy, out _));
+        var (check, target) = (new LimitCheck(_catalog, _options), Find(database, policy, out _));
         return [.. batches.Select(batch => target is null ? [] : check.Admit(target, batch))];
     }
 
@@ -301,7 +308,21 @@ public sealed class TimeSeriesStore : IDisposable
     }
 
     /// <summary>Sets unsealed data aside. All staged data must be committed and the previous seal finished.</summary>
-    public SealTask BeginSeal()
+    public SealTask BeginSeal() => SetAside(_upkeep);
+
+    /// <summary>Begins a seal. Each seal has its own LSN, so this logs an empty record if nothing else has come.</summary>
+    internal SealTask BeginUpkeep(HybridTime at)
+    {
+        if (!CanSeal)
+        {
+            Apply([], at);
+            Commit();
+        }
+
+        return BeginSeal();
+    }
+
+    private SealTask SetAside(IndexUpkeep? upkeep)
     {
         ThrowIfFailed();
         if (!CanSeal)
@@ -309,7 +330,7 @@ public sealed class TimeSeriesStore : IDisposable
             throw new InvalidOperationException("A seal begins when the one before has ended, everything staged is committed, and something came since.");
         }
 
-        var task = new SealTask(_ordered, _records, _visible, _options.SealBatchBytes);
+        var task = new SealTask(_ordered, _records, _visible, _options.SealBatchBytes, upkeep);
         Volatile.Write(ref _generations, new Generations(_records.Heads, task.Heads));
         (_isSweepDue, _deletedAtMs, _records.ChangeBytes) = (false, null, 0);
         return task;
@@ -327,14 +348,20 @@ public sealed class TimeSeriesStore : IDisposable
             throw new InvalidOperationException("Not the seal that this store waits for.");
         }
 
+        var emptied = task.Sweeps.SelectMany(sweep => sweep.Emptied)
+            .Where(series => series.Until == ulong.MaxValue && _records.Heads.Find(series) is null)
+            .Select(series => series.Number).Distinct().Order().ToArray();
+        _isSweepUnfinished = task.Sweeps.Aggregate(false, (any, sweep) => sweep.End() || any);
+        _upkeep.End(_records.Heads, _wal.NextLsn);
+        _catalog.Sealed(); // Before the heads go: a reader with the old epoch looks for its new series only in them.
         Volatile.Write(ref _generations, new Generations(_records.Heads, null));
         task.Heads.Release();
-        var emptied = task.Emptied.Where(series => series.Until == ulong.MaxValue && _records.Heads.Find(series) is null).Select(series => series.Number).Order().ToArray();
         if (emptied.Length > 0)
         {
             Apply([new CatalogRecord.DropSeries(emptied)], at);
         }
 
+        _upkeep = new IndexUpkeep(_catalog, _options, at.PhysicalMs * 1_000_000);
         _failed = true;
         Trim();
         _failed = false;
@@ -351,11 +378,15 @@ public sealed class TimeSeriesStore : IDisposable
     /// <paramref name="shards"/>, or all if that is null.</summary>
     public StoreReader Read(IReadOnlySet<int>? shards = null) => Read(null, shards);
 
-    /// <summary>Shards that have series here, ascending. Any thread.</summary>
+    /// <summary>Shards that have series here, ascending; all shards if some series are cold. Any thread.</summary>
     public IReadOnlyCollection<int> Shards()
     {
         using var reader = Read();
-        return new SortedSet<int>(reader.AllSeries().Select(series => series.Shard));
+        var policies = reader.Databases.SelectMany(database => database.Policies).ToList();
+        var hot = policies.SelectMany(policy => reader.Finder.Hot(policy, TimeBounds.All));
+        var shards = new SortedSet<int>(hot.Select(series => series.Shard));
+        var hasCold = policies.SelectMany(policy => policy.Measurements).Any(measurement => measurement.Cold.Count > 0);
+        return hasCold ? [.. Enumerable.Range(0, Placement?.ShardCount ?? 1)] : shards;
     }
 
     /// <summary>A single-threaded, disposable reader of a shard's committed data, for anti-entropy repair.</summary>
@@ -392,7 +423,7 @@ public sealed class TimeSeriesStore : IDisposable
         Commit();
         if (_visible > _ordered.AppliedLsn)
         {
-            BeginSeal().Run();
+            SetAside(upkeep: null).Run();
         }
         else if (_records.SumsToStore() is { Count: > 0 } sums)
         {
@@ -465,11 +496,11 @@ public sealed class TimeSeriesStore : IDisposable
                 continue;
             }
 
-            var through = lsn ?? Volatile.Read(ref _visible);
+            var (epoch, through) = (_catalog.Epoch, lsn ?? Volatile.Read(ref _visible));
             var snapshot = _ordered.Snapshot();
             if (generations == Volatile.Read(ref _generations))
             {
-                return new StoreReader(_catalog, generations, snapshot, through, shards);
+                return new StoreReader(_catalog, epoch, generations, snapshot, through, shards);
             }
 
             snapshot.Dispose();

@@ -71,10 +71,12 @@ internal sealed class AskedStore : IDisposable
     }
 
     /// <summary>The answer as lines: a head for each series, its rows, errors. Numbers have ten digits, for sums depend on their order; or all.</summary>
-    public IReadOnlyList<string> Ask(string query, bool exactly = false)
+    public IReadOnlyList<string> Ask(string query, bool exactly = false) => Lines(Results(query), exactly);
+
+    public static List<string> Lines(IEnumerable<QueryResult> results, bool exactly)
     {
         var lines = new List<string>();
-        foreach (var result in Results(query))
+        foreach (var result in results)
         {
             foreach (var series in result.Series)
             {

@@ -16,10 +16,10 @@ public sealed class ManySeriesTests
         using var store = new AskedStore(new QueryLimits { MaxSeries = 50 });
         store.Write(Enumerable.Range(0, 2000).Select(i => $"m,a=a{i % 100},b=b{i / 100} v=1 1"));
         using var reader = store.Store.Read();
-        var index = reader.Find(reader.Find("g")!.Default!, "m")!.Index;
+        var measurement = reader.Find(reader.Find("g")!.Default!, "m")!;
         (int Found, int Visited) Cost(TagPredicate? where, Func<SeriesExamples, List<Series>> ask)
         {
-            var examples = new SeriesExamples(reader, index, where, hasPoint: null, default);
+            var examples = new SeriesExamples(reader, measurement, where, hasPoint: null, default);
             return (ask(examples).Count, examples.Visited);
         }
 

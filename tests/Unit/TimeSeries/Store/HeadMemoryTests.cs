@@ -73,7 +73,7 @@ public sealed class HeadMemoryTests
         }
 
         var measurement = early.Find(early.Find(SeriesWorld.Database)!.Default!, "m")!;
-        var series = early.Select(measurement, null, TestContext.Current.CancellationToken)[0];
+        var series = early.Finder.Select(measurement, null, TimeBounds.All, null, TestContext.Current.CancellationToken)[0];
         using var column = early.Open(series, measurement.Fields[0], 0, 9);
         Assert.True(column.MoveNext());
         Assert.Equal([1, 2], column.Times.ToArray());

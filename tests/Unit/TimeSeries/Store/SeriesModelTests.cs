@@ -42,10 +42,16 @@ public class SeriesModelTests
         Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed => Crash(seed, lives: 5, mode: null, failAt: -1))
             .Check(Seeded.Config.WithMaxTest(Soak.Share(100, 5000)));
 
+    /// <summary>With every other seed, series become cold.</summary>
+    private static SeriesWorld WorldOf(ulong seed) =>
+        new() { Options = SeriesWorld.Small with { UsesGroups = () => seed % 2 == 1, ColdAfterNs = 0 } };
+
     private static bool Run(ulong seed, int operations, int maxPoints, int span)
     {
         var random = new Prng(seed);
-        using var world = SeriesWorld.Open();
+        using var world = WorldOf(seed);
+        world.Start();
+        world.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
         var history = new SeriesHistory(random, span);
         var model = new PointModel();
         var before = new View(world, model).Select();
@@ -90,7 +96,7 @@ public class SeriesModelTests
     private static bool Crash(ulong seed, int lives, CrashMode? mode, int failAt)
     {
         var random = new Prng(seed);
-        using var world = new SeriesWorld();
+        using var world = WorldOf(seed);
         var killed = false;
         world.Ordered.FlushesByItself = () => killed && random.Chance(0.1) ? throw new IOException("killed between two batches") : random.Chance(0.2);
         var history = new SeriesHistory(random, span: 50);

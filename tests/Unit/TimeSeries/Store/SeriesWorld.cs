@@ -30,6 +30,9 @@ internal sealed class SeriesWorld : IDisposable
     /// <summary>How the store is opened the next time.</summary>
     public TimeSeriesOptions Options { get; set; } = Small;
 
+    /// <summary>The time at which seals end.</summary>
+    public long SealMs { get; set; } = 1;
+
     /// <summary>A store with one database.</summary>
     public static SeriesWorld Open(ShardPlacement? placement = null)
     {
@@ -93,12 +96,23 @@ internal sealed class SeriesWorld : IDisposable
 
     public void BeginSeal() => Sealing = Store.CanSeal ? Store.BeginSeal() : null;
 
+    /// <summary>Seals often enough for the series index to find bounds and to evict what is cold.</summary>
+    public void Cool()
+    {
+        RunSeal();
+        for (var seals = 0; seals < 2 || Store.WantsUpkeep(); seals++)
+        {
+            Sealing = Store.BeginUpkeep(At(SealMs));
+            RunSeal();
+        }
+    }
+
     public void RunSeal()
     {
         if (Sealing is not null)
         {
             Sealing.Run();
-            Store.EndSeal(Sealing, At(1));
+            Store.EndSeal(Sealing, At(SealMs));
             Store.Commit();
             Sealing = null;
         }
@@ -127,10 +141,11 @@ internal sealed class SeriesWorld : IDisposable
 
     /// <summary>Everything that a reader sees in a range of time, as <see cref="PointModel.Show"/> has it.</summary>
     public static string Show(StoreReader reader, long from = long.MinValue, long to = long.MaxValue, bool descending = false) =>
-        Show(reader, AllSeries(reader), from, to, descending);
+        Show(reader, AllSeries(reader, new(from, to)), from, to, descending);
 
-    public static List<Series> AllSeries(StoreReader reader) =>
-        [.. (reader.Find(Database)?.Default is { } policy ? reader.Measurements(policy) : []).SelectMany(measurement => reader.Select(measurement))];
+    public static List<Series> AllSeries(StoreReader reader, TimeBounds? times = null) =>
+        [.. (reader.Find(Database)?.Default is { } policy ? reader.Measurements(policy) : [])
+            .SelectMany(measurement => reader.Finder.Select(measurement, null, times ?? TimeBounds.All, null, default))];
 
     /// <summary>The same of series that were selected before.</summary>
     public static string Show(StoreReader reader, List<Series> selected, long from = long.MinValue, long to = long.MaxValue, bool descending = false)

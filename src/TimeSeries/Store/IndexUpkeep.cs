@@ -1,0 +1,123 @@
+using Trefoil.TimeSeries.Blocks;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>What one seal does for the series index: it finds the bounds of series that were loaded without them, and
+/// moves series that get no more points to the cold index.</summary>
+/// <remarks>The store's owner plans it while no seal runs, and begins and ends it with the next seal.</remarks>
+internal sealed class IndexUpkeep
+{
+    /// <summary>Bounds the time of a seal. It is more than a seal adds, so that the upkeep keeps pace.</summary>
+    public const int MaxSeries = 40_000;
+
+    /// <summary>Bounds the memory of the seal's last batch, which has each key several times.</summary>
+    private const int MaxKeyBytes = 4 << 20;
+
+    /// <summary>Less work waits for a seal that is due for its points.</summary>
+    private const int WorthASeal = 1000;
+
+    /// <summary>A policy's series are searched this often in the time that one takes to become cold.</summary>
+    private const int Searches = 24;
+
+    private readonly Catalog _catalog;
+    private readonly TimeSeriesOptions _options;
+    private readonly Series[] _unmeasured;
+    private readonly List<TimeBounds> _measured = [];
+    private readonly List<Series> _idle = [];
+    private ColdEntry[] _entries = [];
+    private long _keyBytes;
+
+    public IndexUpkeep(Catalog catalog, TimeSeriesOptions options, long nowNs)
+    {
+        (_catalog, _options, _unmeasured) = (catalog, options, catalog.TakeUnmeasured(MaxSeries));
+        var step = Math.Max(1, options.ColdAfterNs / Searches);
+        foreach (var policy in catalog.Databases.SelectMany(database => database.Policies))
+        {
+            // The newest point counts as the present, so that writing history does not evict what it still writes to.
+            var present = (Int128)Math.Min(nowNs, policy.Ends.LastNs) / step * step;
+            FindIdle(policy, long.CreateSaturating(present - options.ColdAfterNs));
+        }
+    }
+
+    public bool IsDue => _unmeasured.Length >= WorthASeal || (HasManyIdle && _options.UsesGroups());
+
+    /// <summary>The series that the seal puts into the cold index.</summary>
+    public IEnumerable<Series> Cooled => _entries.Select(entry => entry.Series);
+
+    private bool HasManyIdle => _idle.Count >= WorthASeal || IsFull;
+
+    private bool IsFull => _idle.Count >= MaxSeries || _keyBytes >= MaxKeyBytes;
+
+    /// <param name="heads">Those that the seal writes.</param>
+    public void Begin(Heads heads)
+    {
+        var cooled = _options.UsesGroups() ? _idle.FindAll(series => IsUntouched(series, heads)) : [];
+        cooled.Sort((left, right) => left.Number - right.Number);
+        _entries = [.. cooled.Select(
+            series => new ColdEntry(series, series.Bounds, _catalog.SplitsSeries ? series.Shard : 0, series.IsInColdIndex))];
+        foreach (var group in cooled.GroupBy(series => series.Measurement))
+        {
+            group.Key.Cold = group.Key.Cold.With([.. group]);
+            group.Key.Policy.MayHaveCold = true;
+        }
+
+        cooled.ForEach(series => series.IsInColdIndex = true);
+    }
+
+    /// <summary>On the seal's thread.</summary>
+    public void Run(StoredGroups groups, ColdWriter writer)
+    {
+        foreach (var series in _unmeasured)
+        {
+            // No point is as early as the least time.
+            _measured.Add(groups.StartAfter(series.Number, long.MinValue) is { } firstNs
+                ? new(firstNs, groups.LastUpTo(series.Number, long.MaxValue).LastNs)
+                : TimeBounds.None);
+        }
+
+        Array.ForEach(_entries, writer.Put);
+    }
+
+    /// <param name="heads">What has come during the seal.</param>
+    /// <param name="lsn">Of the next record.</param>
+    public void End(Heads heads, ulong lsn)
+    {
+        foreach (var (series, bounds) in _unmeasured.Zip(_measured))
+        {
+            series.Know(bounds);
+            series.Measurement.Policy.NoteEnd(series);
+        }
+
+        var cooled = Cooled.ToLookup(series => IsUntouched(series, heads));
+        _catalog.Evict([.. cooled[true]], kept: cooled[false], lsn);
+    }
+
+    private static bool IsUntouched(Series series, Heads heads) =>
+        series.Until == ulong.MaxValue && heads.Find(series) is null;
+
+    private void FindIdle(Policy policy, long horizonNs)
+    {
+        if (policy.Ends.FirstNs >= horizonNs)
+        {
+            return;
+        }
+
+        var earliestNs = long.MaxValue;
+        foreach (var series in policy.Series.All().Where(series => series.HasBounds))
+        {
+            if (IsFull)
+            {
+                return;
+            }
+
+            earliestNs = Math.Min(earliestNs, series.Bounds.LastNs);
+            if (series.Bounds.LastNs < horizonNs && series.Bounds.LastNs >= policy.CutoffNs)
+            {
+                _idle.Add(series);
+                _keyBytes += series.Key.Length;
+            }
+        }
+
+        policy.Ends = policy.Ends with { FirstNs = earliestNs };
+    }
+}

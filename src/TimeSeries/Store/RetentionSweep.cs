@@ -1,0 +1,56 @@
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>One seal's removal of a policy's expired groups. The store's owner creates it and ends it.</summary>
+internal sealed class RetentionSweep
+{
+    private readonly Policy _policy;
+    private readonly long _cutoffNs;
+    private readonly Series[] _hot;
+    private readonly Measurement[] _cold;
+    private bool _isUnfinished;
+
+    public RetentionSweep(Policy policy)
+    {
+        (_policy, _cutoffNs) = (policy, policy.SweptNs = policy.CutoffNs);
+        _hot = [.. policy.Series.All().Where(series => !series.HasBounds || series.Bounds.Overlaps(Expired))];
+        _cold = [.. policy.Measurements.Where(measurement => measurement.Cold.MayHave(Expired))];
+    }
+
+    /// <summary>The series that have no point left. One may come twice.</summary>
+    public List<Series> Emptied { get; } = [];
+
+    private TimeBounds Expired => new(long.MinValue, _cutoffNs - 1);
+
+    /// <summary>On the seal's thread.</summary>
+    public void Run(SeriesSealer sealer, ColdReader index, Heads heads)
+    {
+        Sweep(_hot, sealer, heads);
+        var cold = _cold.SelectMany(measurement => index.Candidates(measurement, null, Expired));
+        foreach (var some in cold.Chunk(IndexUpkeep.MaxSeries))
+        {
+            if (Emptied.Count >= IndexUpkeep.MaxSeries)
+            {
+                _isUnfinished = true;
+                return;
+            }
+
+            Sweep(some, sealer, heads);
+        }
+
+        // What this seal writes is swept by the next.
+        _isUnfinished = Array.Exists(_hot, series => MayHaveEnded(series) && heads.Find(series) is not null);
+    }
+
+    /// <summary>True if another sweep is needed.</summary>
+    public bool End()
+    {
+        _policy.SweptNs = _isUnfinished ? long.MinValue : _policy.SweptNs;
+        return _isUnfinished;
+    }
+
+    private bool MayHaveEnded(Series series) => !series.HasBounds || series.Bounds.LastNs < _cutoffNs;
+
+    /// <summary>In the order of the store, which takes steps where any other order takes seeks.</summary>
+    private void Sweep(Series[] all, SeriesSealer sealer, Heads heads) => Emptied.AddRange(
+        all.OrderBy(series => series.Number).Where(series => sealer.Sweep(series, _cutoffNs) && heads.Find(series) is null));
+}
