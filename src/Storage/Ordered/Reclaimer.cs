@@ -19,6 +19,7 @@ internal sealed class Reclaimer : IDisposable
     private static readonly TimeSpan PurgeDeadline = TimeSpan.FromMinutes(4);
 
     private readonly Lock _gate = new();
+    private readonly Lock _marking = new();
     private readonly SemaphoreSlim _requested = new(0);
     private readonly CancellationTokenSource _stopped = new();
     private readonly Func<CancellationToken, bool>? _purge;
@@ -44,6 +45,10 @@ internal sealed class Reclaimer : IDisposable
         room.Measured += FollowRoom;
         _thread = new Thread(Run) { IsBackground = true, Name = "reclaim" };
         _thread.Start();
+        if (store.ReclaimMark.IsSet)
+        {
+            Request();
+        }
     }
 
     /// <summary>Deleted data waits for a compaction, or is in one.</summary>
@@ -53,7 +58,17 @@ internal sealed class Reclaimer : IDisposable
     public long LiveBytes { get; private set; }
 
     /// <summary>Something has been deleted from the store.</summary>
+    /// <remarks>Once this is disposed, the compaction follows the next start.</remarks>
     public void Request()
+    {
+        lock (_marking)
+        {
+            _store.ReclaimMark.Set(true);
+            Want();
+        }
+    }
+
+    private void Want()
     {
         lock (_gate)
         {
@@ -108,7 +123,7 @@ internal sealed class Reclaimer : IDisposable
         }
     }
 
-    /// <summary>Deletions from before the start are unknown, so the first shortage asks for a compaction too.</summary>
+    /// <summary>Older releases left no mark of their deletions, so the first shortage asks for a compaction too.</summary>
     private void FollowRoom()
     {
         lock (_gate)
@@ -119,7 +134,7 @@ internal sealed class Reclaimer : IDisposable
         if (_room.Level > DiskLevel.Ample && !_wasFull)
         {
             _wasFull = true;
-            Request();
+            Want();
         }
     }
 
@@ -146,8 +161,24 @@ internal sealed class Reclaimer : IDisposable
                 Request();
             }
 
+            Unmark();
             _isRunning = false;
             Rest(took);
+        }
+    }
+
+    /// <summary>A stop ends a compaction early, so it leaves the mark.</summary>
+    private void Unmark()
+    {
+        lock (_marking)
+        {
+            bool isDone;
+            lock (_gate)
+            {
+                isDone = !_isWanted && !_isDisposed;
+            }
+
+            _store.ReclaimMark.Set(!isDone);
         }
     }
 

@@ -160,6 +160,8 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>Rewrites the tables without what was deleted. Waits for it, or until <see cref="AllowCompact"/> ends it.</summary>
     internal void Compact() => RocksNative.Compact(_handle, null, 0, null, 0);
 
+    internal ReclaimMark ReclaimMark => new(_directory);
+
     /// <inheritdoc cref="RocksPurge.TryRun"/>
     internal bool TryPurge(OrderedBatch last, CancellationToken stop) => new RocksPurge(this, _handle, _directory, stop).TryRun(last);
 

@@ -14,7 +14,7 @@ public sealed record TimeSeriesOptions
     /// <summary>Opens with the placement that the store has, and not with <see cref="Placement"/>: of a node that learns later what its cluster goes by, see <see cref="TimeSeriesStore.Place"/>.</summary>
     public bool KeepsPlacement { get; init; }
 
-    /// <summary>Series of one database; a point of one more is refused. InfluxDB's default. About 170 bytes of memory each, and its key, until it is cold.</summary>
+    /// <summary>Series of one database; a point of one more is refused. InfluxDB's default. About 175 bytes of memory each, and its key, until it is cold.</summary>
     public int MaxSeriesPerDatabase { get; init; } = 1_000_000;
 
     /// <summary>Values of one tag in one measurement; a point with one more is refused. InfluxDB's default.</summary>

@@ -84,6 +84,10 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>The number of series in all databases. Any thread.</summary>
     public int SeriesCount => _catalog.Databases.Sum(database => database.SeriesCount);
 
+    /// <summary>The number of series in the cold index, each once for every shard that it is in. Any thread.</summary>
+    internal long ColdSeries => _catalog.Databases.SelectMany(database => database.Policies)
+        .SelectMany(policy => policy.Measurements).Sum(measurement => (long)measurement.Cold.Count);
+
     /// <summary>Approximate memory used by unsealed points, in bytes.</summary>
     public long UnsealedBytes => _records.Heads.Bytes + (_generations.Sealing?.Bytes ?? 0);
 
@@ -365,6 +369,11 @@ public sealed class TimeSeriesStore : IDisposable
         _failed = true;
         Trim();
         _failed = false;
+        ReportRemoval(task);
+    }
+
+    private void ReportRemoval(SealTask task)
+    {
         if (task.HasRemoved)
         {
             Removed?.Invoke();
@@ -382,11 +391,10 @@ public sealed class TimeSeriesStore : IDisposable
     public IReadOnlyCollection<int> Shards()
     {
         using var reader = Read();
-        var policies = reader.Databases.SelectMany(database => database.Policies).ToList();
+        var policies = reader.Databases.SelectMany(database => database.Policies);
         var hot = policies.SelectMany(policy => reader.Finder.Hot(policy, TimeBounds.All));
         var shards = new SortedSet<int>(hot.Select(series => series.Shard));
-        var hasCold = policies.SelectMany(policy => policy.Measurements).Any(measurement => measurement.Cold.Count > 0);
-        return hasCold ? [.. Enumerable.Range(0, Placement?.ShardCount ?? 1)] : shards;
+        return ColdSeries > 0 ? [.. Enumerable.Range(0, Placement?.ShardCount ?? 1)] : shards;
     }
 
     /// <summary>A single-threaded, disposable reader of a shard's committed data, for anti-entropy repair.</summary>
@@ -423,7 +431,9 @@ public sealed class TimeSeriesStore : IDisposable
         Commit();
         if (_visible > _ordered.AppliedLsn)
         {
-            SetAside(upkeep: null).Run();
+            var task = SetAside(upkeep: null);
+            task.Run();
+            ReportRemoval(task);
         }
         else if (_records.SumsToStore() is { Count: > 0 } sums)
         {
