@@ -100,6 +100,9 @@ internal static class FeatureLevel
     /// <summary>Claims with <c>setAt</c>, models of format 2, and erasure across nodes.</summary>
     public const int ChangingClaims = 4;
 
+    /// <summary>Deletions of points that name a retention policy.</summary>
+    public const int PolicyDeletions = 4;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 4;
 

@@ -90,7 +90,8 @@ internal sealed class VisiblePoints
             var (database, name) = (policy.Database.Name, policy.Settings.Name);
             _measurement = new Measurement(policy, measurement);
             _types = _fields[(database, name, measurement)].ToDictionary(field => field.Field, field => field.Type);
-            _relevant = [.. _drops[database].Where(drop => (drop.Policy ?? name) == name && drop.Series.Has(measurement))];
+            _relevant = [.. _drops[database]
+                .Where(drop => (drop.Policy ?? name) == name && drop.Series.Has(policy, measurement))];
         }
     }
 

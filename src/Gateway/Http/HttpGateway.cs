@@ -108,7 +108,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     RouteRule IHttpApi.Route(HttpContext context)
     {
         TraceContext.Ensure(context, Draw);
-        var (path, forwarder) = (context.Request.Path.Value ?? "", ForwarderOf(context));
+        var (path, forwarder) = (TimeSeriesApi.PatternOf(context.Request.Path.Value), ForwarderOf(context));
         var need = path switch
         {
             "/healthz" or "/readyz" or "/health" or "/ping" => Need.Open,
@@ -117,10 +117,11 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         };
         var isInflux = forwarder == _timeSeries;
         var writes = forwarder.Route.LoadOf(context.Request) == Load.Write;
-        return new(isInflux || need != Need.Login ? path : "/v1/*", need, writes)
+        var methods = isInflux && TimeSeriesApi.Routes.TryGetValue(path, out var route) ? route.Methods : null;
+        return new(methods is not null || need != Need.Login ? path : "/v1/*", need, writes)
         {
             IsInflux = isInflux,
-            Methods = isInflux ? TimeSeriesApi.Routes[path].Methods : null,
+            Methods = methods,
         };
     }
 

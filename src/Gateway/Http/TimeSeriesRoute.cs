@@ -25,16 +25,20 @@ internal sealed class TimeSeriesRoute(HttpLimits limits) : Route
     public override bool IsLong(HttpRequest request) => true;
 
     /// <summary>Whether a path is one of these.</summary>
-    public static bool Has(string? path) => path is not (null or "/metrics") && TimeSeriesApi.Routes.ContainsKey(path);
+    public static bool Has(string? path) => path is not (null or "/metrics")
+        && (TimeSeriesApi.Routes.ContainsKey(TimeSeriesApi.PatternOf(path)) || OtherLanguages.Has(path));
 
     public override BodyLimit LimitOf(HttpRequest request) => LoadOf(request) == Load.Write
         ? new(limits.MaxWriteBytes, "max_body_size")
         : new(RepeatedRequests.MaxBodyBytes, "fixed for queries");
 
-    public override Load LoadOf(HttpRequest request) => request.Path.Value switch
+    public override Load LoadOf(HttpRequest request) => PatternOf(request) switch
     {
         "/ping" or "/health" => Load.None,
         "/query" or RemoteReadRoute.Path => Load.Read,
+        var pattern when BucketRoute.Changes(pattern, request.Method) => Load.Write,
+        BucketRoute.Path or BucketRoute.OnePath => Load.Read,
+        var pattern when OtherLanguages.Has(pattern) => Load.Read,
         _ => Load.Write,
     };
 
@@ -42,6 +46,7 @@ internal sealed class TimeSeriesRoute(HttpLimits limits) : Route
     {
         Load.None => ForEasy,
         Load.Read => ForQueries,
+        _ when RunsStatement(request) => ForQueries,
         _ => ForWrites,
     };
 
@@ -60,13 +65,13 @@ internal sealed class TimeSeriesRoute(HttpLimits limits) : Route
     public override bool IsRead(HttpRequest request, RequestBody? body) => LoadOf(request) switch
     {
         Load.None => true,
-        Load.Read => request.Path.Value == RemoteReadRoute.Path || OnlyReads(request, body),
+        Load.Read => request.Path.Value != "/query" || OnlyReads(request, body),
         _ => false,
     };
 
     public override async ValueTask<bool> IsRepeatableAsync(HttpRequest request, RequestBody? body)
     {
-        if (LoadOf(request) != Load.Write)
+        if (LoadOf(request) != Load.Write || RunsStatement(request))
         {
             return IsRead(request, body);
         }
@@ -96,6 +101,12 @@ internal sealed class TimeSeriesRoute(HttpLimits limits) : Route
             TimeSeriesApi.RefuseAsync(context, StatusCodes.Status503ServiceUnavailable, $"{problem.Title} {detail}"),
         _ => TimeSeriesApi.RefuseAsync(context, problem.Status, $"{problem.Title} {detail}"),
     };
+
+    private static string PatternOf(HttpRequest request) => TimeSeriesApi.PatternOf(request.Path.Value);
+
+    /// <summary>Such a request takes as long as its statement at <c>/query</c>, and is as unsafe to repeat.</summary>
+    private static bool RunsStatement(HttpRequest request) =>
+        PatternOf(request) is DeleteRoute.Path or BucketRoute.Path or BucketRoute.OnePath;
 
     /// <summary>InfluxDB takes <c>q</c> from the address or from a form, and questions in JSON change nothing.</summary>
     private static bool OnlyReads(HttpRequest request, RequestBody? body)

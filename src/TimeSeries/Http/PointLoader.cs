@@ -14,7 +14,7 @@ internal sealed class PointLoader
 
     private const int ShownBytes = 100;
     private readonly List<int> _starts = [];
-    private readonly List<string> _problems = [];
+    private readonly List<RefusedLine> _problems = [];
 
     /// <summary>What could be read.</summary>
     public PointBatch Batch { get; } = new();
@@ -22,14 +22,17 @@ internal sealed class PointLoader
     /// <summary>Points that were not taken so far.</summary>
     public int Dropped { get; private set; }
 
+    /// <summary>The first of those.</summary>
+    public IReadOnlyList<RefusedLine> Problems => _problems;
+
     /// <summary>The number of the first line, for a part of a longer text.</summary>
     public long FirstLine { get; set; } = 1;
 
     /// <summary>Reads all points; false if one write cannot have so many kinds of them.</summary>
     /// <param name="text">Line protocol.</param>
-    /// <param name="unit">Of the times.</param>
+    /// <param name="unit">Of the times; null if the size of each tells its unit.</param>
     /// <param name="nowNs">The time of points without one.</param>
-    public bool TryRead(ReadOnlySpan<byte> text, TimePrecision unit, long nowNs)
+    public bool TryRead(ReadOnlySpan<byte> text, TimePrecision? unit, long nowNs)
     {
         Batch.Clear();
         _starts.Clear();
@@ -45,7 +48,7 @@ internal sealed class PointLoader
 
             var refusal = lines.Problem is null && !Batch.Begin(lines.Series) ? ReadSeries(ref lines) : null;
             refusal ??= ReadFields(ref lines);
-            if (refusal is null && lines.TryReadTime(unit, nowNs, out var time))
+            if (refusal is null && TryReadTime(ref lines, unit, nowNs, out var time))
             {
                 Batch.End(time);
                 _starts.Add(lines.Start);
@@ -55,7 +58,9 @@ internal sealed class PointLoader
             Dropped++;
             if (_problems.Count < MaxProblems)
             {
-                _problems.Add($"unable to parse '{Shown(lines.Line)}' on line {FirstLine + lines.LineOf(lines.Problem?.At ?? lines.Start) - 1}: {refusal ?? lines.Problem!.Value.What}");
+                var (shown, line) = (Shown(lines.Line), FirstLine + lines.LineOf(lines.Problem?.At ?? lines.Start) - 1);
+                var what = refusal ?? lines.Problem!.Value.What;
+                _problems.Add(new(line, shown, $"unable to parse '{shown}' on line {line}: {what}"));
             }
         }
 
@@ -76,7 +81,10 @@ internal sealed class PointLoader
             }
 
             var line = FirstLine + text[.._starts[refusal.Point]].Count((byte)'\n');
-            _problems.Add(string.Create(CultureInfo.InvariantCulture, $"{refusal.Error} (line {line})"));
+            var rest = text[_starts[refusal.Point]..];
+            var shown = Shown(rest.IndexOf((byte)'\n') is >= 0 and var end ? rest[..end] : rest);
+            var error = string.Create(CultureInfo.InvariantCulture, $"{refusal.Error} (line {line})");
+            _problems.Add(new(line, shown, error));
         }
     }
 
@@ -90,9 +98,31 @@ internal sealed class PointLoader
         }
 
         var more = Dropped > _problems.Count ? $"\nand {Dropped - _problems.Count} more" : "";
-        var told = string.Join('\n', _problems) + more;
+        var told = string.Join('\n', _problems.Select(problem => problem.Error)) + more;
         return written == 0 && Batch.Count == 0 ? told : $"partial write: {told} dropped={Dropped}";
     }
+
+    private static bool TryReadTime(ref LineReader lines, TimePrecision? unit, long nowNs, out long time)
+    {
+        if (unit is { } known)
+        {
+            return lines.TryReadTime(known, nowNs, out time);
+        }
+
+        const long None = LineReader.TimeLimit + 1;
+        var isRead = lines.TryReadTime(TimePrecision.Nanoseconds, None, out time);
+        time = time == None ? nowNs : time * (long)UnitOf(time);
+        return isRead;
+    }
+
+    /// <summary>InfluxDB 3's rule: the coarsest unit in which the time is within 158 years of 1970.</summary>
+    private static TimePrecision UnitOf(long time) => Math.Abs(time) switch
+    {
+        < 5_000_000_000 => TimePrecision.Seconds,
+        < 5_000_000_000_000 => TimePrecision.Milliseconds,
+        < 5_000_000_000_000_000 => TimePrecision.Microseconds,
+        _ => TimePrecision.Nanoseconds,
+    };
 
     private static string Shown(ReadOnlySpan<byte> line) =>
         line.Length <= ShownBytes ? Encoding.UTF8.GetString(line) : Encoding.UTF8.GetString(line[..ShownBytes]) + "...";
@@ -151,3 +181,6 @@ internal sealed class PointLoader
         return null;
     }
 }
+
+/// <summary>A line that was not stored: its number, its beginning, and the reason.</summary>
+internal sealed record RefusedLine(long Number, string Text, string Error);

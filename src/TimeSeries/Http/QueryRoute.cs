@@ -22,6 +22,9 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
     private const int BytesPerMessageByte = 60; // of a remote read, once parsed
     private const string TooManyLong = "too many long queries are running or waiting: try again";
     private static readonly FormOptions Forms = new() { BufferBodyLengthLimit = MaxBodyBytes, ValueLengthLimit = MaxBodyBytes, MultipartBodyLengthLimit = MaxBodyBytes };
+    private static readonly string[] PassingErrors =
+        ["repeat it later", "when it is active", "try again", "shutting down"];
+
     private readonly SemaphoreSlim _places = new(maxAtOnce);
     private readonly SemaphoreSlim _controlPlaces = new(2);
     private readonly QueryThreads _threads = new();
@@ -90,6 +93,24 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         }
     }
 
+    /// <summary>Runs a statement for another route, with the rights and the audit that it has here.</summary>
+    public async Task<Refusal?> ChangeAsync(
+        HttpContext context, RequestIdentity identity, Statement statement, string database)
+    {
+        return StatementRights.Check(identity, [statement], database) ?? await InPlaceAsync(context, async stop =>
+        {
+            var request = new QueryRequest { Database = database, Text = StatementRights.NameOf(statement) };
+            var result = await service.Queries.RunAsync([statement], request, stop).SingleAsync(stop);
+            return result.Error is { } error ? new Refusal(StatusOf(error), error) : null;
+        });
+    }
+
+    /// <summary>A statement's error is only a text. Its ending tells whether the obstacle will pass.</summary>
+    private static int StatusOf(string error) =>
+        Array.Exists(PassingErrors, ending => error.EndsWith(ending, StringComparison.Ordinal))
+            ? StatusCodes.Status503ServiceUnavailable
+            : StatusCodes.Status400BadRequest;
+
     /// <summary>SHOW QUERIES and KILL QUERY must not queue behind the queries that they manage.</summary>
     /// <remarks>This runs on the thread pool, so it parses only short texts without patterns.</remarks>
     private static bool IsControl(QueryParameters parameters) =>
@@ -138,6 +159,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
             return forbidden;
         }
 
+        statements = [.. statements.Select(statement => StatementRights.Limited(statement, identity.User))];
         var isChunked = parameters["chunked"] == "true";
         var format = AnswerFormats.Of(context.Request, isChunked);
         var request = new QueryRequest
@@ -199,7 +221,8 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         ParsedQuery.Parse(text, bound) switch
         {
             ParsedQuery.Parsed parsed => (parsed.Statements, text, null),
-            var failed => ([], "", Bad("error parsing query: " + ((ParsedQuery.Failed)failed).Error)),
+            var failed => ([], "", Bad(
+                $"error parsing query: {((ParsedQuery.Failed)failed).Error}{OtherLanguages.HintFor(text)}")),
         };
 
     private static async Task<QueryParameters> ParametersAsync(HttpRequest request, CancellationToken cancellation)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 
 namespace Trefoil.TimeSeries.Http;
@@ -7,6 +8,9 @@ namespace Trefoil.TimeSeries.Http;
 /// <param name="Error">What <c>error</c> says.</param>
 internal sealed record Refusal(int Status, string Error)
 {
+    /// <summary>Writes further members of the JSON answer, for clients that expect another form.</summary>
+    public Action<Utf8JsonWriter>? Details { get; init; }
+
     public static Refusal NoDatabase(string name) =>
         new(StatusCodes.Status404NotFound, $"database not found: \"{name}\"");
 

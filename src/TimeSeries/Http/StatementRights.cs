@@ -39,6 +39,12 @@ internal static class StatementRights
         return null;
     }
 
+    /// <summary>Limits a statement about all databases to those that the user may read.</summary>
+    public static Statement Limited(Statement statement, User user) =>
+        statement is Statement.ShowSchema { Scope: { HasAllDatabases: true } scope } show
+            ? show with { Scope = scope with { MayRead = database => user.MayOnDatabase(Rights.Read, database) } }
+            : statement;
+
     /// <summary>The query text for SHOW QUERIES; only the statement names if it contains a password.</summary>
     public static string Shown(IReadOnlyList<Statement> statements, string text) =>
         statements.Any(statement => statement is Statement.Foreign { Command.Password: not null })
@@ -48,7 +54,7 @@ internal static class StatementRights
     /// <summary>Statements that are not listed need admin.</summary>
     private static string? Lack(User user, Statement statement, string database) => statement switch
     {
-        Statement.ShowDatabases => null,
+        Statement.ShowDatabases or Statement.ShowSchema { Scope.HasAllDatabases: true } => null,
         Statement.Select select => Lack(user, select.Sources, database)
             ?? (select.Target is { } into ? Lack(user, Rights.Write, into.Database, database) : null),
         Statement.Explain explain => Lack(user, explain.Query, database),
@@ -75,7 +81,7 @@ internal static class StatementRights
             : $"{right.ToString().ToUpperInvariant()} on {database}";
 
     /// <summary>The first words of a statement and the name of what it changes, without data or passwords.</summary>
-    private static string NameOf(Statement statement) => statement switch
+    public static string NameOf(Statement statement) => statement switch
     {
         Statement.Foreign { Command: { Rights: not Rights.None } command } foreign => $"{foreign.Name} {command.Name} "
             + $"({command.Rights}{(command.Database.Length > 0 ? " on " : "")}{command.Database})",

@@ -20,6 +20,9 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         Route("/metrics", Need.Metrics, "GET", "HEAD"), Route("/query", Need.Login, "GET", "POST"),
         Route("/write", Need.WritePoints, "POST"), Route("/api/v2/write", Need.WritePoints, "POST"),
         Route(WriteRoute.SamplesPath, Need.WritePoints, "POST"), Route(RemoteReadRoute.Path, Need.ReadPoints, "POST"),
+        Route(Version3Write.Path, Need.WritePoints, "POST"), Route(DeleteRoute.Path, Need.WritePoints, "POST"),
+        Route(BucketRoute.Path, Need.Login, "GET", "POST"),
+        Route(BucketRoute.OnePath, Need.Login, "GET", "PATCH", "DELETE"),
     ]);
 
     private const int MaxHeader = 1000;
@@ -97,6 +100,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
             return result;
         };
         _opened = new Opened(
+            service,
             new WriteRoute(service, coordinator, _metrics, Limits),
             _opened?.Query ?? new QueryRoute(service, Limits.MaxQueries, _stopping.Token));
         _held?.TrySetResult();
@@ -129,7 +133,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     RouteRule IHttpApi.Route(HttpContext context)
     {
-        var (headers, path) = (context.Response.Headers, context.Request.Path.Value ?? "");
+        var (headers, path) = (context.Response.Headers, PatternOf(context.Request.Path.Value));
         headers["X-Influxdb-Version"] = Version;
         headers["X-Influxdb-Build"] = "OSS";
         if (!Routes.TryGetValue(path, out var route))
@@ -139,7 +143,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
         context.SetEndpoint(route.Endpoint);
         _ = TargetOf(context, path, out var target);
-        return new(path, route.Need, Writes: target is not null)
+        var changesBucket = BucketRoute.Changes(path, context.Request.Method);
+        return new(path, changesBucket ? Need.Admin : route.Need, Writes: changesBucket || target is not null)
         {
             IsInflux = true,
             Database = target?.Database
@@ -150,7 +155,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     async Task IHttpApi.HandleAsync(HttpContext context, RequestIdentity identity)
     {
-        if (await DispatchAsync(context, identity, context.Request.Path.Value ?? "") is { } refusal)
+        if (await DispatchAsync(context, identity, PatternOf(context.Request.Path.Value)) is { } refusal)
         {
             await RefuseAsync(context, refusal);
         }
@@ -181,22 +186,27 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         var route = context.GetEndpoint()?.DisplayName;
         var timings = HttpMethods.IsOptions(context.Request.Method) ? null
             : route is "/query" or RemoteReadRoute.Path ? Queries
-            : route is "/write" or "/api/v2/write" or WriteRoute.SamplesPath ? Writes
+            : route is "/write" or "/api/v2/write" or Version3Write.Path or WriteRoute.SamplesPath ? Writes
             : null;
         timings?.Record(took);
     }
 
+    /// <summary>The key in <see cref="Routes"/> that a request's path would have.</summary>
+    internal static string PatternOf(string? path) =>
+        path?.StartsWith(BucketRoute.Prefix, StringComparison.Ordinal) == true ? BucketRoute.OnePath : path ?? "";
+
     private static KeyValuePair<string, (string[], Need, Endpoint)> Route(string path, Need need, params string[] methods) =>
         new(path, (methods, need, new(null, null, path)));
 
-    /// <summary>Resolves a write's target; null for other routes.</summary>
+    /// <summary>Resolves the target of a write or deletion; null for other routes.</summary>
     private static Refusal? TargetOf(HttpContext context, string path, out WriteTarget? target)
     {
         target = null;
         return path switch
         {
             "/write" or WriteRoute.SamplesPath => WriteRoute.TargetOf(context.Request.Query, out target),
-            "/api/v2/write" => WriteRoute.BucketOf(context.Request.Query, out target),
+            "/api/v2/write" or DeleteRoute.Path => WriteRoute.BucketOf(context.Request.Query, out target),
+            Version3Write.Path => Version3Write.TargetOf(context.Request.Query, out target),
             _ => null,
         };
     }
@@ -205,7 +215,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
     {
         if (!Routes.TryGetValue(path, out var route))
         {
-            return new(StatusCodes.Status404NotFound, $"no route {path}; use {string.Join(", ", Routes.Keys)}");
+            return OtherLanguages.RefusalOf(path)
+                ?? new(StatusCodes.Status404NotFound, $"no route {path}; use {string.Join(", ", Routes.Keys)}");
         }
 
         if (!route.Methods.Contains(context.Request.Method))
@@ -236,18 +247,32 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
             return new Refusal(StatusCodes.Status503ServiceUnavailable, obstacle);
         }
 
-        var opened = _opened!;
-        if (path is "/query" or RemoteReadRoute.Path)
+        return await ServeAsync(_opened!, context, identity, path);
+    }
+
+    private static async Task<Refusal?> ServeAsync(
+        Opened opened, HttpContext context, RequestIdentity identity, string path)
+    {
+        Buckets Buckets() => new(opened.Service, opened.Query, context, identity);
+        switch (path)
         {
-            return await (path == "/query"
-                ? opened.Query.AnswerAsync(context, identity)
-                : opened.Query.ReadSamplesAsync(context));
+            case "/query":
+                return await opened.Query.AnswerAsync(context, identity);
+            case RemoteReadRoute.Path:
+                return await opened.Query.ReadSamplesAsync(context);
+            case BucketRoute.Path or BucketRoute.OnePath:
+                return await new BucketRoute(Buckets(), context).AnswerAsync();
         }
 
-        var refusal = TargetOf(context, path, out var target);
-        refusal ??= target is null ? null
-            : path == WriteRoute.SamplesPath ? await opened.Write.WriteSamplesAsync(context, target)
-            : await opened.Write.WriteAsync(context, target);
+        var refusal = TargetOf(context, path, out var target) ?? path switch
+        {
+            _ when target is null => null,
+            WriteRoute.SamplesPath => await opened.Write.WriteSamplesAsync(context, target),
+            DeleteRoute.Path => await DeleteRoute.DeleteAsync(Buckets(), context.Request, target),
+            Version3Write.Path =>
+                await Buckets().ProvideDatabaseAsync(target) ?? await opened.Write.WriteAsync(context, target),
+            _ => await opened.Write.WriteAsync(context, target),
+        };
         if (refusal is null)
         {
             context.Response.StatusCode = StatusCodes.Status204NoContent;
@@ -311,7 +336,11 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         var format = context.Request.Path.Value == "/query" ? AnswerFormats.Of(context.Request) : AnswerFormat.Json;
         if (format == AnswerFormat.Json)
         {
-            return AnswerAsync(context, json => json.WriteString("error", refusal.Error));
+            return AnswerAsync(context, json =>
+            {
+                json.WriteString("error", refusal.Error);
+                refusal.Details?.Invoke(json);
+            });
         }
 
         var body = new ArrayBufferWriter<byte>();
@@ -328,7 +357,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         return context.Response.Body.WriteAsync(body.WrittenMemory).AsTask();
     }
 
-    private static async Task AnswerAsync(HttpContext context, Action<Utf8JsonWriter> write)
+    /// <summary>Sends a JSON object, whose members <paramref name="write"/> writes.</summary>
+    internal static async Task AnswerAsync(HttpContext context, Action<Utf8JsonWriter> write)
     {
         var body = new MemoryStream();
         await using (var json = new Utf8JsonWriter(body, new JsonWriterOptions { Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
@@ -344,5 +374,5 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         await context.Response.Body.WriteAsync(body.GetBuffer().AsMemory(0, (int)body.Length));
     }
 
-    private sealed record Opened(WriteRoute Write, QueryRoute Query);
+    private sealed record Opened(TimeSeriesService Service, WriteRoute Write, QueryRoute Query);
 }

@@ -11,7 +11,8 @@ using Trefoil.Wire.LineProtocol;
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>
-/// Points in: <c>/write</c> of version 1, <c>/api/v2/write</c> of version 2, and Prometheus' samples.
+/// Points in: <c>/write</c> of version 1, <c>/api/v2/write</c> of version 2, <see cref="Version3Write"/>, and
+/// Prometheus' samples.
 /// </summary>
 /// <param name="service">This node's store.</param>
 /// <param name="coordinator">Sends points to who keeps them; null: that is this node alone.</param>
@@ -72,11 +73,18 @@ internal sealed class WriteRoute(
 
         var loader = Take();
         loader.FirstLine = long.TryParse(context.Request.Query["first_line"], out var line) ? line : 1;
-        if (!loader.TryRead(body.Text, target.Precision, service.NowNs))
+        if (!loader.TryRead(body.Text, target.GuessesPrecision ? null : target.Precision, service.NowNs))
         {
             return new Refusal(StatusCodes.Status413PayloadTooLarge, "more series or sets of fields than one write may have: send it in parts");
         }
 
+        if (target.IsAllOrNothing && HasBadLine(target, loader, body.Text))
+        {
+            metrics.Count(new WriteResult.Stored(0, 0, []), loader.Dropped);
+            return Version3Write.NothingStored(loader.Problems[0]);
+        }
+
+        var isVersion3 = context.Request.Path.Value == Version3Write.Path;
         return await StoreAsync(context, target, loader, body.Text.Length, result =>
         {
             string? problem = null;
@@ -87,7 +95,12 @@ internal sealed class WriteRoute(
             }
 
             metrics.Count(result, loader.Dropped);
-            return problem;
+            return problem switch
+            {
+                null => null,
+                _ when isVersion3 => Version3Write.PartlyStored([.. loader.Problems], loader.Dropped),
+                _ => Bad(problem),
+            };
         });
     }
 
@@ -127,15 +140,27 @@ internal sealed class WriteRoute(
         {
             var problem = result is WriteResult.Stored stored ? samples.Problem(stored) : null;
             metrics.Count(result, samples.Dropped);
-            return problem;
+            return problem is null ? null : Bad(problem);
         });
+    }
+
+    private bool HasBadLine(WriteTarget target, PointLoader loader, ReadOnlySpan<byte> text)
+    {
+        if (loader.Dropped == 0
+            && service.Store.Find(target.Database, target.RetentionPolicy, out _) is { } policy
+            && new BatchTrial(policy).FirstRefusal(loader.Batch) is { } refusal)
+        {
+            loader.Add(text, new WriteResult.Stored(0, 1, [refusal]));
+        }
+
+        return loader.Dropped > 0;
     }
 
     /// <summary>
     /// Writes a loader's batch. <c>account</c> counts the result, and says which points were refused.
     /// </summary>
     private async Task<Refusal?> StoreAsync(
-        HttpContext context, WriteTarget target, PointLoader loader, int bodyBytes, Func<WriteResult, string?> account)
+        HttpContext context, WriteTarget target, PointLoader loader, int bodyBytes, Func<WriteResult, Refusal?> account)
     {
         if (loader.Batch.Count > 0)
         {
@@ -146,7 +171,7 @@ internal sealed class WriteRoute(
         try
         {
             var result = await write.Done.WaitAsync(Deadline, CancellationToken.None);
-            var refusal = account(result) is { } problem ? Bad(problem) : AnswerTo(result);
+            var refusal = account(result) ?? AnswerTo(result);
 
             // Some copies may exist, and points without a time would be stored twice by a proxy that repeats a 503.
             return result is WriteResult.TooFewCopies && context.Request.Headers["X-Trefoil-Retry-On"] == "503"

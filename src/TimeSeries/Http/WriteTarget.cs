@@ -10,6 +10,12 @@ namespace Trefoil.TimeSeries.Http;
 /// <param name="Consistency">Copies that are asked for; null for what the cluster's mode says. A node by itself has one.</param>
 internal sealed record WriteTarget(string Database, string RetentionPolicy, TimePrecision Precision, Consistency? Consistency = null)
 {
+    /// <summary>The size of each timestamp tells its unit, instead of <see cref="Precision"/>.</summary>
+    public bool GuessesPrecision { get; init; }
+
+    /// <summary>One bad line refuses all lines.</summary>
+    public bool IsAllOrNothing { get; init; }
+
     /// <summary>The target of version 2's <c>bucket</c>: <c>database/policy</c> or <c>database</c>, as InfluxDB 1.8 reads it; null if it names no database.</summary>
     public static WriteTarget? OfBucket(string bucket, TimePrecision precision)
     {

@@ -56,9 +56,11 @@ internal sealed partial class Parser
             isCardinality = kind is SchemaKind.Series or SchemaKind.TagValues && Accept("CARDINALITY");
         }
 
-        var database = Accept("ON") ? Name() : "";
-        var sources = kind == SchemaKind.Measurements && !isCardinality ? WithMeasurement() : Accept("FROM") ? Sources(subqueries: false) : [];
-        var hasKey = kind == SchemaKind.TagValues ? WithKey() : null;
+        var listsMeasurements = kind == SchemaKind.Measurements && !isCardinality;
+        var (database, scope) = On(allowsPolicy: listsMeasurements);
+        var sources = listsMeasurements ? WithMeasurement() : Accept("FROM") ? Sources(subqueries: false) : [];
+        var filtersKeys = kind == SchemaKind.TagKeys && !isCardinality && IsNext(TokenKind.Keyword, "WITH");
+        var hasKey = kind == SchemaKind.TagValues || filtersKeys ? WithKey() : null;
         var condition = kind == SchemaKind.FieldKeys && !isCardinality ? null : Condition();
         var dimensions = isCardinality ? Dimensions() : [];
         _ = !isCardinality && OrderBy() == true;
@@ -66,12 +68,47 @@ internal sealed partial class Parser
         {
             IsCardinality = isCardinality,
             IsExact = isExact,
+            Scope = scope,
             Sources = sources,
             HasKey = hasKey,
             Condition = condition,
             Dimensions = dimensions,
             Paging = new Paging(Count("LIMIT"), Count("OFFSET"), kind == SchemaKind.TagKeys ? Count("SLIMIT") : 0, kind == SchemaKind.TagKeys ? Count("SOFFSET") : 0),
         };
+    }
+
+    private (string Database, PolicyScope? Scope) On(bool allowsPolicy)
+    {
+        if (!Accept("ON"))
+        {
+            return ("", null);
+        }
+
+        if (!allowsPolicy)
+        {
+            return (Name(), null);
+        }
+
+        var database = NameOrWildcard();
+        var policy = AcceptSign(".") ? NameOrWildcard() : "";
+        if (database is null && policy is not null)
+        {
+            Fail("all databases are listed only with all their policies: write ON *.*", _lexer.Position);
+        }
+
+        return (database ?? "", policy is "" ? null : new PolicyScope(HasAllDatabases: database is null, policy));
+    }
+
+    /// <summary>Null for *.</summary>
+    private string? NameOrWildcard()
+    {
+        if (!IsNext(TokenKind.Operator, "*"))
+        {
+            return Name();
+        }
+
+        _lexer.Next();
+        return null;
     }
 
     private List<Source> WithMeasurement()
@@ -372,9 +409,13 @@ internal sealed partial class Parser
         var sources = Accept("FROM") ? Sources(subqueries: false) : [];
         foreach (var source in sources.OfType<Source.Measurement>())
         {
-            if (source.Policy.Length > 0 || source.Database.Length > 0)
+            if (wholeSeries && source.Policy.Length > 0)
             {
-                Fail(source.Policy.Length > 0 ? "retention policy not supported" : "database not supported", 0);
+                Fail("retention policy not supported", 0);
+            }
+            else if (source.Database.Length > 0)
+            {
+                Fail("database not supported", 0);
             }
         }
 

@@ -137,6 +137,13 @@ internal sealed partial class Parser(string text, IReadOnlyDictionary<string, ob
         _lexer.Stop();
     }
 
+    private bool IsNext(TokenKind kind, string word)
+    {
+        var token = _lexer.Next();
+        _lexer.Back(token);
+        return token.Is(kind, word);
+    }
+
     /// <summary>Takes the keyword if it is next.</summary>
     private bool Accept(string keyword)
     {

@@ -62,6 +62,9 @@ public abstract record Statement
         /// <summary>WHERE; null without it.</summary>
         public Expression? Condition { get; init; }
 
+        /// <summary>The policies of SHOW MEASUREMENTS ON db.rp, db.* or *.*; null if ON names none.</summary>
+        internal PolicyScope? Scope { get; init; }
+
         /// <summary>GROUP BY of a cardinality.</summary>
         internal IReadOnlyList<Expression> Dimensions { get; init; } = [];
 
@@ -82,7 +85,7 @@ public abstract record Statement
     /// <summary>EXPLAIN and EXPLAIN ANALYZE</summary>
     internal sealed record Explain(Select Query, bool Analyzes) : Statement;
 
-    /// <summary>A statement about something this server does not have: SHOW of it is empty, anything else is refused.</summary>
+    /// <summary>A statement about something this server does not have: it is refused, or lists nothing.</summary>
     /// <param name="Name">Its first words.</param>
     /// <param name="Columns">What SHOW has as columns; null if it is no SHOW.</param>
     public sealed record Foreign(string Name, IReadOnlyList<string>? Columns) : Statement

@@ -35,37 +35,44 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
 
     public IEnumerable<ResultSeries> Run(Statement.ShowSchema statement, long nowNs)
     {
-        var (condition, range) = TimeRange.Split(statement.Condition, new Folding(nowNs, null));
-        condition = TimeConditions.Join(condition, range);
-        if (statement.Kind == SchemaKind.FieldKeys && TimeConditions.AreIn(condition))
+        var condition = new SchemaCondition(statement.Condition, nowNs, points, budget);
+        if (statement.Kind == SchemaKind.FieldKeys && TimeConditions.AreIn(condition.Whole))
         {
             throw new QueryFailure("SHOW FIELD KEY CARDINALITY doesn't support time in WHERE clause");
         }
 
-        var database = FindDatabase(statement.Database);
-        var found = ScopesOf(statement, database)
+        var found = ScopesOf(statement)
             .SelectMany(scope => points.Measurements(
-                scope.Policies, scope.Sources, range, _ => statement.Dimensions.Count == 0))
+                scope.Policies, scope.Sources, condition.Range,
+                known => statement.Dimensions.Count == 0 && TagNames.Mistaken(condition.Whole, known, points) is null))
+            .DistinctBy(measurement => (measurement.Policy, measurement.Name))
             .ToList();
-        if (statement is { Kind: SchemaKind.TagValues, IsCardinality: false } && condition is null
+        condition.Check(found);
+        if (statement is { Kind: SchemaKind.Measurements, IsCardinality: false })
+        {
+            return Measurements(statement, new MeasurementFilter(statement, condition).Of(found));
+        }
+
+        if (statement is { Kind: SchemaKind.TagValues, IsCardinality: false } && condition.Whole is null
             && points is StoredPoints && found.DistinctBy(measurement => measurement.Name).Count() == found.Count)
         {
             return found.OrderBy(measurement => measurement.Name, StringComparer.Ordinal).SelectMany(one =>
                 Values(one.Name, TagValues.Of(reader, one, statement.HasKey!, budget), statement.Paging));
         }
 
-        var series = points.Series(
-            [.. found.Select(measurement => (measurement, Typed(condition, measurement)))],
+        var series = condition.Series(
+            found, condition.Whole,
             statement.Dimensions.Count > 0 ? statement with { Kind = SchemaKind.Series } : statement);
         var measurements = found.GroupBy(measurement => measurement.Name).OrderBy(group => group.Key, StringComparer.Ordinal)
             .Select(group => (Name: group.Key, Series: Unite([.. group.SelectMany(series)]), Fields: group.SelectMany(measurement => measurement.Fields)))
             .Where(measurement => measurement.Series.Count > 0);
         return statement.IsCardinality ? Count(statement, GroupedBy(statement, found), measurements) : statement.Kind switch
         {
-            SchemaKind.Measurements => One("measurements", ["name"], statement.Paging.Cut(measurements).Select(measurement => new[] { Cell.Of(measurement.Name) })),
             SchemaKind.Series => One("", ["key"], statement.Paging.Cut(measurements.SelectMany(measurement => measurement.Series)).Select(series => new[] { Cell.Of(KeyOf(series)) })),
-            SchemaKind.TagKeys => statement.Paging.CutSeries(measurements.SelectMany(measurement =>
-                One(measurement.Name, ["tagKey"], statement.Paging.Cut(TagKeys(measurement.Series)).Select(key => new[] { Cell.Of(key) })))),
+            SchemaKind.TagKeys => statement.Paging.CutSeries(measurements.SelectMany(measurement => One(
+                measurement.Name, ["tagKey"],
+                statement.Paging.Cut(TagKeys(measurement.Series).Where(key => statement.HasKey?.Invoke(key) != false))
+                    .Select(key => new[] { Cell.Of(key) })))),
             SchemaKind.TagValues => measurements.SelectMany(measurement =>
                 Values(measurement.Name, TagValues.Of(measurement.Series, statement.HasKey!), statement.Paging)),
             _ => measurements.SelectMany(measurement => One(
@@ -85,29 +92,59 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
     public static Predicate<string>? Names(IReadOnlyList<Source> sources) => sources.Count == 0 ? null : name => sources.OfType<Source.Measurement>()
         .Any(source => source.Has(name));
 
-    /// <summary>
-    /// As in InfluxDB, field keys are those of one policy for each source, and all else those of the database.
-    /// </summary>
+    /// <summary>Where a statement looks: policies of one database, each time with the sources to find there.</summary>
     private IEnumerable<(IReadOnlyList<Policy> Policies, IReadOnlyList<Source> Sources)> ScopesOf(
-        Statement.ShowSchema statement, Database database)
+        Statement.ShowSchema statement)
     {
-        return statement.Kind != SchemaKind.FieldKeys ? [(database.Policies, statement.Sources)]
-            : statement.Sources.Count == 0 ? [([PolicyOf("")], [])]
-            : statement.Sources.GroupBy(source => PolicyOf(((Source.Measurement)source).Policy))
-                .Select(ScopeOf);
+        if (statement.Scope is { HasAllDatabases: true } scope)
+        {
+            return reader.Databases.Where(database => scope.MayRead(database.Name))
+                .Select(database => (database.Policies, statement.Sources));
+        }
 
-        Policy PolicyOf(string name) => new Planner(points, request, 0, budget).FindPolicy(database.Name, name);
+        if (statement.Sources.Count == 0)
+        {
+            return [(PoliciesOf(statement, "", ""), [])];
+        }
 
-        static (IReadOnlyList<Policy>, IReadOnlyList<Source>) ScopeOf(IGrouping<Policy, Source> sources) =>
-            ([sources.Key], [.. sources]);
+        return statement.Sources.Cast<Source.Measurement>().GroupBy(source => (source.Database, source.Policy)).Select(
+            same => (PoliciesOf(statement, same.Key.Database, same.Key.Policy), (IReadOnlyList<Source>)[.. same]));
     }
 
-    private Expression? Typed(Expression? condition, Measurement measurement)
+    /// <summary>
+    /// As in InfluxDB, field keys are those of one policy, tag values and cardinalities those of the policy that a
+    /// source names, and all else those of the database.
+    /// </summary>
+    private IReadOnlyList<Policy> PoliciesOf(Statement.ShowSchema statement, string sourceDatabase, string sourcePolicy)
     {
-        budget.Hold(condition);
-        return condition is null
-            ? null
-            : new SourceSchema([new PlannedSource.Points(measurement)], points).Typed(condition);
+        var database = FindDatabase(sourceDatabase.Length > 0 ? sourceDatabase : statement.Database);
+        var policy = statement switch
+        {
+            { Scope: { } scope } => scope.Policy,
+            { Kind: SchemaKind.FieldKeys } => sourcePolicy,
+            { Kind: SchemaKind.TagValues } or { IsCardinality: true } when sourcePolicy.Length > 0 => sourcePolicy,
+            _ => null,
+        };
+        return policy is null
+            ? database.Policies
+            : [new Planner(points, request, 0, budget).FindPolicy(database.Name, policy)];
+    }
+
+    private IEnumerable<ResultSeries> Measurements(Statement.ShowSchema statement, IEnumerable<Measurement> shown)
+    {
+        if (statement.Scope is null)
+        {
+            var names = shown.Select(measurement => measurement.Name).Distinct().Order(StringComparer.Ordinal);
+            return One("measurements", ["name"], statement.Paging.Cut(names).Select(name => new[] { Cell.Of(name) }));
+        }
+
+        // By name, since nodes may have learned of the policies in different orders.
+        var rows = shown.OrderBy(one => one.Policy.Database.Name, StringComparer.Ordinal)
+            .ThenBy(one => one.Policy.Settings.Name, StringComparer.Ordinal)
+            .ThenBy(one => one.Name, StringComparer.Ordinal)
+            .Select(Cell[] (one) =>
+                [Cell.Of(one.Name), Cell.Of(one.Policy.Database.Name), Cell.Of(one.Policy.Settings.Name)]);
+        return One("measurements", ["name", "database", "retention policy"], statement.Paging.Cut(rows));
     }
 
     /// <summary>Series that several policies have are one here.</summary>

@@ -48,7 +48,7 @@ public abstract record SchemaRecord
     public sealed record DropMeasurement(string Database, string Measurement, HybridTime At) : SchemaRecord(Database, At);
 
     /// <summary>Series have no points from one time to another, both included, that were not written later.</summary>
-    /// <param name="Database">In all its policies.</param>
+    /// <param name="Database">In all its policies, unless <paramref name="Series"/> names one.</param>
     /// <param name="Series">Which, in InfluxQL: what follows DELETE, without times.</param>
     /// <param name="FromNs">Nanoseconds since 1970.</param>
     /// <param name="ToNs">Nanoseconds since 1970.</param>

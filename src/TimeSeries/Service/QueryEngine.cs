@@ -31,6 +31,9 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     /// <summary>Why the feature level allows no continuous queries; null if it does.</summary>
     internal Func<string?> ContinuousProblem { get; set; } = static () => null;
 
+    /// <summary>Whether a deletion may name a policy. The store admits once from the same feature level on.</summary>
+    internal Func<bool> HasPolicyDeletions { get; set; } = () => store.AdmitsOnce;
+
     /// <summary>Fetches the peers' schema. Returns whether a majority replied and whether one is required.</summary>
     internal Func<Task<(bool HasMajority, bool NeedsMajority)>>? CatchUp { get; set; }
 
@@ -59,6 +62,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
 
             // This resumes on the query's own thread, because a SELECT computes on its caller's.
             await Lookup.AwaitAsync(statements[id], request);
+            await AwaitPoliciesAsync(statements[id], request);
             using var budget = new Budget(limits, running.Token) { Random = new((ulong)(clock.GetTimestamp() + id)) };
             var results = statements[id] is Statement.Select select
                 ? select.Target is null ? Select(select, request, budget) : Into(select, request, budget)
@@ -91,6 +95,30 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         {
             return reason;
         }
+    }
+
+    /// <summary>Fetches the peers' schema if DELETE or SHOW names a policy that this node lacks.</summary>
+    private Task AwaitPoliciesAsync(Statement statement, QueryRequest request)
+    {
+        (string Database, IReadOnlyList<Source> Sources) named = statement switch
+        {
+            Statement.Delete delete => ("", delete.Sources),
+            Statement.ShowSchema { Scope.Policy: { } one } on => (on.Database, [new Source.Measurement("", one, "")]),
+            Statement.ShowSchema show => (show.Database, show.Sources),
+            _ => ("", []),
+        };
+        var implied = named.Database.Length > 0 ? named.Database : request.Database;
+        foreach (var source in named.Sources.OfType<Source.Measurement>())
+        {
+            var database = source.Database.Length > 0 ? source.Database : implied;
+            var isQualified = source.Database.Length > 0 || source.Policy.Length > 0;
+            if (isQualified && store.Find(database, source.Policy, out _) is null)
+            {
+                return Lookup.AwaitAsync(database, source.Policy);
+            }
+        }
+
+        return Task.CompletedTask;
     }
 
     /// <summary>A failure becomes the last result.</summary>
@@ -255,23 +283,19 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 series = Running.Kill(kill.Id) ? [] : throw new QueryFailure($"no such query id: {kill.Id}");
                 break;
             case Statement.Foreign foreign:
-                series = foreign.Columns is null
-                    ? throw new QueryFailure($"{foreign.Name} is not supported: {WhyNot(foreign)}")
-                    : [new ResultSeries("", foreign.Columns)];
+                series = ForeignStatements.Answer(foreign);
                 break;
+            case Statement.Delete delete:
+                var deletion = Changes.Of(delete, schema, NowNs());
+                DeletionChecks.Policies(delete, schema.FindDatabase(""), HasPolicyDeletions());
+                DeletionChecks.Names(delete, schema.FindDatabase(""), PointsOf(reader, request, budget));
+                return (new QueryResult(0, []), deletion);
             default:
                 return (new QueryResult(0, []), Changes.Of(statement, schema, NowNs()));
         }
 
         return (new QueryResult(0, series), null);
     }
-
-    private static string WhyNot(Statement.Foreign statement) => statement switch
-    {
-        { Command: not null } => "this query engine runs without users",
-        { Name: "DROP SHARD" } => "shards are not spans of time here; use DELETE with a time condition",
-        _ => "writes are not forwarded to subscribers; let the client write to each destination",
-    };
 
     private IPoints PointsOf(StoreReader reader, QueryRequest request, Budget budget) =>
         (request.IsLocal ? null : cluster?.PointsOf(reader, budget, request.DueNs is not null))

@@ -106,7 +106,7 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
             _ => (there, SeriesSelector.All, long.MinValue, long.MaxValue),
         };
         var forgotten = drop is SchemaRecord.DeletePoints ? [] : policies.SelectMany(policy => policy.Measurements)
-            .Where(measurement => measurement.IsAgreed && series.Has(measurement.Name))
+            .Where(measurement => measurement.IsAgreed && series.Has(measurement.Policy, measurement.Name))
             .Select(measurement => new CatalogRecord.ForgetFields(measurement.Policy.Number, measurement.Name));
         var deletion = planner.Delete(policies, series, from, to, catalog.KeepsVersions ? drop.At.Packed : ulong.MaxValue);
         apply([new CatalogRecord.Agree(drop), .. deletion.Records, .. forgotten], deletion.Rest, at);

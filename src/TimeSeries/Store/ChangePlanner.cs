@@ -216,7 +216,7 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
     private static List<Series> Select(StoreReader reader, IEnumerable<Policy> policies, SeriesSelector series) =>
         [.. policies
             .SelectMany(reader.Measurements)
-            .Where(measurement => series.Has(measurement.Name))
+            .Where(measurement => series.Has(measurement.Policy, measurement.Name))
             .SelectMany(measurement => reader.Select(measurement, series.Where))];
 
     private static int[] Numbers(IEnumerable<Series> series) => [.. series.Select(each => each.Number).Order()];

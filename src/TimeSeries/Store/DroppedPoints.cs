@@ -44,7 +44,8 @@ internal sealed class DroppedPoints
         var series = new Series(new Measurement(policy, name), key.ToArray());
         foreach (var record in agreed.DropsFrom(policy.Database.Name, lowest))
         {
-            if (Read(record, policy) is { } drop && drop.Series.Has(name) && drop.Series.Where?.Holds(series) != false)
+            if (Read(record, policy) is { } drop && drop.Series.Has(policy, name)
+                && drop.Series.Where?.Holds(series) != false)
             {
                 rows.Remove(drop.FromNs, drop.ToNs, through: record.At.Packed);
             }
@@ -87,7 +88,7 @@ internal sealed class DroppedPoints
         {
             last = name;
             _ofMeasurement.Clear();
-            _ofMeasurement.AddRange(_drops.Where(drop => drop.Series.Has(name)));
+            _ofMeasurement.AddRange(_drops.Where(drop => drop.Series.Has(policy, name)));
         }
 
         var start = _ranges.Count;

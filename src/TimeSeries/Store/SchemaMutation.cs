@@ -48,7 +48,7 @@ internal sealed class SchemaMutation(Catalog catalog, ChangePlanner planner, int
         var (database, series, fromNs, toNs) = delete;
         var isWhole = series.Where is null && fromNs <= PointBatch.EarliestNs && toNs >= PointBatch.LatestNs;
         var emptied = (isWhole ? catalog.Find(database)?.Policies ?? [] : []).SelectMany(policy => policy.Measurements)
-            .Where(measurement => measurement.IsAgreed && series.Has(measurement.Name))
+            .Where(measurement => measurement.IsAgreed && series.HasInAllPolicies(measurement.Name))
             .Select(measurement => measurement.Name).Distinct().Order(StringComparer.Ordinal).Take(MaxEmptied);
         return In(database,
         [

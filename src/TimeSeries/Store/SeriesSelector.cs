@@ -2,7 +2,8 @@ using Trefoil.TimeSeries.InfluxQl;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Series of a database by their measurements and tags, as a deletion names them. One thread at a time: patterns remember what they were asked.</summary>
+/// <summary>Series of a database by their policies, measurements and tags, as a deletion names them.</summary>
+/// <remarks>One thread at a time: patterns remember what they were asked.</remarks>
 public sealed class SeriesSelector
 {
     /// <summary>Every series there is.</summary>
@@ -13,7 +14,7 @@ public sealed class SeriesSelector
     private SeriesSelector(Source.Measurement[] sources, Expression? condition)
     {
         (_sources, Where) = (sources, TagConditions.Of(condition));
-        var from = sources.Length == 0 ? "" : $"FROM {string.Join(", ", sources.Select(source => source.Pattern?.ToString() ?? Quoting.Name(source.Name)))}";
+        var from = sources.Length == 0 ? "" : $"FROM {string.Join(", ", sources.Select(TextOf))}";
         Text = condition is null ? from : $"{from} WHERE {condition}".TrimStart();
     }
 
@@ -47,5 +48,20 @@ public sealed class SeriesSelector
     }
 
     /// <summary>Whether there may be series of this measurement among them.</summary>
-    internal bool Has(string measurement) => _sources.Length == 0 || Array.Exists(_sources, source => source.Has(measurement));
+    internal bool Has(Policy policy, string measurement) => _sources.Length == 0
+        || Array.Exists(_sources, source => Covers(source, policy) && source.Has(measurement));
+
+    /// <summary>Whether the measurement is meant in every policy, also in those that this node does not know.</summary>
+    internal bool HasInAllPolicies(string measurement) => _sources.Length == 0
+        || Array.Exists(_sources, source => source.Policy.Length == 0 && source.Has(measurement));
+
+    private static bool Covers(Source.Measurement source, Policy policy) =>
+        source.Policy.Length == 0 || source.Policy == policy.Settings.Name;
+
+    /// <summary>Releases below feature level 4 cannot parse a policy here, so none of them deletes too much.</summary>
+    private static string TextOf(Source.Measurement source)
+    {
+        var name = source.Pattern?.ToString() ?? Quoting.Name(source.Name);
+        return source.Policy.Length == 0 ? name : $"{Quoting.Name(source.Policy)}.{name}";
+    }
 }

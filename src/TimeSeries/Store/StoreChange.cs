@@ -34,7 +34,7 @@ public abstract record StoreChange
     /// <summary>Takes series with all their points away, in every policy of the database.</summary>
     public sealed record DropSeries(string Database, SeriesSelector Series) : StoreChange;
 
-    /// <summary>Takes points away, in every policy of the database; a series that has none left goes too.</summary>
+    /// <summary>Takes points away, in every policy unless the selector names one; emptied series go too.</summary>
     /// <param name="Database">Where.</param>
     /// <param name="Series">Which.</param>
     /// <param name="FromNs">The first time, included.</param>

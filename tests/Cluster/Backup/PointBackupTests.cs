@@ -99,6 +99,33 @@ public sealed class PointBackupTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_deletion_keeps_to_its_policy_in_the_archive_and_in_a_later_backup(bool fromCluster)
+    {
+        await using var source = await (fromCluster ? PointHosts.ThreeAsync(ByTime) : PointHosts.AloneAsync());
+        await using var target = await PointHosts.AloneAsync();
+        using ModelHarness archived = new(), later = new();
+        const string Points = "m v=1 1\nm v=2 2\nn v=3 3", Query = "SELECT * FROM m, n; SELECT * FROM p.m, p.n";
+        await source.RunAsync("CREATE DATABASE db; CREATE RETENTION POLICY p ON db DURATION INF REPLICATION 1");
+        await source.WriteAsync(Points, "db=db&consistency=all");
+        await source.WriteAsync(Points, "db=db&rp=p&consistency=all");
+        await archived.ArchiveAsync(source.Model);
+        await source.Model.ExportAsync(archived, Ended);
+
+        await source.RunAsync("DELETE FROM p.m WHERE time < 2; DELETE FROM p.n");
+        var untilMs = await PointHosts.MarkAsync();
+        await archived.ArchiveAsync(source.Model);
+        await source.Model.ExportAsync(later, Ended);
+
+        Assert.Equal(4, await target.RestoreAsync(archived, untilMs));
+        Assert.Equal(await source.AskAsync(Query), await target.AskAsync(Query));
+        await target.RunAsync("DROP DATABASE db");
+        Assert.Equal(4, await target.RestoreAsync(later));
+        Assert.Equal(await source.AskAsync(Query), await target.AskAsync(Query));
+    }
+
     [Fact]
     public async Task An_export_has_what_its_owner_missed_goes_on_when_that_stops_and_refuses_to_read_a_minority()
     {

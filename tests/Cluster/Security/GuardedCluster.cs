@@ -96,10 +96,14 @@ public sealed class GuardedCluster : IAsyncLifetime
         SendAsync($"{root}/query?db=d&q={Uri.EscapeDataString(text)}", login, null, headers);
 
     /// <summary>A POST if there is a body, else a GET.</summary>
+    internal Task<HttpReply> SendAsync(
+        string url, string? login, string? body = null, params (string Name, string Value)[] headers) =>
+        SendAsync(body is null ? HttpMethod.Get : HttpMethod.Post, url, login, body, headers);
+
     internal async Task<HttpReply> SendAsync(
-        string url, string? login, string? body = null, params (string Name, string Value)[] headers)
+        HttpMethod method, string url, string? login, string? body = null, params (string Name, string Value)[] headers)
     {
-        using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, url);
+        using var request = new HttpRequestMessage(method, url);
         request.Content = body is null ? null : new StringContent(body);
         foreach (var (name, value) in login is null ? headers : [.. headers, ("Authorization", login)])
         {

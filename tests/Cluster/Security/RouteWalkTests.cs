@@ -13,6 +13,9 @@ namespace Trefoil.Cluster.Security;
 [Interop]
 public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<GuardedCluster>
 {
+    private const string Buckets = "/api/v2/buckets";
+    private const string OneBucket = Buckets + "/{id}";
+
     private static readonly Dictionary<Need, string> Rules = new()
     {
         [Need.Metrics] = "metrics",
@@ -41,7 +44,10 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
             ["/healthz", "/readyz", "/primary", "/ping", "/health"],
             routes.Where(route => route.Need == Need.Open).Select(route => route.Pattern));
         Assert.Equal(
-            ["/v1/keys", "/v1/keys/value", "/openapi.json", "/ui", "/ui/{path}", "/query", "/query", "/query", "/query"],
+            [
+                "/v1/keys", "/v1/keys/value", "/openapi.json", "/ui", "/ui/{path}", "/query", "/query",
+                Buckets, Buckets, OneBucket, OneBucket, OneBucket, "/query", "/query",
+            ],
             routes.Where(route => route.Need == Need.Login).Select(route => route.Pattern));
 
         // For each right, a user with all the others.
@@ -58,12 +64,12 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         var stranger = 0;
         foreach (var (port, method, pattern, need) in routes)
         {
-            var path = pattern.Replace("{id}", new string('0', 64), StringComparison.Ordinal)
-                .Replace("{path}", "a", StringComparison.Ordinal) + (pattern == "/v1/keys/value" ? "?key=k"
-                    : port == Node.Api && pattern != "/query" ? "" : "?db=d&bucket=d&q=SHOW+SERIES");
+            var path = TargetOf(pattern, isInflux: port != Node.Api || pattern == "/query");
+            var readsPoints = pattern == "/query" || (pattern is Buckets or OneBucket && method == "GET");
             foreach (var root in new[] { port, cluster.Gateway, cluster.Embedded })
             {
-                Task<HttpReply> AskAsync(string? login) => cluster.SendAsync(root + path, login, method == "POST" ? "" : null);
+                Task<HttpReply> AskAsync(string? login) =>
+                    cluster.SendAsync(new HttpMethod(method), root + path, login, method == "POST" ? "" : null);
                 var none = await AskAsync(null);
                 if (need == Need.Open)
                 {
@@ -72,7 +78,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
                 }
 
                 var wrong = await AskAsync(Basic($"stranger{stranger++}", Password));
-                var few = await AskAsync(pattern == "/query"
+                var few = await AskAsync(readsPoints
                     ? lacking[Need.ReadPoints] : lacking.GetValueOrDefault(need, lacking[Need.Admin]));
                 Assert.Equal(
                     $"{method} {root}{path}: 401 401 {(pattern is "/openapi.json" or "/ui" ? 200 : pattern == "/ui/{path}" ? 404 : 403)}",
@@ -220,6 +226,44 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
     }
 
     [Fact]
+    public async Task Buckets_deletions_and_wildcards_follow_the_rights_through_a_gateway_and_are_audited()
+    {
+        const string Range = """{"start":"1970-01-01T00:00:00Z","stop":"1970-01-01T00:00:02Z"}""";
+        var tenant = await cluster.UserAsync("tenant", "db:read,write:own", "db:write:inbox", "db:write:absent");
+        var keeper = await cluster.UserAsync("keeper", "admin");
+        async Task<string> ExpectAsync(int status, string method, string path, string login, string? body = null)
+        {
+            var reply = await cluster.SendAsync(new HttpMethod(method), cluster.Gateway + path, login, body);
+            Assert.True(reply.Status == status, $"{method} {path}: {reply}");
+            return reply.Body;
+        }
+
+        await ExpectAsync(201, "POST", Buckets, keeper, """{"name":"own/p"}""");
+        await ExpectAsync(200, "PATCH", Buckets + "/own%2Fp", keeper, """{"retentionRules":[]}""");
+        await ExpectAsync(204, "POST", "/api/v3/write_lp?db=inbox", keeper, "hidden v=1 1");
+        await ExpectAsync(404, "POST", "/api/v3/write_lp?db=absent", tenant, "m v=1 1");
+        await ExpectAsync(204, "POST", "/write?db=own&precision=s&consistency=all", tenant, "gone v=1 1\nm v=1 2");
+        await ExpectAsync(204, "POST", "/api/v2/delete?bucket=own/p", tenant, Range);
+
+        Assert.Contains(
+            "\"values\":[[\"m\",\"own\",\"p\"]]",
+            await ExpectAsync(200, "GET", "/query?q=SHOW+MEASUREMENTS+ON+*.*", tenant));
+        await ExpectAsync(403, "GET", "/query?db=own&q=SHOW+MEASUREMENTS+ON+inbox.*", tenant);
+        await ExpectAsync(403, "GET", "/query?db=own&q=SHOW+SERIES+FROM+inbox..hidden", tenant);
+        var listed = JsonElement.Parse(await ExpectAsync(200, "GET", Buckets, tenant)).GetProperty("buckets");
+        Assert.Equal(["own/p"], listed.EnumerateArray().Select(bucket => bucket.GetProperty("id").GetString()));
+        Assert.Contains("InfluxQL", await ExpectAsync(400, "POST", "/api/v2/query", tenant, "buckets()"));
+        Assert.Contains("remote_read", await ExpectAsync(400, "GET", "/api/v1/query?query=up", tenant));
+
+        // Sent again, since other tests may have used up the audit log's rate limit.
+        const string Line = "audit: allowed user=tenant address=127.0.0.1 action=\"POST /api/v2/delete DELETE\"";
+        await Eventually.See(
+            "the audit log", Line, () => cluster.SendAsync(Node.Influx + "/api/v2/delete?bucket=own", tenant, Range),
+            _ => Node.Log.Contains(Line, StringComparison.Ordinal), SeededNodes.Deadline);
+        await ExpectAsync(204, "DELETE", Buckets + "/own/p", keeper);
+    }
+
+    [Fact]
     public async Task InfluxQL_manages_users_and_checks_every_database_of_every_statement()
     {
         var created = await cluster.QueryAsync(cluster.Gateway, AdminLogin, "CREATE DATABASE d; CREATE DATABASE e; "
@@ -306,6 +350,16 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         await cluster.AwaitAsync(503, cluster.Gateway + "/query", Basic("guesser", "x"));
         await cluster.AwaitAsync(503, Node.Influx + "/query", Basic("guesser", "x"));
     }
+
+    private static string TargetOf(string pattern, bool isInflux) => pattern switch
+    {
+        "/v1/keys/value" => pattern + "?key=k",
+        Buckets => Buckets + "?name=d",
+        OneBucket => Buckets + "/d%2Fp",
+        _ when isInflux => pattern + "?db=d&bucket=d&q=SHOW+SERIES",
+        _ => pattern.Replace("{id}", new string('0', 64), StringComparison.Ordinal)
+            .Replace("{path}", "a", StringComparison.Ordinal),
+    };
 
     private static string Claim(string subject, string? parent = null) =>
         $$"""{"subject":"{{subject}}","predicate":"is","object":{"Text":"here"},"confidence":0.9"""

@@ -23,6 +23,10 @@ public sealed class HttpReferenceTests
         ["/api/v2/write"] = "The same for InfluxDB 2.x clients; `bucket` is `database/policy`.",
         ["/api/v1/prom/write"] = "Prometheus' remote write 1.0, to `db` and `rp`.",
         ["/api/v1/prom/read"] = "Prometheus' remote read, from `db` and `rp`.",
+        ["/api/v3/write_lp"] = "Stores line protocol for InfluxDB 3 clients. An admin's write creates a missing `db`.",
+        ["/api/v2/delete"] = "Deletes points of one `bucket` by time, measurement and tags.",
+        ["/api/v2/buckets"] = "Lists the retention policies that the user may read. Creating one needs `admin`.",
+        ["/api/v2/buckets/{id}"] = "Shows the policy `database/policy` with `db:read`. Changes need `admin`.",
     };
 
     [Fact]
@@ -58,6 +62,7 @@ public sealed class HttpReferenceTests
             {Table(["Code", "Status", "Meaning"], errors)}## InfluxDB port
 
             On `line_protocol_port`. Errors have InfluxDB's format. `OPTIONS` on any of these paths needs no login.
+            The paths of Flux, SQL and PromQL answer 400, and say what to use instead.
 
             {Table(["Path", "Methods", "Right", "Description"], influx)}## Gateway
 

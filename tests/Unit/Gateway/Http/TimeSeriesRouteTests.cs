@@ -18,6 +18,7 @@ public sealed class TimeSeriesRouteTests
     [InlineData("GET", "/health", "200 OK")]
     [InlineData("POST", "/write?db=house&precision=s", "204 No Content")]
     [InlineData("POST", "/api/v2/write?bucket=house", "400 Bad Request")]
+    [InlineData("DELETE", "/api/v2/buckets/house%2Fweek", "204 No Content")]
     [InlineData("GET", "/query?db=house&q=SHOW%20DATABASES", "200 OK")]
     public async Task Requests_and_answers_pass_as_they_are(string method, string target, string status)
     {
@@ -34,6 +35,10 @@ public sealed class TimeSeriesRouteTests
     [InlineData("/write?db=house", Timed, true)]
     [InlineData("/api/v2/write?bucket=house", Timed, true)]
     [InlineData("/write?db=house", "room t=1", false)]
+    [InlineData("/api/v3/write_lp?db=house", Timed, true)]
+    [InlineData("/api/v3/write_lp?db=house", "room t=1", false)]
+    [InlineData("/api/v2/delete?bucket=house", "{}", false)]
+    [InlineData("/api/v2/buckets", "{}", false)]
     [InlineData("/api/v1/prom/write?db=house", "room t=1", true)]
     [InlineData("/api/v1/prom/read?db=house&q=DROP%20DATABASE%20house", "", true)]
     [InlineData("/query?q=SELECT%20t%20FROM%20room", "", true)]

@@ -21,6 +21,7 @@ public sealed class MissedSchemaTests
     [InlineData(Database, "/write?db=house")]
     [InlineData(Policy, "/write?db=db&rp=week")]
     [InlineData(Policy, "/api/v2/write?bucket=db/week")]
+    [InlineData(Policy, "/api/v3/write_lp?db=db/week")]
     public async Task A_write_finds_what_its_node_missed(string missed, string target)
     {
         await using var cluster = await MissAsync(missed);
@@ -47,6 +48,9 @@ public sealed class MissedSchemaTests
     [InlineData(Policy, "EXPLAIN SELECT v FROM week.m")]
     [InlineData(Policy, "SELECT v INTO week.n FROM m")]
     [InlineData(Policy, "SHOW FIELD KEYS FROM week.m")]
+    [InlineData(Policy, "SHOW MEASUREMENTS ON db.week")]
+    [InlineData(Policy, "SHOW TAG VALUES FROM week.m WITH KEY = k")]
+    [InlineData(Database, "SHOW SERIES FROM house..m")]
     public async Task A_statement_finds_what_its_node_missed(string missed, string statement)
     {
         await using var cluster = await MissAsync(missed);

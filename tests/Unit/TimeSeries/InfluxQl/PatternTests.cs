@@ -102,7 +102,7 @@ public sealed class PatternTests
     {
         var selector = SeriesSelector.TryParse(@"FROM /^\u0041\Z/")!;
 
-        Assert.Equal((true, false), (selector.Has("A"), selector.Has("B")));
+        Assert.Equal((true, false), (selector.HasInAllPolicies("A"), selector.HasInAllPolicies("B")));
     }
 
     private static Source.Measurement Measurements(string pattern) =>

@@ -47,6 +47,23 @@ public sealed class DropOrderTests
         Assert.Equal("host=a: 5=4", world.Read("m", "f"));
     }
 
+    [Theory]
+    [InlineData("FROM other.m", ": 1=1 2=1 3=1")]
+    [InlineData("FROM other./^/, autogen.n", ": 1=1 2=1 3=1")]
+    [InlineData("FROM autogen.m", ": 3=1")]
+    [InlineData("FROM other.n, autogen./^/", ": 3=1")]
+    public void A_deletion_keeps_to_its_policy_when_it_or_a_point_comes_late(string series, string left)
+    {
+        using var world = SeriesWorld.Open(Placements[0]);
+        world.Merge(Version(10), "m f=1 1");
+        world.Merge(Version(30), "m f=1 3");
+        Tell(world, new SchemaRecord.DeletePoints("db", series, 1, 4, SeriesWorld.At(20)));
+        world.Restart();
+        world.Merge(Version(11), "m f=1 2");
+
+        Assert.Equal(left, world.Read("m", "f"));
+    }
+
     [Fact]
     [Trait(Soak.Trait, "yes")]
     public void Nodes_that_hear_of_points_and_deletions_in_any_order_end_with_the_same_points() =>
