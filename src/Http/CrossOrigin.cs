@@ -14,7 +14,7 @@ internal sealed class CrossOrigin(IReadOnlyList<string> allowed)
 
     public static void AnswerPreflight(HttpResponse response)
     {
-        response.Headers.AccessControlAllowMethods = "GET, HEAD, POST";
+        response.Headers.AccessControlAllowMethods = "GET, HEAD, POST, PATCH, DELETE";
         response.Headers.AccessControlAllowHeaders = "Content-Type, Authorization, If-None-Match, X-Request-Id, "
             + "X-Request-Timeout, X-Trefoil-Min-Hlc, traceparent, Accept, Content-Encoding";
         response.Headers.AccessControlMaxAge = "600";

@@ -184,8 +184,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             return StartFailure.Failed(problem);
         }
 
-        var options = NewStoreOptions();
-        var opened = ModelStore.Points.TryRead(() => TimeSeriesStore.Open(node.Disk, Log, _ordered, options), out var failure);
+        var opened = ModelStore.Points.TryRead(() => TimeSeriesStore.Open(node.Disk, Log, _ordered, NewStoreOptions()), out var failure);
         if (opened is not StoreOpenResult.Opened { Store: var store, Report: var report })
         {
             return failure ?? ModelStore.Points.Refused(((StoreOpenResult.Refused)opened!).Refusal);
@@ -206,6 +205,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         {
             Shards = shards,
         };
+        _service.Queries.HasPolicyDeletions = () => Level() >= FeatureLevel.PolicyDeletions;
         _service.Pump.Room = new(node.Status.Room.Disk);
         var syncing = new ShardSyncing(node, _service, shards, clock, _stops)
         {
@@ -236,11 +236,13 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         return null;
     }
 
+    private int Level() => FeatureLevel.Of(node.Cluster.Topology, _staticPeers is not null);
+
     private TimeSeriesOptions NewStoreOptions() => _config.PointLimits.Store with
     {
         Placement = _staticPeers?.Router.Placement,
         KeepsPlacement = _staticPeers is null,
-        UsesGroups = () => FeatureLevel.Of(node.Cluster.Topology, _staticPeers is not null) >= FeatureLevel.RangeCopies,
+        UsesGroups = () => Level() >= FeatureLevel.RangeCopies,
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
     };
 

@@ -39,6 +39,8 @@ internal sealed class ApiMetrics
         metrics.Gauge(
             Prefix + "unsealed_bytes", "Memory used by points that are not compressed yet.",
             () => Service?.Store.UnsealedBytes);
+        metrics.Gauge(
+            Prefix + "cold_series", "Series that have been moved to the index on disk.", () => Service?.Store.ColdSeries);
         metrics.Gauge(Prefix + "waiting_bytes", "Bytes queued for the WAL.", () => Service?.Pump.WaitingBytes);
         metrics.Counter(Prefix + "commits_total", "Group commits, each one WAL sync.", () => Service?.Pump.Commits);
         metrics.Counter(

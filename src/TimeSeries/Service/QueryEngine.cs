@@ -31,8 +31,8 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     /// <summary>Why the feature level allows no continuous queries; null if it does.</summary>
     internal Func<string?> ContinuousProblem { get; set; } = static () => null;
 
-    /// <summary>Whether a deletion may name a policy. The store admits once from the same feature level on.</summary>
-    internal Func<bool> HasPolicyDeletions { get; set; } = () => store.AdmitsOnce;
+    /// <summary>Whether the feature level lets a deletion name a policy.</summary>
+    internal Func<bool> HasPolicyDeletions { get; set; } = static () => true;
 
     /// <summary>Fetches the peers' schema. Returns whether a majority replied and whether one is required.</summary>
     internal Func<Task<(bool HasMajority, bool NeedsMajority)>>? CatchUp { get; set; }

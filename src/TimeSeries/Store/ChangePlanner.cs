@@ -38,7 +38,7 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
         using var reader = read();
         var late = new LateDeletion(reader, through);
         var (records, emptied, touched) = (new List<CatalogRecord>(), new List<int>(), new List<int>());
-        foreach (var series in Select(reader, policies, selector))
+        foreach (var series in Select(reader, policies, selector, new(fromNs, toNs)))
         {
             var sparesAny = false;
             var pieces = through != ulong.MaxValue && catalog.FrontOf(series).Version > through ? late.Cut(series, fromNs, toNs, out sparesAny) : null;
@@ -192,7 +192,7 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
         }
 
         using var reader = read();
-        var dropped = Select(reader, database.Policies, series);
+        var dropped = Select(reader, database.Policies, series, TimeBounds.All);
         if (dropped.Count > 0)
         {
             Records.Add(new CatalogRecord.DropSeries(Numbers(dropped)));
@@ -213,11 +213,14 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
         return new ChangeResult.Done(deletion.Series);
     }
 
-    private static List<Series> Select(StoreReader reader, IEnumerable<Policy> policies, SeriesSelector series) =>
+    /// <summary>The times only spare it the reading of cold series.</summary>
+    private static List<Series> Select(
+        StoreReader reader, IEnumerable<Policy> policies, SeriesSelector series, TimeBounds times) =>
         [.. policies
             .SelectMany(reader.Measurements)
             .Where(measurement => series.Has(measurement.Policy, measurement.Name))
-            .SelectMany(measurement => reader.Select(measurement, series.Where))];
+            .SelectMany(measurement => reader.Finder.Select(
+                measurement, series.Where, measurement.Cold.Count > 0 ? times : TimeBounds.All, null, default))];
 
     private static int[] Numbers(IEnumerable<Series> series) => [.. series.Select(each => each.Number).Order()];
 

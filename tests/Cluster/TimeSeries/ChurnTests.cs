@@ -15,7 +15,7 @@ public sealed class ChurnTests
     private const long Day = 86_400_000_000_000;
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
 
-    private readonly long _now = DateTimeOffset.UtcNow.ToUnixTimeSeconds() * 1_000_000_000;
+    private readonly long _now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() * 1_000_000_000;
 
     [Fact]
     public async Task Five_nodes_answer_about_cold_series_as_influxd_does_through_a_kill_and_then_expire_them()

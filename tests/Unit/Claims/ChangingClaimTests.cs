@@ -98,7 +98,7 @@ public sealed class ChangingClaimTests : IAsyncLifetime
     [Fact]
     public async Task A_refused_time_does_not_outlast_the_correction_of_the_clock()
     {
-        var (clock, now) = (new UpdateClock(TimeProvider.System), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var (clock, now) = (new UpdateClock(TimeProvider.System), TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
         await SetAsync(now + 30_000);
 
         Assert.Equal("time_out_of_range", await CodeOfAsync(SetAsync(now + 3_600_000)));

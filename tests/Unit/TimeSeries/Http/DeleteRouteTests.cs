@@ -71,7 +71,7 @@ public sealed class DeleteRouteTests
     private static async Task<ServedStore> FilledAsync()
     {
         const string Points = "m,h=a v=0 0\nm,h=a v=1 1\nm,name=7 v=2 2\nm,h='OR\" v=3 3\nn,h=a v=4 4\nm,h=a v=5 5";
-        var store = await ServedStore.StartAsync(new() { UsesGroups = () => true });
+        var store = await ServedStore.StartAsync();
         await store.QueryAsync("CREATE RETENTION POLICY \"a b\" ON db DURATION INF REPLICATION 1");
         await store.WriteAsync(Points, "&precision=s");
         await store.WriteAsync(Points, "&precision=s&rp=a+b");

@@ -8,8 +8,6 @@ public sealed class RefusedStatementTests
     [Theory]
     [InlineData("SHOW SHARDS", "trefoil ts shards")]
     [InlineData("SHOW SHARD GROUPS", "trefoil ts shards")]
-    [InlineData("SHOW STATS FOR 'httpd'", "/metrics")]
-    [InlineData("SHOW DIAGNOSTICS", "trefoil cluster status")]
     [InlineData("SHOW SERIES WHERE v > 1", "invalid tag comparison in SHOW: v > 1")]
     [InlineData("SHOW TAG KEYS WHERE h > 'a' AND time > 0", "invalid tag comparison in SHOW: h > 'a'")]
     [InlineData("SHOW MEASUREMENTS WHERE h = \"a\"", "single quotes")]
@@ -25,7 +23,8 @@ public sealed class RefusedStatementTests
     [InlineData("from(bucket: \"db\") |> range(start: -1h)", "Flux is not supported")]
     public async Task A_statement_is_refused(string statement, string error)
     {
-        await using var store = await ServedStore.StartAsync(new() { UsesGroups = () => false });
+        await using var store = await ServedStore.StartAsync();
+        store.Service.Queries.HasPolicyDeletions = () => false;
         await store.WriteAsync("m,h=a v=1,s=\"x\" 1");
 
         Assert.Contains(error, await store.QueryAsync(statement));
@@ -60,5 +59,13 @@ public sealed class RefusedStatementTests
 
         Assert.Matches("^400 .*In Grafana, use .* InfluxQL", answer);
         Assert.Contains(error, answer);
+    }
+
+    [Fact]
+    public async Task The_statements_that_test_a_connection_succeed()
+    {
+        await using var store = await ServedStore.StartAsync();
+
+        Assert.DoesNotContain("error", await store.QueryAsync("SHOW DIAGNOSTICS; SHOW STATS"));
     }
 }

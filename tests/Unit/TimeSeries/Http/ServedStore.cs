@@ -25,6 +25,8 @@ internal sealed class ServedStore : IAsyncDisposable
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
     }
 
+    public TimeSeriesService Service => _service!;
+
     public TimeSeriesApi Api { get; }
 
     public int Port { get; }
