@@ -60,10 +60,10 @@ internal sealed class InputReport(InputFile file, TextWriter error, TimeProvider
 
     public void Note(string text) => Show($"{file.Name}: {text}");
 
-    public void Progress(long bytes) => _display?.Show(
+    public void Progress(long bytes, string action = "written") => _display?.Show(
         _step!, _display.HasBars ? file.Position : 0, file.Length,
         _step!.Bar is { } bar ? $"{bar.Percentage:0} % {bar.RemainingTime:hh\\:mm\\:ss}" : "",
-        $"{Say.Bytes(bytes)} written");
+        $"{Say.Bytes(bytes)} {action}");
 
     /// <summary>Runs the work, with a progress bar if possible. A read error becomes a failure.</summary>
     public async Task<CliFailure?> RunAsync(string label, bool mayDraw, Func<Task<CliFailure?>> work)

@@ -42,6 +42,10 @@ internal sealed class PointFile(Stream stream, PointPart part, bool keepsDatabas
         return lines.Any(line => line is "# DDL" or "# DML") || valid is [true, ..] || 2 * valid.Count(point => point) > valid.Count;
     }
 
+    /// <summary>Whether the text has the comments of an InfluxDB export.</summary>
+    public static bool IsExport(string head) => head.Split(['\r', '\n'], StringSplitOptions.TrimEntries)
+        .Any(line => line is ['#', .. var rest] && rest.Split(':')[0].Trim() is "DDL" or "DML" or "CONTEXT-DATABASE");
+
     public static void WarnOf1970(InputReport report, long line, long time, TimePrecision unit)
     {
         var likely = (time / (long)unit) switch { < 100_000_000_000 => "s", < 100_000_000_000_000 => "ms", _ => "u" };

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Trefoil.Cli.Assert;
 using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.TimeSeries;
@@ -23,6 +24,14 @@ internal sealed record PointPart(string Database, string Policy, TimePrecision P
     public int Count { get; private set; }
 
     public bool IsFull => _text.WrittenCount >= PartBytes;
+
+    /// <summary>The path and parameters of its request.</summary>
+    public string Route => "/write" + AssertClient.Query(
+    [
+        ("db", Database),
+        ("rp", Policy.Length > 0 ? Policy : null),
+        ("precision", TimePrecisions.Names.Split(',', ' ').First(name => TimePrecisions.Find(name) == Precision)),
+    ]);
 
     /// <summary>The file's line for a line of <see cref="Text"/>, both from 1.</summary>
     public long LineOf(int sent) => _lines[Math.Clamp(sent, 1, _lines.Count) - 1];

@@ -1,18 +1,18 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.RegularExpressions;
-using Trefoil.Cli.Assert;
 using Trefoil.Cli.Input;
+using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Output;
+using Trefoil.Cli.TimeSeries.Moving;
 using Trefoil.TimeSeries.InfluxQl;
-using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.TimeSeries;
 
 /// <summary>Sends the steps of a file to a node, creates their databases and policies, and counts the points.
 /// Rejections go to <paramref name="report"/>. A non-null <paramref name="dryRun"/> gets the steps instead of the
 /// node.</summary>
-internal sealed partial class PointSender(TsClient client, InputReport report, TextWriter? dryRun)
+internal sealed partial class PointSender(
+    TsClient client, ExportSchema schema, ExportTypes types, InputReport report, TextWriter? dryRun)
 {
     private (string Database, string Policy)? _target;
 
@@ -24,27 +24,41 @@ internal sealed partial class PointSender(TsClient client, InputReport report, T
     /// <summary>The databases that points were sent to.</summary>
     public SortedSet<string> Databases { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The reasons in a node's refusal of points, without their lines.</summary>
+    public static IEnumerable<string> ReasonsOf(string refused) =>
+        Partial().Replace(refused, "$1").Split('\n')
+            .Where(line => Place().IsMatch(line))
+            .Select(line => Place().Replace(line, "", 1));
+
     public async Task<CliFailure?> SendAsync(IEnumerable<FileStep> steps, CancellationToken cancellation)
     {
-        foreach (var step in steps)
+        try
         {
-            cancellation.ThrowIfCancellationRequested();
-            var failure = step is PointPart part ? await WriteAsync(part, cancellation) : await RunAsync((FileStatement)step, cancellation);
-            if (failure is not null)
+            foreach (var step in steps)
             {
-                return failure;
+                cancellation.ThrowIfCancellationRequested();
+                var failure = step is PointPart part
+                    ? await WriteAsync(part, cancellation)
+                    : await RunAsync((FileStatement)step);
+                if (failure is not null)
+                {
+                    return failure;
+                }
             }
-        }
 
-        return null;
+            await schema.WarnOfEmptyDefaultsAsync();
+            return null;
+        }
+        catch (ImportStopped stopped)
+        {
+            return stopped.Failure;
+        }
     }
 
     public async Task<CliFailure?> CreateAsync(string database, CancellationToken cancellation) =>
         dryRun is null ? (await client.QueryAsync($"CREATE DATABASE {Quoting.Name(database)}", "", cancellation)).Failure : null;
 
-    private static string ErrorOf(JsonElement answer) => answer.Each("results").FirstOrDefault().Said("error");
-
-    private async Task<CliFailure?> RunAsync(FileStatement statement, CancellationToken cancellation)
+    private async Task<CliFailure?> RunAsync(FileStatement statement)
     {
         // A data file must not be able to drop data or create users.
         if (!Definition().IsMatch(statement.Text))
@@ -60,16 +74,16 @@ internal sealed partial class PointSender(TsClient client, InputReport report, T
             return null;
         }
 
-        var (answer, failure) = await client.QueryAsync(statement.Text, "", cancellation);
-
-        // influx_inspect writes this form per policy, and all but the first conflict. The policy is created on use.
-        if (failure is null && ErrorOf(answer) is { Length: > 0 } error && !WithName().IsMatch(statement.Text))
+        try
         {
-            failure = CliFailure.Failed(error);
+            await schema.RunAsync(statement.Text);
+            return null;
         }
-
-        return failure is null ? null
-            : failure with { Message = Screen.Safe($"line {statement.Line}: {failure.Message.TrimEnd('.')}. Later lines were not read.") };
+        catch (ImportStopped stopped)
+        {
+            var message = $"line {statement.Line}: {stopped.Failure.Message.TrimEnd('.')}. Later lines were not read.";
+            return stopped.Failure with { Message = Screen.Safe(message) };
+        }
     }
 
     private async Task<CliFailure?> WriteAsync(PointPart part, CancellationToken cancellation)
@@ -81,15 +95,14 @@ internal sealed partial class PointSender(TsClient client, InputReport report, T
 
         _target = (part.Database, part.Policy);
         var before = report.Refused;
+        var text = await types.ApplyAsync(part);
         if (dryRun is not null)
         {
-            await dryRun.WriteAsync(System.Text.Encoding.UTF8.GetString(part.Text.Span));
+            await dryRun.WriteAsync(System.Text.Encoding.UTF8.GetString(text.Span));
         }
         else
         {
-            var unit = TimePrecisions.Names.Split(',', ' ').First(name => TimePrecisions.Find(name) == part.Precision);
-            var query = AssertClient.Query([("db", part.Database), ("rp", part.Policy.Length > 0 ? part.Policy : null), ("precision", unit)]);
-            var (refused, failure) = await client.WriteAsync("/write" + query, part.Text, cancellation);
+            var (refused, failure) = await client.WriteAsync(part.Route, text, cancellation);
             if (failure is not null)
             {
                 return failure with
@@ -101,7 +114,7 @@ internal sealed partial class PointSender(TsClient client, InputReport report, T
             Tell(refused, part);
         }
 
-        (Stored, Bytes) = (Stored + part.Count - (report.Refused - before), Bytes + part.Text.Length);
+        (Stored, Bytes) = (Stored + part.Count - (report.Refused - before), Bytes + text.Length);
         Databases.Add(part.Database);
         report.Progress(Bytes);
         return null;
@@ -117,21 +130,12 @@ internal sealed partial class PointSender(TsClient client, InputReport report, T
         }
 
         var failure = await CreateAsync(part.Database, cancellation);
-        if (failure is not null || part.Policy.Length == 0)
+        if (failure is null)
         {
-            return failure;
+            await schema.UseAsync(part.Database, part.Policy);
         }
 
-        var (database, policy) = (Quoting.Name(part.Database), Quoting.Name(part.Policy));
-        (var answer, failure) = await client.QueryAsync($"SHOW RETENTION POLICIES ON {database}", "", cancellation);
-        if (failure is not null || QueryVerb.SeriesOf(answer).SelectMany(series => series.Each("values")).Any(row => $"{row[0]}" == part.Policy))
-        {
-            return failure;
-        }
-
-        report.Note($"creating retention policy {policy} on {database} with unlimited duration");
-        (answer, failure) = await client.QueryAsync($"CREATE RETENTION POLICY {policy} ON {database} DURATION INF REPLICATION 1", "", cancellation);
-        return failure ?? (ErrorOf(answer) is { Length: > 0 } error ? CliFailure.Failed(Screen.Safe(error)) : null);
+        return failure;
     }
 
     /// <summary>A node reports the first few rejected points by request line, and a count of all of them.</summary>
@@ -163,9 +167,6 @@ internal sealed partial class PointSender(TsClient client, InputReport report, T
 
     [GeneratedRegex("""^(CREATE|ALTER)\s+(DATABASE|RETENTION\s+POLICY|CONTINUOUS\s+QUERY)\s[^;]*;?\z""", RegexOptions.IgnoreCase)]
     private static partial Regex Definition();
-
-    [GeneratedRegex(@"^CREATE DATABASE .* WITH NAME ")]
-    private static partial Regex WithName();
 
     [GeneratedRegex(@"^partial write: (.*) dropped=([0-9]{1,9})\z", RegexOptions.Singleline)]
     private static partial Regex Partial();

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
@@ -19,6 +20,9 @@ internal sealed class TsClient : IDisposable
         (_http, Time) = ((access ?? ServerAccess.Plain).Http(node, Patience), time);
 
     public TimeProvider Time { get; }
+
+    /// <summary>If set, requests are repeated while the node is unavailable, and this is called each time.</summary>
+    public Action? OnOutage { get; set; }
 
     public void Dispose() => _http.Dispose();
 
@@ -46,7 +50,8 @@ internal sealed class TsClient : IDisposable
             }
 
             // Writing points is idempotent, so a retry is safe.
-            if (status < HttpStatusCode.InternalServerError || !WhenBusy.MayRetry(attempt))
+            var hasWaitedEnough = OnOutage is not null || !WhenBusy.MayRetry(attempt);
+            if (status < HttpStatusCode.InternalServerError || hasWaitedEnough)
             {
                 var error = ErrorOf(answer, status);
                 return status == HttpStatusCode.BadRequest ? (error, null) : (null, CliFailure.Failed(error));
@@ -56,7 +61,26 @@ internal sealed class TsClient : IDisposable
         }
     }
 
-    private async Task<(HttpStatusCode Status, byte[] Answer, CliFailure? Failure)> SendAsync(string target, HttpContent body, CancellationToken cancellation)
+    private async Task<(HttpStatusCode Status, byte[] Answer, CliFailure? Failure)> SendAsync(
+        string target, HttpContent body, CancellationToken cancellation)
+    {
+        for (var start = Time.GetTimestamp(); ;)
+        {
+            var reply = await SendOnceAsync(target, body, cancellation);
+            var isOutage = reply.Failure?.ExitCode == ExitCodes.Unreachable
+                || reply.Status >= HttpStatusCode.InternalServerError;
+            if (!isOutage || OnOutage is null || Time.GetElapsedTime(start) > Timeouts.Progress)
+            {
+                return reply;
+            }
+
+            OnOutage();
+            await Task.Delay(TimeSpan.FromSeconds(1), Time, cancellation);
+        }
+    }
+
+    private async Task<(HttpStatusCode Status, byte[] Answer, CliFailure? Failure)> SendOnceAsync(
+        string target, HttpContent body, CancellationToken cancellation)
     {
         try
         {
@@ -64,7 +88,8 @@ internal sealed class TsClient : IDisposable
             var answer = await response.Content.ReadAsByteArrayAsync(cancellation);
             return (response.StatusCode, answer, ServerAccess.Explain(Shown, response, answer));
         }
-        catch (Exception error) when (error is HttpRequestException or IOException || (error is OperationCanceledException && !cancellation.IsCancellationRequested))
+        catch (Exception error) when (error is HttpRequestException or IOException or SocketException
+            || (error is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
             return (default, [], ServerAccess.Explain(Shown, (error.InnerException ?? error).Message) ?? CliFailure.Unreachable(
                 $"cannot connect to {Shown}: {(error.InnerException ?? error).Message.TrimEnd('.')}. Check that a node with time series runs there, or set --url."));

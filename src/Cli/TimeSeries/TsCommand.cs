@@ -3,6 +3,7 @@ using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
+using Trefoil.Cli.TimeSeries.Import;
 
 namespace Trefoil.Cli.TimeSeries;
 
@@ -15,6 +16,7 @@ internal static class TsCommand
         new("ts", "Write and query time series. InfluxDB 1.x clients work too.")
         {
             Write(time, terminal),
+            Import(time, terminal),
             Query(time),
             Databases(time),
             new ClusterOptions(time, terminal).Looking("shards", "Show the owners and the state of each shard.", ShardsVerb.RunAsync),
@@ -26,6 +28,14 @@ internal static class TsCommand
     {
         var verb = new WriteVerb(Database(), terminal);
         return Make(time, "write", "Write points from a file. Rejected lines go to stderr and cause exit code 1; the rest are stored.", verb.Symbols, verb.RunAsync);
+    }
+
+    private static Command Import(TimeProvider time, Terminal terminal)
+    {
+        const string Description = "Copy databases, policies, continuous queries and points from a running InfluxDB "
+            + "1.x. Run it again to resume, or to fetch newer points.";
+        var verb = new CopyVerb(terminal);
+        return Make(time, "import", Description, verb.Symbols, verb.RunAsync);
     }
 
     private static Command Query(TimeProvider time)

@@ -3,6 +3,7 @@ using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Input;
 using Trefoil.Cli.Output;
 using Trefoil.Cli.TimeSeries.Csv;
+using Trefoil.Cli.TimeSeries.Moving;
 using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.TimeSeries;
@@ -40,9 +41,12 @@ internal sealed class WriteVerb(Option<string> database, Terminal terminal)
         var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
         var (isJson, isDry, name) = (parsed.WantsJson(), _input.IsDryRun(parsed), parsed.GetRequiredValue(database));
         var report = new InputReport(file, error, client.Time);
-        var sender = new PointSender(client, report, !isDry ? null : isJson ? TextWriter.Null : output);
+        var target = new TargetSchema(client, isDry, text => report.Note($"warning: {text}"), cancellation);
+        var types = new ExportTypes(isDry ? null : target, report);
+        var printed = isJson ? TextWriter.Null : output;
+        var sender = new PointSender(client, new(target, report), types, report, isDry ? printed : null);
         failure = await report.RunAsync("write", !isJson && !isDry && terminal.CanDraw, async () =>
-            await sender.SendAsync(Steps(parsed, file, report, cancellation), cancellation)
+            await sender.SendAsync(Steps(parsed, file, types, report, cancellation), cancellation)
             ?? (sender.Databases.Count == 0 ? await sender.CreateAsync(name, cancellation) : null));
 
         var where = sender.Databases.Count > 0 ? Screen.Safe($" in {string.Join(", ", sender.Databases)}") : "";
@@ -71,14 +75,25 @@ internal sealed class WriteVerb(Option<string> database, Terminal terminal)
         : csv.Value.Sample.Exists(row => row.Width > 1 && !row[0].StartsWith('#') && !row.Cells.Any(cell => cell.Contains('='))) ? true
         : null;
 
-    private IEnumerable<FileStep> Steps(ParseResult parsed, InputFile file, InputReport report, CancellationToken cancellation)
+    private IEnumerable<FileStep> Steps(
+        ParseResult parsed, InputFile file, ExportTypes types, InputReport report, CancellationToken cancellation)
     {
         var (name, settings) = (parsed.GetRequiredValue(database), _input.Settings(parsed));
         var csv = new Lazy<CsvFile>(() => new CsvFile(file, settings.Delimiter, cancellation));
         if (!_input.IsCsv(parsed, () => IsCsv(file, csv), Own))
         {
-            var first = new PointPart(name, "", settings.Precision ?? TimePrecision.Nanoseconds);
-            return new PointFile(file.Text, first, parsed.GetResult(database) is { Implicit: false }, report).Steps();
+            var keepsDatabase = parsed.GetResult(database) is { Implicit: false };
+            var unit = settings.Precision ?? TimePrecision.Nanoseconds;
+            IEnumerable<FileStep> Read(Stream text, InputReport to) =>
+                new PointFile(text, new(name, "", unit), keepsDatabase, to).Steps();
+            if (!PointFile.IsExport(file.Head))
+            {
+                return Read(file.Text, report);
+            }
+
+            // The second pass reports the bad lines.
+            types.Observe(Read(file.Rewind(), new(file, TextWriter.Null, TimeProvider.System)), cancellation);
+            return Read(file.Rewind(), report);
         }
 
         var stem = Path.GetFileName(file.Name).Split('.')[0];

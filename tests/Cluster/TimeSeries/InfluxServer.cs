@@ -15,8 +15,8 @@ internal sealed class InfluxServer : IDisposable
     /// <summary>To speak to it.</summary>
     public InfluxClient Client { get; }
 
-    /// <summary>Starts it with nothing in it.</summary>
-    public static async Task<InfluxServer> StartAsync()
+    /// <summary>Starts it with nothing in it. <paramref name="settings"/> go on from its [http] section.</summary>
+    public static async Task<InfluxServer> StartAsync(string settings = "")
     {
         if (!File.Exists("/usr/bin/influxd"))
         {
@@ -38,6 +38,7 @@ internal sealed class InfluxServer : IDisposable
             [http]
               bind-address = "127.0.0.1:{port}"
               log-enabled = false
+            {settings}
             [monitor]
               store-enabled = false
             """);

@@ -31,6 +31,7 @@ public sealed class SharedOptionsTests
         ["backup archive"] = "--to x",
         ["backup restore"] = "--from x",
         ["ts set-shards"] = "readonly 0",
+        ["ts import"] = "--from http://NODE",
         ["mcp"] = "--read-only",
         ["assert learn"] = "--prefix x",
         ["assert forget"] = "--prefix x",

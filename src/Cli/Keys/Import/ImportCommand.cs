@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Security.Cryptography;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
 using Trefoil.Client;
@@ -9,8 +8,6 @@ namespace Trefoil.Cli.Keys.Import;
 /// <summary>Defines <c>trefoil kv import</c> and its options.</summary>
 internal sealed class ImportCommand
 {
-    public const string PasswordVariable = "TREFOILCLI_SOURCE_AUTH";
-
     private readonly Argument<string> _source = new("source")
     {
         Description = $"An RDB file, - for stdin, or a running server: {RedisUrl.Form}. Any node of a cluster "
@@ -37,11 +34,7 @@ internal sealed class ImportCommand
         HelpName = "N",
     };
 
-    private readonly Option<string> _passwordFile = ConnectionOptions.Text(
-        "--source-password-file", "FILE", $"The source's password. Default: the URL's, or ${PasswordVariable}.");
-
-    private readonly Option<string> _caFile = ConnectionOptions.Text(
-        "--source-cacert", "FILE", "Use TLS to the source, and trust this CA.");
+    private readonly SourceLogin _login = new();
 
     private readonly Option<string> _spool = ConnectionOptions.Text(
         "--spool-dir", "DIR", "Where the source's snapshot and writes wait. Default: the temporary directory.");
@@ -52,8 +45,8 @@ internal sealed class ImportCommand
         var command = new Command(
             "import", "Load keys and functions from an RDB file, or from a running Redis or Valkey.")
         {
-            self._source, self._follow, self._dryRun, self._replace, self._skip, self._database, self._passwordFile,
-            self._caFile, self._spool,
+            self._source, self._follow, self._dryRun, self._replace, self._skip, self._database,
+            self._login.PasswordFile, self._login.CaFile, self._spool,
         };
         ConnectionOptions.Does(command, async (parsed, access, interrupt) =>
             access.OneDatabase ?? await self.RunAsync(parsed, access, time, interrupt));
@@ -76,9 +69,10 @@ internal sealed class ImportCommand
             SourceDatabase = parsed.GetValue(_database) ?? address?.Database,
             SpoolDirectory = parsed.GetValue(_spool) ?? Path.GetTempPath(),
         };
-        var login = new ClusterClientOptions();
-        if ((Problem(plan, source, address) ?? (address is null ? null : ReadLogin(parsed, address, ref login)))
-            is { } problem)
+        var (login, unusable) = address is null
+            ? (new ClusterClientOptions(), null)
+            : _login.Read(parsed, address.User, address.Password, address.UsesTls);
+        if ((Problem(plan, source, address) ?? unusable) is { } problem)
         {
             return CliFailure.Usage(problem);
         }
@@ -104,29 +98,4 @@ internal sealed class ImportCommand
             ? "the URL and --source-db name different databases."
         : !Directory.Exists(plan.SpoolDirectory) ? $"'{plan.SpoolDirectory}' is not a directory. Check --spool-dir."
         : null;
-
-    private string? ReadLogin(ParseResult parsed, RedisUrl address, ref ClusterClientOptions login)
-    {
-        var path = parsed.GetValue(_passwordFile);
-        try
-        {
-            var other = path is null ? Environment.GetEnvironmentVariable(PasswordVariable) ?? ""
-                : ConnectionOptions.ReadPassword(path);
-            var password = path is null && address.Password.Length > 0 ? address.Password : other;
-            path = parsed.GetValue(_caFile);
-            login = new()
-            {
-                User = address.User,
-                Password = () => password,
-                UseTls = address.UsesTls,
-                TlsAuthorities = path is null ? null : ConnectionOptions.ReadAuthorities(path),
-            };
-            return null;
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException
-            or CryptographicException)
-        {
-            return $"'{path}' cannot be used: {error.Message}";
-        }
-    }
 }

@@ -30,7 +30,7 @@ internal sealed class SourceCalls(HostPort node, ClusterClientOptions login, Tim
         var said = $"the source {node}: {Screen.Safe(error).TrimEnd('.')}.";
         return Starts("NOAUTH") || Starts("WRONGPASS") || Starts("ERR AUTH") || Starts("ERR invalid password")
                 ? CliFailure.Usage($"{said} Check the user in the URL, and the password there, in "
-                    + $"{ImportCommand.PasswordVariable} or in --source-password-file.")
+                    + $"{SourceLogin.Variable} or in --source-password-file.")
             : Starts("NOPERM")
                 ? CliFailure.Failed($"{said} Its user needs +@read +psync +sync +replconf +info +cluster "
                 + "+multi +exec +select +command and all keys.")
