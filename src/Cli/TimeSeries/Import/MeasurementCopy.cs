@@ -25,14 +25,15 @@ internal sealed class MeasurementCopy(
     public async Task<bool> RunAsync(List<ShardPeriod> shards)
     {
         var pieces = new List<Piece>();
-        var isPresent = false;
+        List<FieldKey>? existing = null;
         foreach (var shard in shards)
         {
             _report.Counting(path);
             if (await _source.FieldsAsync(shard) is { Count: > 0 } fields)
             {
-                isPresent = true;
-                pieces.AddRange(await SurveyAsync(fields, shard.Period));
+                existing ??= await session.Schema.FieldsAsync(path);
+                var mayMatch = existing.Count > 0 && !session.CopiesAll;
+                pieces.AddRange(await SurveyAsync(fields, shard.Period, mayMatch));
             }
         }
 
@@ -42,7 +43,7 @@ internal sealed class MeasurementCopy(
             await MoveAsync(pieces);
         }
 
-        return isPresent;
+        return existing is not null;
     }
 
     private async Task MoveAsync(List<Piece> pieces)
@@ -75,7 +76,7 @@ internal sealed class MeasurementCopy(
     }
 
     /// <summary>Cuts a shard after its last point, so that newer writes on either side do not count.</summary>
-    private async Task<Piece[]> SurveyAsync(List<FieldKey> fields, Period shard)
+    private async Task<Piece[]> SurveyAsync(List<FieldKey> fields, Period shard, bool mayMatch)
     {
         var now = Now();
         var (kept, old) = (shard.From(Cutoff(targetPolicy, now)), shard.Before(Cutoff(targetPolicy, now)));
@@ -93,7 +94,8 @@ internal sealed class MeasurementCopy(
         }
 
         var cut = (await _source.LastTimeAsync(fields, kept) ?? kept.Last) + 1;
-        return [await PieceAsync(fields, kept.Before(cut)), await PieceAsync(fields, kept.From(cut))];
+        var body = await PieceAsync(fields, kept.Before(cut), mayMatch);
+        return [body, await PieceAsync(fields, kept.From(cut), mayMatch)];
     }
 
     private async Task CopyAsync(Piece piece, TargetMeasurement target)
@@ -111,7 +113,7 @@ internal sealed class MeasurementCopy(
         {
             foreach (var part in period.Split(parts))
             {
-                await CopyAsync(await PieceAsync(fields, part), target);
+                await CopyAsync(await PieceAsync(fields, part, mayMatch: present.Values > 0), target);
             }
         }
         else if (session.IsDryRun)
@@ -170,8 +172,9 @@ internal sealed class MeasurementCopy(
 
     private long Now() => session.Target.Time.GetUtcNow().ToUnixTimeMilliseconds() * 1_000_000;
 
-    private async Task<Piece> PieceAsync(List<FieldKey> fields, Period period) =>
-        new(fields, period, await _source.TotalsAsync(fields, period, withSums: true));
+    /// <summary>Sums double the source's work, and are of use only if the target may have the same.</summary>
+    private async Task<Piece> PieceAsync(List<FieldKey> fields, Period period, bool mayMatch) =>
+        new(fields, period, await _source.TotalsAsync(fields, period, withSums: mayMatch));
 
     /// <summary>What the source has in a period within one shard.</summary>
     private sealed record Piece(List<FieldKey> Fields, Period Period, FieldTotals Totals);

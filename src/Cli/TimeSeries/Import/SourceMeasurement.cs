@@ -38,9 +38,19 @@ internal sealed partial class SourceMeasurement(InfluxSource source, Measurement
         return fields.FindAll(Accept);
     }
 
-    /// <summary>Null if the period has no point.</summary>
-    public async Task<long?> LastTimeAsync(List<FieldKey> fields, Period period) =>
-        await RowsAsync($"{Select(fields, period)} ORDER BY time DESC LIMIT 1") is [var row] ? row[0].GetInt64() : null;
+    /// <summary>Null if the period has no point, or the source's limits forbid the search.</summary>
+    public async Task<long?> LastTimeAsync(List<FieldKey> fields, Period period)
+    {
+        try
+        {
+            var rows = await RowsAsync($"{Select(fields, period)} ORDER BY time DESC LIMIT 1");
+            return rows is [var row] ? row[0].GetInt64() : null;
+        }
+        catch (SourceRefusal refusal) when (refusal.MayPassInHalves(period))
+        {
+            return null;
+        }
+    }
 
     public async Task<FieldTotals> TotalsAsync(List<FieldKey> fields, Period period, bool withSums)
     {

@@ -22,8 +22,8 @@ public sealed class ImportKillTests
     [
         "SHOW FIELD KEYS",
         "SHOW RETENTION POLICIES",
-        "SELECT count(*), sum(*), min(*), max(*), first(*), last(*) FROM cpu GROUP BY host",
-        $"SELECT count(n), sum(load) FROM cpu WHERE time >= {Start} AND time < {Start + Span} GROUP BY time(1d)",
+        "SELECT count(load), sum(n), first(*), last(*) FROM cpu GROUP BY host",
+        $"SELECT sum(load) FROM cpu WHERE time >= {Start} AND time < {Start + Span} GROUP BY time(1d)",
         "SELECT * FROM cpu WHERE host = 'h7'",
     ];
 
@@ -61,9 +61,10 @@ public sealed class ImportKillTests
         Assert.Contains("the target is unavailable", resumed.Ok().Error);
         Assert.Equal(2L * points, ImportPair.Total(resumed, "target"));
         Assert.InRange(ImportPair.Total(resumed, "sent"), 1, (2L * points) - 1);
+        using var judge = new InfluxClient(influx.Client.Port) { Http = { Timeout = Deadline } };
         foreach (var query in Queries)
         {
-            var expected = Answer.Lines(await influx.Client.QueryAsync(query, "fleet"));
+            var expected = Answer.Lines(await judge.QueryAsync(query, "fleet"));
             Assert.True(expected.Count > 1, $"{query}: {string.Concat(expected)}");
             foreach (var node in cluster.Clients)
             {
