@@ -132,6 +132,36 @@ public sealed class ColdSeriesTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, "yes")]
+    public async Task Readers_on_another_thread_see_each_series_once_while_series_leave_memory_and_return()
+    {
+        using var world = Open();
+        WriteDays(world, 0, 5);
+        var rounds = Soak.Share(60, 3000);
+        var writer = Task.Run(() =>
+        {
+            for (var round = 0; round < rounds; round++)
+            {
+                WriteDays(world, round % 3, 3 - (round % 3));
+                world.Cool();
+            }
+        }, TestContext.Current.CancellationToken);
+
+        while (!writer.IsCompleted)
+        {
+            using var reader = world.Store.Read();
+            var measurement = reader.Find(PolicyOf(world), "m")!;
+            Assert.Equal(100, reader.Select(measurement).Count);
+            Assert.Equal(100, reader.AllSeries().Count());
+            Assert.Equal(100, reader.Finder.ByName(measurement, null).Count());
+            Assert.Equal(100, reader.TagValues(measurement, "pod").Count);
+            await Task.Yield();
+        }
+
+        await writer;
+    }
+
+    [Fact]
     public void Cold_series_get_shards_when_a_node_joins_and_are_copied_to_a_peer()
     {
         using SeriesWorld source = Open(), target = Open(options: new() { Placement = Placements[1] });
