@@ -92,14 +92,14 @@ internal sealed class StoredPoints(StoreReader reader, Budget budget) : IPoints
         });
     }
 
-    private IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? predicate, TimeBounds times) =>
+    private List<Series> Select(Measurement measurement, TagPredicate? predicate, TimeBounds times) =>
         Counted(reader.Finder.Select(
             measurement, predicate, times, cold => budget.Hold(BytesPerColdSeries + cold.Key.Length), budget.Stop));
 
     private static Tag[] TagsOf(Series series, IReadOnlyList<string> keys) =>
         [.. keys.Select(key => new Tag(key, series[key]))];
 
-    private IReadOnlyList<Series> Counted(IReadOnlyList<Series> selected)
+    private List<Series> Counted(List<Series> selected)
     {
         budget.TakeSeries(selected.Count);
         budget.Hold((long)BytesPerSeries * selected.Count);

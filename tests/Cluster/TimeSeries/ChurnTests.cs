@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Trefoil.Cluster.Harness;
-using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
 using Xunit;
 
@@ -72,10 +71,10 @@ public sealed class ChurnTests
             .EnumerateFiles("*.sst").Sum(file => file.Exists ? file.Length : 0));
     }
 
-    private static Task ChangeAsync(string statement, params InfluxClient[] clients) => Task.WhenAll(clients.Select(client =>
+    private static async Task ChangeAsync(string statement, params InfluxClient[] clients) => await Task.WhenAll(clients.Select(client =>
         Eventually.See(statement, "no error", () => client.QueryAsync(statement, "d"), answer => !answer.Contains("error"), Deadline)));
 
-    private static Task WriteAsync(string points, params InfluxClient[] clients) => Task.WhenAll(clients.Select(client =>
+    private static async Task WriteAsync(string points, params InfluxClient[] clients) => await Task.WhenAll(clients.Select(client =>
         Eventually.See("a write", "204", () => client.WriteAsync("d", points), answer => answer.Status == 204, Deadline)));
 
     private static async Task<int> ColdAsync(SeededNode node)

@@ -154,7 +154,7 @@ public sealed class ColdSeriesTests
             Assert.Equal(100, reader.Select(measurement).Count);
             Assert.Equal(100, reader.AllSeries().Count());
             Assert.Equal(100, reader.Finder.ByName(measurement, null).Count());
-            Assert.Equal(100, reader.TagValues(measurement, "pod").Count);
+            Assert.Equal(100, reader.TagValues(measurement, "pod", TestContext.Current.CancellationToken).Count);
             await Task.Yield();
         }
 
