@@ -6,7 +6,7 @@ namespace Trefoil.Cluster.TimeSeries.Import;
 
 /// <summary><c>trefoil ts import</c> from influxd.</summary>
 [Interop]
-public sealed class LiveImportTests(ImportPair pair) : IClassFixture<ImportPair>
+public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPair>
 {
     private const long Hour = 3_600_000_000_000;
     private const long Month = 720 * Hour;
