@@ -103,8 +103,7 @@ internal sealed partial class Catalog(IOrderedReader stored)
     {
         var id = SeriesKey.IdOf(key);
         policy.Series.Count += SplitsSeries && policy.Series.Find(key, id) is not null ? 0 : 1;
-        var series = Add(policy, number, key, id, shard ?? ShardOf(key, id, 0), lsn: 0);
-        series.IsInColdIndex = series.Measurement.Cold.Count > 0 && Cold.Has(number);
+        Add(policy, number, key, id, shard ?? ShardOf(key, id, 0), lsn: 0);
         _unmeasured.Enqueue(number);
     }
 
@@ -124,11 +123,12 @@ internal sealed partial class Catalog(IOrderedReader stored)
     /// <summary>The series that are loaded have values up to this version.</summary>
     public void Load(ulong highestVersion) => HighestVersion = _loadedVersion = highestVersion;
 
-    /// <summary>Numbers up to these have been given out.</summary>
+    /// <summary>All series are loaded, and numbers up to these have been given out.</summary>
     public void Continue(uint nextPolicy, int nextSeries)
     {
         (NextPolicy, NextSeries) = (nextPolicy, nextSeries);
         (_epoch, _cold) = (new IndexEpoch(nextSeries), null);
+        Cold.Mark(_series.All);
     }
 
     /// <summary>Everything that changed is on its way into the ordered store.</summary>
@@ -181,12 +181,12 @@ internal sealed partial class Catalog(IOrderedReader stored)
                 Drop(policy, lsn);
                 break;
             case CatalogRecord.DropSeries(var numbers):
-                Drop([.. numbers.Distinct().Select(FindSeries).OfType<Series>()], lsn);
+                Drop(FindSeries(numbers), lsn);
                 break;
             case CatalogRecord.DeletePoints(var numbers, var from, var to):
-                foreach (var series in numbers.Select(FindSeries).Where(one => one?.Bounds.Overlaps(new(from, to)) == true))
+                foreach (var series in FindSeries(numbers).Where(one => one.Bounds.Overlaps(new(from, to))))
                 {
-                    heads?.Delete(InMemory(series!, lsn), from, to, lsn);
+                    heads?.Delete(InMemory(series, lsn), from, to, lsn);
                 }
 
                 break;
@@ -226,7 +226,11 @@ internal sealed partial class Catalog(IOrderedReader stored)
         }
     }
 
-    private Series? FindSeries(int number) => _series.Find(number) ?? Cold.Find(number);
+    private Series[] FindSeries(int[] numbers)
+    {
+        int[] cold = [.. numbers.Distinct().Where(number => number is > 0 and < int.MaxValue && _series.Find(number) is null)];
+        return [.. numbers.Distinct().Select(_series.Find).OfType<Series>(), .. cold.Length > 0 ? Cold.Find(cold) : []];
+    }
 
     private bool HasOtherPart(Policy policy, ReadOnlySpan<byte> key, ulong id) => SplitsSeries && HasSeries(policy, key, id);
 
@@ -294,7 +298,7 @@ internal sealed partial class Catalog(IOrderedReader stored)
         }
 
         Drop([.. policy.Series.All()], lsn);
-        Drop(policy.MayHaveCold ? [.. Cold.ByName(policy)] : [], lsn);
+        Drop(policy.MayHaveCold ? [.. Cold.ByNumber(policy, TimeBounds.All, first: 0)] : [], lsn);
         policy.Database.Remove(policy);
         _policies.Remove(policy.Number);
     }

@@ -46,12 +46,10 @@ internal sealed class ColdKeys
 
     public ReadOnlySpan<byte> Row(int number) => Begin(Rows, (uint)number);
 
-    /// <summary>The prefix of the names of a policy's series.</summary>
-    public ReadOnlySpan<byte> NamesIn(uint policy) => Begin(Names, policy);
-
+    /// <summary>The prefix of the names of a measurement's series.</summary>
     public ReadOnlySpan<byte> NamesIn(uint policy, ReadOnlySpan<byte> measurement)
     {
-        NamesIn(policy);
+        Begin(Names, policy);
         Sorting(measurement);
         return _key.Written;
     }

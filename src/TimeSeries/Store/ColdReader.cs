@@ -20,19 +20,42 @@ internal sealed class ColdReader(
     /// <summary>To choose the shortest of several lists, each is read this far.</summary>
     private const int ProbedEntries = 2000;
 
+    /// <summary>A seek costs as much as this many steps of a cursor.</summary>
+    private const int StepsPerSeek = 32;
+
     private readonly ColdKeys _keys = new();
     private readonly ByteWriter _value = new();
 
     /// <summary>Entries of lists that were looked at.</summary>
     public long Visited { get; private set; }
 
-    public bool Has(int number) => stored.Contains(_keys.Row(number));
+    /// <summary>Sets <see cref="Series.IsInColdIndex"/> of series that come in the order of their numbers.</summary>
+    public void Mark(IEnumerable<Series> loaded)
+    {
+        using var cursor = stored.Scan([ColdKeys.Rows], [ColdKeys.Rows + 1]);
+        var nextCold = 0;
+        foreach (var series in loaded)
+        {
+            nextCold = Advance(cursor, nextCold, series.Number);
+            series.IsInColdIndex = nextCold == series.Number;
+        }
+    }
 
-    /// <summary>For the writer only.</summary>
-    public Series? Find(int number) =>
-        TryLoad(number) && catalog.Find(new ColdRow(_value.Written).Policy) is { } policy
-            ? SeriesOf(_value.Written, policy)
-            : null;
+    /// <summary>Those of some ascending numbers that exist. For the writer only.</summary>
+    public IEnumerable<Series> Find(int[] numbers)
+    {
+        using var cursor = stored.Scan(_keys.Row(numbers[0]), [ColdKeys.Rows + 1]);
+        var at = 0;
+        foreach (var number in numbers)
+        {
+            at = Advance(cursor, at, number);
+            var policy = at == number ? catalog.Find(new ColdRow(cursor.Value).Policy) : null;
+            if (policy is not null && SeriesOf(cursor.Value, policy) is { } series)
+            {
+                yield return series;
+            }
+        }
+    }
 
     public Series? Find(Policy policy, ReadOnlySpan<byte> key, int shard)
     {
@@ -45,8 +68,6 @@ internal sealed class ColdReader(
     public bool HasInAnyShard(Policy policy, ReadOnlySpan<byte> key) => catalog.SplitsSeries
         ? Named(policy, _keys.Name(policy.Number, key, null).ToArray(), from: null).Any()
         : Find(policy, key, 0) is not null;
-
-    public IEnumerable<Series> ByName(Policy policy) => Named(policy, _keys.NamesIn(policy.Number).ToArray(), from: null);
 
     /// <summary>In the order of <see cref="Series.Compare"/>, from a key of this measurement if one is given.</summary>
     public IEnumerable<Series> ByName(Measurement measurement, byte[]? firstKey)
@@ -108,6 +129,22 @@ internal sealed class ColdReader(
     }
 
     private static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
+
+    /// <summary>Moves from the row of one number to the first that is not below another, and returns its number.</summary>
+    private int Advance(OrderedCursor rows, int at, int number)
+    {
+        if (number - at > StepsPerSeek)
+        {
+            rows.Seek(_keys.Row(number));
+        }
+
+        while (at < number)
+        {
+            at = rows.MoveNext() ? ColdKeys.NumberOf(rows.Key) : int.MaxValue;
+        }
+
+        return at;
+    }
 
     /// <summary>Gives the cursor at each entry that overlaps the times.</summary>
     private IEnumerable<OrderedCursor> Entries(byte[] list, TimeBounds times)
