@@ -18,6 +18,9 @@ internal sealed class CopyReport(ProgressDisplay display, bool isDryRun)
 
     public int ContinuousQueries { get; set; }
 
+    /// <summary>Strings or booleans were not sent because the target has as many. Their values may differ.</summary>
+    public bool SkippedByCount { get; set; }
+
     public bool HasProblems => _problems.Count > 0;
 
     private ProgressStep Step => _step ??= display.Begin("import");
@@ -64,7 +67,10 @@ internal sealed class CopyReport(ProgressDisplay display, bool isDryRun)
             (_, true) => "The copy is incomplete.",
             _ => "No value is missing.",
         };
-        return $"{table}Counts are field values. Continuous queries: {ContinuousQueries}. {verdict}";
+        var caveat = SkippedByCount
+            ? "\nStrings and booleans were compared only by count. If the source has overwritten some, pass --all."
+            : "";
+        return $"{table}Counts are field values. Continuous queries: {ContinuousQueries}. {verdict}{caveat}";
     }
 
     public string Json() => JsonText.Object(json =>
@@ -81,6 +87,7 @@ internal sealed class CopyReport(ProgressDisplay display, bool isDryRun)
             json.WriteNumber("expired", counts.Expired);
         });
         json.WriteNumber("continuousQueries", ContinuousQueries);
+        json.WriteBoolean("skippedByCount", SkippedByCount);
         json.Strings("warnings", _warnings);
         json.Strings("errors", _problems);
     });

@@ -104,6 +104,7 @@ internal sealed class MeasurementCopy(
         var present = session.CopiesAll ? new() : await target.TotalsAsync(period, withSums: true);
         if (totals.Values == 0 || totals.Matches(present))
         {
+            _report.SkippedByCount |= totals.Values > 0 && fields.Exists(key => !key.IsNumber);
             _report.Advance(totals.Values, isSent: false);
             return;
         }

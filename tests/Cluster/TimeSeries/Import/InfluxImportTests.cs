@@ -95,10 +95,14 @@ public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPai
         // The target's own point must not stand in for the late one. Its other write is what a continuous query does.
         await pair.Source.MustWriteAsync("again", $"m v=1 {Month}\nm v=3 {3 * Month}\nm s=\"new\" 0");
         await pair.Target.MustWriteAsync("again", $"m v=1 {Month + 10}\nm v=0.5 {2 * Month}");
-        Assert.Equal(4, Total((await pair.ImportAsync("again")).Ok(), "sent"));
+        var repeat = (await pair.ImportAsync("again")).Ok();
+        Assert.Equal(4, Total(repeat, "sent"));
+        Assert.Matches("skippedByCount\": ?true", repeat.Output);
+        var text = await pair.ImportFromAsync($"http://127.0.0.1:{pair.Source.Port}", "--source-db", "again");
+        Assert.Matches("compared only by count.*--all", text.Ok().Output);
         Assert.Equal("1 1 1 1 3", await pair.ValuesAsync("SELECT v FROM again..m"));
 
-        (await pair.ImportAsync("again", "--all")).Ok();
+        Assert.Matches("skippedByCount\": ?false", (await pair.ImportAsync("again", "--all")).Ok().Output);
         Assert.Equal("new", await pair.ValuesAsync("SELECT first(s) FROM again..m"));
     }
 
