@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The pause of key writes while one disk of three hangs or is slow. Needs root; see bench/README.md.
+# The pause of key writes while one disk of three hangs or is slow. Needs root; see docs/benchmarks.md.
 # Usage: bench/disks.sh [ROUNDS]
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How long writes pause when a primary is lost, beside Valkey with Sentinel, etcd and Redis Cluster; see bench/README.md.
+# How long writes pause when a primary is lost, beside Valkey with Sentinel, etcd and Redis Cluster; see docs/benchmarks.md.
 # Usage: bench/failover.sh [ROUNDS] [standalone|sharded|peers|clients|once|steady|cluster]...
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A thousand slots moved under load, by CLUSTER MIGRATESLOTS in Valkey and in Trefoil; see bench/README.md.
+# A thousand slots moved under load, by CLUSTER MIGRATESLOTS in Valkey and in Trefoil; see docs/benchmarks.md.
 # Usage: bench/migration.sh [KEYS [PAUSE_MS]]
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
