@@ -36,7 +36,7 @@ static_resources:
                     - name: api
                       domains: ["*"]
                       routes:
-                        # A feed never ends. Its positions are one node's, so a client returns to the same node.
+                        # A feed never ends. Its since=N counts on one node, so a client returns to the same node.
                         - match: { safe_regex: { regex: "/v1/(feed|overview/feed)" } }
                           route:
                             cluster: api
