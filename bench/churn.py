@@ -1,4 +1,4 @@
-"""Series that live for one day each: queries, restarts, memory and disk as the days pass. See bench/README.md."""
+"""Series that live for one day each: queries, restarts, memory and disk as the days pass. See docs/benchmarks.md."""
 import argparse
 import json
 import statistics

@@ -1,4 +1,4 @@
-"""redis-server and Trefoil as caches of one size on one Zipf trace: hit ratio per policy. bench/README.md says how to read it."""
+"""redis-server and Trefoil as caches of one size on one Zipf trace: hit ratio per policy. docs/benchmarks.md says how to read it."""
 import argparse, contextlib, itertools, json, os, random, socket, subprocess, sys, time
 
 from servers import Setup, call, serve

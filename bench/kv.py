@@ -1,4 +1,4 @@
-"""The key-value engine beside Valkey, Redis and Garnet: figures, ratios, targets. bench/README.md has the method."""
+"""The key-value engine beside Valkey, Redis and Garnet: figures, ratios, targets. See docs/benchmarks.md."""
 import argparse
 import json
 import os

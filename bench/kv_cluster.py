@@ -16,7 +16,8 @@ from servers import Server, Setup, call, cpu_seconds, expect, info, memory
 from sizing import MIB, Node, cluster, wait
 
 FILL_KEYS, FILL_SECONDS, CATCH_UP_SECONDS = 20_000_000, 180, 15
-P99_BAR = 1.5
+DURABLE_BARS = {Case("SET", 1, 1): 1.0, Case("SET", 1): 1.2, Case("SET", 16): 2.5}
+P99_BAR = 1.25
 IDLE_BAR, IDLE_MIB = 0.5, 70  # Percent of a core, and resident size.
 IDLE_WAIT, IDLE_SECONDS = 150, 30
 
@@ -54,33 +55,33 @@ def valkey_with_replicas(programs: Programs, stack: ExitStack, log: str) -> Serv
     return primary
 
 
-def beside_valkey(options: Namespace, programs: Programs, log: str, *flags: str) -> dict[int, Runs]:
-    """SET by the depth of the pipeline. With --against, the other build takes Valkey's place."""
+def beside_valkey(options: Namespace, programs: Programs, log: str, *flags: str) -> dict[Case, Runs]:
+    """With --against, the other build takes Valkey's place."""
     with ExitStack() as stack:
         servers = [as_server(stack.enter_context(cluster(program, "--save", "", *flags)), name)
                    for name, program in (("trefoil", options.program), ("other", options.against)) if program]
         servers += [] if options.against else [valkey_with_replicas(programs, stack, log)]
-        measured = compare(servers, [Case("SET", 1), Case("SET", 16)], 64, options.rounds or ROUNDS, options.scale, 1.5)
+        measured = compare(servers, list(DURABLE_BARS), 64, options.rounds or ROUNDS, options.scale, 1.5)
         if lonely := [server.name for server in servers if online_replicas(server) != 2]:
             sys.exit(f"{lonely[0]} has lost a replica")
-    return {case.pipeline: runs for case, runs in measured.items()}
+    return measured
 
 
 def replicated(options: Namespace, programs: Programs) -> Result:
     result = Result()
-    for pipeline, runs in beside_valkey(options, programs, "everysec", "--replication-ack", "received").items():
-        what = f"SET -P {pipeline} -d 64"
-        result.rows += judge(what, runs, OVERHEAD_BAR if options.against else 1.0 if pipeline > 1 else None)
+    for case, runs in beside_valkey(options, programs, "everysec", "--replication-ack", "received").items():
+        what = f"SET -c {case.clients} -P {case.pipeline}"
+        result.rows += judge(what, runs, OVERHEAD_BAR if options.against else 1.0 if case.pipeline > 1 else None)
         result.runs[what] = runs
     return result
 
 
 def durable(options: Namespace, programs: Programs) -> Result:
     result = Result()
-    for pipeline, runs in beside_valkey(options, programs, "always").items():
-        what, p99 = f"SET -P {pipeline} -d 64", medians(runs, "p99_ms")
+    for case, runs in beside_valkey(options, programs, "always").items():
+        what, p99 = f"SET -c {case.clients} -P {case.pipeline}", medians(runs, "p99_ms")
         rival, ratio = against_best(p99, medians(runs, "rps"))
-        result.rows += judge(what, runs, 1.0)
+        result.rows += judge(what, runs, OVERHEAD_BAR if options.against else DURABLE_BARS[case])
         result.rows.append(Row("  p99, ms", p99, ratio, f"<= {P99_BAR} x {rival}", ratio <= P99_BAR))
         result.runs[what] = runs
     return result

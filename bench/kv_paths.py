@@ -19,6 +19,7 @@ from sizing import Figures, cluster, wait
 
 LOADS = ((1, 1), (1, CLIENTS), (16, CLIENTS))  # The depth of the pipeline, and the number of clients.
 LONE_SET_BAR = 0.6  # Trefoil waits for a replica, and Valkey does not.
+WAIT_BAR = 1.1
 RECEIPTS_BAR = 0.93
 RUN_SECONDS = 1.0
 
@@ -60,7 +61,7 @@ def beside_wait(servers: list[Server], options: Namespace) -> tuple[Row, Runs]:
             runs[server.name].append(replicated_sets(server, RUN_SECONDS * options.scale))
     rates = medians(runs, "rps", 1000)
     ratio = rates["trefoil"] / rates["valkey"]
-    return Row("SET -c 1, Valkey with WAIT 1, 1000/s", rates, ratio, ">= 1.0 x valkey", ratio >= 1), runs
+    return Row("SET -c 1, Valkey with WAIT 1, 1000/s", rates, ratio, f">= {WAIT_BAR} x valkey", ratio >= WAIT_BAR), runs
 
 
 def paths(options: Namespace, programs: Programs) -> Result:

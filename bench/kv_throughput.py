@@ -19,7 +19,7 @@ KEYS = 1_000_000
 ROUNDS = 5
 RUN_SECONDS = 0.75
 TLS_RUN_SECONDS = 4  # A run includes the handshakes of its clients.
-PIPELINED_BAR, TLS_BAR, OVERHEAD_BAR = 1.15, 1.0, 0.97
+PIPELINED_BAR, TLS_BAR, OVERHEAD_BAR = 1.4, 1.0, 0.97
 GENERATOR_LIMIT, LEVEL, CPU_BAR = 0.9, 0.97, 0.8
 USER, PASSWORD = "bench", "bench-password"
 
@@ -50,7 +50,7 @@ def compare(servers: list[Server], cases: list[Case], size: int, rounds: int, sc
         return benchmark(server, case.test, case.pipeline, size, count, keys, clients=case.clients)
 
     for case in cases:
-        count = scaled(min(case.pipeline, 16) * (5000 if case.test == "MSET" else 25_000), scale)
+        count = scaled(min(case.pipeline, 16) * (5000 if case.test == "MSET" or case.clients == 1 else 25_000), scale)
         rates = [run(server, case, count)["rps"] for server in servers]
         # By the rates of the warm-up, so that a slow machine takes no longer.
         requests[case] = scaled(round(statistics.harmonic_mean(rates) * seconds), scale)

@@ -1,4 +1,4 @@
-"""The native executable beside the ReadyToRun build, each as a default cluster. bench/README.md has the method."""
+"""The native executable beside the ReadyToRun build, each as a default cluster. See docs/benchmarks.md."""
 import json
 import signal
 import sys

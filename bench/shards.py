@@ -2,6 +2,7 @@
 import argparse
 import json
 import os
+import shutil
 import statistics
 import subprocess
 import sys
@@ -12,7 +13,8 @@ from servers import call, cpu_seconds
 from sizing import LAUNCHED, Node, cluster
 
 CLIENTS = 16
-WRITES = {1: 40_000, 16: 500_000}  # Of each generator, by pipeline depth.
+CPU_BAR = 1.2
+WRITES = {1: 10_000, 16: 100_000}  # Of each generator, by pipeline depth.
 
 
 def owner_of(tag: str, port: int) -> int:
@@ -57,16 +59,23 @@ def measure(program: str, rounds: int) -> dict[str, list[list[float]]]:
 def main() -> None:
     parser = argparse.ArgumentParser(prog="./build.sh bench shards", description=__doc__)
     parser.add_argument("--rounds", type=int, default=5, help="rounds after the warm-up (default: 5)")
+    parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
     options = parser.parse_args()
     if options.rounds < 1:
         parser.error("--rounds must be at least 1")
-    subprocess.run(["./trefoil", "--version"], check=True)
-    found = measure(os.path.realpath(LAUNCHED), options.rounds)
+    if options.program != LAUNCHED and not shutil.which(options.program):
+        parser.error(f"--program: {options.program} is not a program")
+    subprocess.run(["./trefoil" if options.program == LAUNCHED else options.program, "--version"], check=True)
+    found = measure(os.path.realpath(shutil.which(options.program) or LAUNCHED), options.rounds)
     print("microseconds of CPU per write, medians")
+    totals = {name: statistics.median([sum(figures) for figures in rounds]) for name, rounds in found.items()}
     for name, rounds in found.items():
         nodes = " / ".join(f"{statistics.median(column):.2f}" for column in zip(*rounds))
-        together = statistics.median([sum(figures) for figures in rounds])
-        print(f"{name:<34} by node {nodes}, together {together:.2f}")
+        print(f"{name:<34} by node {nodes}, together {totals[name]:.2f}")
+    for depth in WRITES:
+        spread, single = (totals[f"-P {depth}, {form}, {3 * CLIENTS} clients"]
+                          for form in ("--shards auto", "--sharded"))
+        print(f"-P {depth}: three shards need {spread / single:.2f} times the CPU of one; the target is {CPU_BAR}")
     Path(time.strftime("bench/results/shards-%Y%m%d-%H%M%S.json")).write_text(json.dumps(found, indent=1) + "\n")
 
 

@@ -1,4 +1,4 @@
-"""Time series beside influxd and VictoriaMetrics: figures, ratios, targets. bench/README.md has the method."""
+"""Time series beside influxd and VictoriaMetrics: figures, ratios, targets. See docs/benchmarks.md."""
 import argparse
 import json
 import os

@@ -1,4 +1,4 @@
-"""Time-series queries on three nodes beside one, and short queries beside influxd. bench/README.md has the method."""
+"""Time-series queries on three nodes beside one, and short queries beside influxd. See docs/benchmarks.md."""
 import json
 import re
 import signal

@@ -1,4 +1,4 @@
-"""Reads of values with long histories, and an erasure, on one node. bench/README.md says how to read it."""
+"""Reads of values with long histories, and an erasure, on one node. docs/benchmarks.md says how to read it."""
 import argparse
 import json
 import statistics
