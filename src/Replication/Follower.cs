@@ -26,8 +26,18 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
 
     public int InFlightBytes { get; set; }
 
-    /// <summary>Until then it counts as near, by <see cref="ReplicationConfig.NearRoundTrip"/>.</summary>
-    public TimeSpan NearUntil { get; set; }
+    /// <summary>It has once answered within <see cref="ReplicationConfig.NearRoundTrip"/> in this session. Longer
+    /// round trips are then load, not distance.</summary>
+    public bool IsNear { get; set; }
+
+    /// <summary>A quorum had the last batch before it did; see <see cref="Batching"/>.</summary>
+    public bool IsSpare { get; set; }
+
+    /// <summary>Records up to this LSN are sent as soon as the window allows.</summary>
+    public ulong DueLsn { get; set; }
+
+    /// <summary>As a spare, it joins no batch before this time.</summary>
+    public TimeSpan NextTurnAt { get; set; }
 
     public ulong Received { get; set; }
 

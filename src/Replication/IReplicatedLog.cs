@@ -61,6 +61,14 @@ public interface IReplicatedLog
     {
     }
 
+    /// <summary>Primary: more records are about to be committed. A tick follows when that has ended.</summary>
+    internal bool IsGathering => false;
+
+    /// <summary>Primary: records after this LSN need no sync yet. <see cref="Follow"/> lifts the limit.</summary>
+    internal void LimitSyncs(ulong lsn)
+    {
+    }
+
     /// <summary>Replica, or unknown: once it returns, nothing but <see cref="Append"/> changes log or state any more.</summary>
     void Follow();
 

@@ -56,6 +56,8 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn)
     /// <summary>Everyone else in the shard, sorted.</summary>
     public List<Follower> Followers { get; } = [];
 
+    public Batching Batching => field ??= new Batching(Followers);
+
     /// <summary>Never goes backwards.</summary>
     public ulong Acked { get; set; }
 
@@ -88,5 +90,16 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn)
     /// <summary>What must be held by a quorum of any new set: what this epoch has acknowledged, and what earlier ones may have.</summary>
     public ulong Promised => Math.Max(Acked, epochLsn - 1);
 
-    public Follower? Find(NodeId id) => Followers.Find(follower => follower.Id == id);
+    public Follower? Find(NodeId id)
+    {
+        foreach (var follower in Followers)
+        {
+            if (follower.Id == id)
+            {
+                return follower;
+            }
+        }
+
+        return null;
+    }
 }

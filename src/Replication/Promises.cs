@@ -21,6 +21,10 @@ internal sealed class Promises(NodeId self, TimeSpan start)
 
     public static ulong StampOf(TimeSpan time) => (ulong)time.Ticks + 1;
 
+    /// <summary>The time since the heartbeat with this stamp left; null if none has had it.</summary>
+    public static TimeSpan? RoundTrip(ulong stamp, TimeSpan now) =>
+        stamp != 0 && stamp - 1 <= (ulong)now.Ticks ? now - TimeSpan.FromTicks((long)stamp - 1) : null;
+
     public void Give(Following follow, ulong stamp, TimeSpan now)
     {
         if (stamp != 0)
@@ -31,9 +35,9 @@ internal sealed class Promises(NodeId self, TimeSpan start)
 
     public static void Take(Follower follower, ulong stamp, TimeSpan now)
     {
-        if (stamp != 0 && stamp - 1 <= (ulong)now.Ticks)
+        if (RoundTrip(stamp, now) is { } trip)
         {
-            var until = TimeSpan.FromTicks((long)stamp - 1) + FailoverTimes.Promise;
+            var until = now - trip + FailoverTimes.Promise;
             follower.PromisedUntil = until > follower.PromisedUntil ? until : follower.PromisedUntil;
         }
     }

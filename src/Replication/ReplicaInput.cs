@@ -50,6 +50,13 @@ public abstract record ReplicaInput
     /// <summary>This node holds a valid lease in this epoch.</summary>
     internal sealed record Leased(ulong Epoch) : ReplicaInput;
 
+    /// <summary>A client waits for a number of copies, which may be more than a quorum.</summary>
+    internal sealed record CopiesAwaited : ReplicaInput
+    {
+        /// <summary>For how long every replica then gets every batch.</summary>
+        public static readonly TimeSpan Duration = TimeSpan.FromSeconds(1);
+    }
+
     /// <summary>A setting changed.</summary>
     public sealed record Settings(AckKind Ack) : ReplicaInput
     {

@@ -10,10 +10,6 @@ public sealed partial class ReplicaNode
     private const ulong NoSession = 0;
 
     private const int KeptWriterBytes = 2 << 20;
-    private const int SmallBytes = 16 << 10;
-
-    /// <summary>How long one short round trip counts. Longer ones in between are load, not distance.</summary>
-    private static readonly TimeSpan NearFor = TimeSpan.FromSeconds(1);
 
     private Leadership? _lead;
     private (LogCursor From, LogCursor To, ReadOnlyMemory<byte> Bytes) _shipped;
@@ -149,6 +145,7 @@ public sealed partial class ReplicaNode
             var shared = _log.History.CommonPrefix(hello.History, _log.LastLsn, position);
             follower.HasReturned |= follower.Session != 0 && follower.Session >> 32 != hello.Session >> 32;
             follower.Session = hello.Session;
+            follower.IsNear = false;
             if (follower.Transfer is { Ready: true } had && follower.PartsAcked == had.Length && hello.LastLsn < had.CoveredLsn)
             {
                 had.IsSuspect = true;
@@ -191,6 +188,7 @@ public sealed partial class ReplicaNode
     {
         follower.Heard(_now);
         follower.Answered(ack.Stamp);
+        follower.IsNear |= Promises.RoundTrip(ack.Stamp, _now) < _config.NearRoundTrip;
         Promises.Take(follower, ack.Stamp, _now);
         if (follower.State != FollowerState.Online)
         {
@@ -219,7 +217,7 @@ public sealed partial class ReplicaNode
             follower.InFlightBytes -= oldest.Bytes;
             follower.InFlight.Dequeue();
             follower.Window.Acknowledged(oldest.Bytes, _now - oldest.SentAt, _config.CatchUpDelay);
-            follower.NearUntil = _now - oldest.SentAt < _config.NearRoundTrip ? _now + NearFor : follower.NearUntil;
+            follower.IsNear |= _now - oldest.SentAt < _config.NearRoundTrip;
         }
 
         if (follower.Sent < ack.Next)
@@ -240,6 +238,7 @@ public sealed partial class ReplicaNode
         _writer = _writer.Length > KeptWriterBytes ? new ByteWriter(4096) : _writer;
         _writer.Clear();
         _shipped = default;
+        PlanBatch(lead);
         foreach (var follower in lead.Followers)
         {
             follower.MeasureLag(_log.LastLsn, _now);
@@ -312,7 +311,7 @@ public sealed partial class ReplicaNode
             return;
         }
 
-        if (WaitsForAck(follower))
+        if (follower.Sent.Lsn > follower.DueLsn)
         {
             return;
         }
@@ -366,12 +365,22 @@ public sealed partial class ReplicaNode
         }
     }
 
-    /// <summary>As Nagle's algorithm: records that follow a small message leave together when it is answered.</summary>
-    /// <remarks>That costs them up to one round trip, so only if it is short and includes no sync. Records that
-    /// clients already know as written never wait.</remarks>
-    private bool WaitsForAck(Follower follower) =>
-        follower.InFlightBytes is > 0 and < SmallBytes && _now < follower.NearUntil
-        && _own.Ack == AckKind.Received && _view!.Mode != ReplicationMode.Asynchronous;
+    /// <summary>Records never wait if clients already know them as written, or while the set or the primary changes.</summary>
+    private void PlanBatch(Leadership lead)
+    {
+        var waitsForReplicas = _view is { ReplicaSet.Count: > 1, Mode: not ReplicationMode.Asynchronous };
+        var isSettled = lead is { Serving: true, HandOver: null, Proposals.Count: 0 };
+        if (waitsForReplicas && isSettled && _config.NearRoundTrip > TimeSpan.Zero)
+        {
+            lead.Batching.Plan(_log, Held(_view!.ReplicaSet, _view.Mode), _own.Ack, _now);
+        }
+        else
+        {
+            lead.Batching.ReleaseAll(_log.LastLsn, _now);
+        }
+
+        _log.LimitSyncs(lead.Batching.SyncLimit);
+    }
 
     private ReadOnlyMemory<byte> WrittenSince(int start) =>
         _config.ReusesBuffer ? _writer.WrittenMemory[start..] : _writer.Written[start..].ToArray();

@@ -117,9 +117,9 @@ public sealed partial class ReplicaNode
         }
 
         _positions.Clear();
-        foreach (var id in set)
+        for (var i = 0; i < set.Count; i++)
         {
-            _positions.Add(id == Self ? _own.Position : _lead!.Find(id)?.Position(_own.Ack) ?? 0);
+            _positions.Add(set[i] == Self ? _own.Position : _lead!.Find(set[i])?.Position(_own.Ack) ?? 0);
         }
 
         _positions.Sort();

@@ -36,7 +36,7 @@ public sealed partial class ReplicaNode
         DroppedRecords = _dropped,
         Malformed = _malformed,
         Syncs = _syncs,
-        Followers = _lead is not { } lead ? [] : [.. lead.Followers.Select(StatusOf)],
+        Followers = _lead is not { } lead ? [] : lead.Followers.ConvertAll(StatusOf),
     };
 
     private Regaining? RegainingOf(Following follow)

@@ -59,7 +59,7 @@ public sealed partial class ReplicaNode
             ? _promises.KeptUntil
         : _lead?.HandOver is { Proposed: false } going && going.StableSince + _config.HandOverSettle < _nextHousekeeping
             ? Later(going.StableSince + _config.HandOverSettle, _now + TimeSpan.FromMilliseconds(1))
-        : _nextHousekeeping;
+        : Earlier(_nextHousekeeping, _lead?.Batching.Deadline ?? TimeSpan.MaxValue);
 
     /// <summary>
     /// Until when a driver may sleep if no input comes. A steady replica does its housekeeping when a heartbeat
@@ -120,6 +120,9 @@ public sealed partial class ReplicaNode
                 break;
             case ReplicaInput.HandOverAsked asked:
                 AskHandOver(asked, effects);
+                break;
+            case ReplicaInput.CopiesAwaited:
+                _lead?.Batching.AllNeededUntil = _now + ReplicaInput.CopiesAwaited.Duration;
                 break;
             case ReplicaInput.Settings settings:
                 (_own.Ack, _own.KeepsMark) = (settings.Ack, settings.KeepsMark);

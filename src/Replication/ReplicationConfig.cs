@@ -79,7 +79,7 @@ public sealed record ReplicationConfig
     /// <summary>The bytes of a message to send are valid only until the next tick, which uses their buffer again.</summary>
     internal bool ReusesBuffer { get; init; }
 
-    /// <summary>A follower that answers within this time gets fewer and larger messages. Zero: none does.</summary>
+    /// <summary>Records are <see cref="Batching">batched</see> for a quorum this near. Zero turns that off.</summary>
     internal TimeSpan NearRoundTrip { get; init; }
 
     /// <summary>As <see cref="TransferTimeout"/>, for a streamed snapshot, which goes on where its link broke.</summary>

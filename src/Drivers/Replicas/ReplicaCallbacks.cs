@@ -19,6 +19,9 @@ public sealed record ReplicaCallbacks : IServedKeys
     /// <summary>Replies up to this LSN may leave; <see cref="ulong.MaxValue"/>: all.</summary>
     public required Action<ulong> Acked { get; init; }
 
+    /// <summary>After a round, outside its lock, and so on several threads at once.</summary>
+    internal Action RoundEnded { get; init; } = static () => { };
+
     /// <summary>Replies made before this timestamp of the driver's clock are fresh; the maximum: all.</summary>
     internal Action<long> Promised { get; init; } = static _ => { };
 

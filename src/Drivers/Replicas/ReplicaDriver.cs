@@ -12,7 +12,7 @@ namespace Trefoil.Drivers.Replicas;
 /// <remarks>
 /// A round runs under one lock, on the thread that has the input: a connection's reader for messages, and the writer of
 /// the log for new records. Waking another thread costs more than most rounds. The driver's own thread takes timers,
-/// the inbox, and rounds that a writer must not wait for.
+/// the inbox, and rounds that a writer must not wait for. Each is followed by <see cref="AfterRound"/>.
 /// </remarks>
 public sealed class ReplicaDriver : IDisposable, IReplicaPort
 {
@@ -35,6 +35,7 @@ public sealed class ReplicaDriver : IDisposable, IReplicaPort
     private ulong _nextToken;
     private TimeSpan _wakesAt;
     private bool _running;
+    private volatile bool _hasGrown; // since the last round began
 
     /// <summary>Builds the driver; <see cref="Start"/> lets it run.</summary>
     /// <param name="node">The core, made at time zero; it and its log are touched by this driver only.</param>
@@ -80,10 +81,14 @@ public sealed class ReplicaDriver : IDisposable, IReplicaPort
     /// <summary>The log has grown, or more of it is durable. From any thread, which never waits here.</summary>
     public void LogGrew()
     {
-        if (!TryShip())
+        if (_roundLock.IsHeldByCurrentThread)
         {
-            _inbox.Ring();
+            Ship(); // A round itself has made the log grow.
+            return;
         }
+
+        _hasGrown = true;
+        AfterRound();
     }
 
     /// <summary>A transport thread: a peer said something. Dropped when too much waits, and unless it is a member of our cluster.</summary>
@@ -119,6 +124,8 @@ public sealed class ReplicaDriver : IDisposable, IReplicaPort
 
             _received.Clear();
         }
+
+        AfterRound();
     }
 
     /// <summary>Hands over an input from any thread; false, and the input dropped, when the inbox is full.</summary>
@@ -203,8 +210,10 @@ public sealed class ReplicaDriver : IDisposable, IReplicaPort
 
                 RunRound(batch);
                 _wakesAt = _round.WakesAt;
-                timeout = _wakesAt - Now;
             }
+
+            AfterRound();
+            timeout = _wakesAt - Now;
         }
 
         lock (_roundLock)
@@ -213,21 +222,43 @@ public sealed class ReplicaDriver : IDisposable, IReplicaPort
         }
     }
 
-    /// <summary>The lock is re-entrant, so this also runs when a round itself has made the log grow.</summary>
-    private bool TryShip()
+    /// <summary>A writer that finds the lock taken leaves its records to the holder, which looks for them here.</summary>
+    private void AfterRound()
     {
-        if (!_roundLock.TryEnter())
+        if (HasGrown() && _roundLock.TryEnter())
         {
-            return false;
+            try
+            {
+                Interlocked.Exchange(ref _hasGrown, false);
+                Ship();
+            }
+            finally
+            {
+                _roundLock.Exit();
+            }
+
+            // Once only: this thread has work of its own.
+            if (HasGrown())
+            {
+                _inbox.Ring();
+            }
         }
 
-        try
+        _callbacks.RoundEnded();
+    }
+
+    /// <summary>With the barrier, either the writer sees the lock free, or its holder sees the flag.</summary>
+    private bool HasGrown()
+    {
+        Interlocked.MemoryBarrier();
+        return _hasGrown;
+    }
+
+    private void Ship()
+    {
+        if (!_running || !_round.TryShip() || _round.WakesAt < _wakesAt)
         {
-            return _running && _round.TryShip();
-        }
-        finally
-        {
-            _roundLock.Exit();
+            _inbox.Ring();
         }
     }
 
@@ -235,6 +266,7 @@ public sealed class ReplicaDriver : IDisposable, IReplicaPort
     {
         try
         {
+            Interlocked.Exchange(ref _hasGrown, false);
             _round.Run(batch);
         }
         catch (IOException failure)

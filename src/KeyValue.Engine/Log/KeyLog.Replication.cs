@@ -6,11 +6,13 @@ namespace Trefoil.KeyValue.Log;
 
 /// <summary>The replication side of the WAL: epochs, acknowledgements, and records from another node.</summary>
 /// <remarks>The log either records local commands or appends another node's records. Only <see cref="Follow"/> and
-/// <see cref="BeginEpoch"/> switch between the two. The core's driver calls its members (all here but
-/// <see cref="AckedLsn"/>) from one thread at a time.</remarks>
+/// <see cref="BeginEpoch"/> switch between the two. The core's driver calls its members from one thread at a
+/// time, except for <see cref="AckedLsn"/> and those that say otherwise.</remarks>
 internal sealed partial class KeyLog
 {
     private ulong _acked = ulong.MaxValue;
+    private bool _owesSync;
+    private bool _owesReplies;
     private volatile bool _following;
     private EpochHistory _history = EpochHistory.Empty;
     private Backlog? _backlog;
@@ -20,6 +22,9 @@ internal sealed partial class KeyLog
 
     /// <summary>Called on any thread after a commit, write or sync. It may ship records but must not block.</summary>
     public Action? Appended { get; set; }
+
+    /// <summary>Takes the place of <see cref="Released"/> after an acknowledgement. It must not block.</summary>
+    public Action? SendReleased { get; set; }
 
     /// <summary>Records come from another node, and local commands are not recorded.</summary>
     public bool IsFollowing
@@ -87,25 +92,69 @@ internal sealed partial class KeyLog
         }
     }
 
+    public LogBatch Batch { get; } = new();
+
+    private bool AreSyncsPaused => SyncsAtOnce && DurableLsn >= Batch.EndLsn;
+
     /// <summary>The backlog, if it must grow for a replica that lags. With a WAL, the files have those records.</summary>
     private Backlog? Pinning => IsWritten ? null : _backlog;
 
     /// <summary>Sets the acknowledged LSN from any thread. It may decrease if the shard needs more copies.</summary>
     public void Acked(ulong lsn)
     {
+        SetAcked(lsn);
+        EndRound();
+    }
+
+    /// <summary>As <see cref="Acked"/>, but held replies may wait until <see cref="EndRound"/>.</summary>
+    public void SetAcked(ulong lsn)
+    {
         lock (_gate)
         {
-            if (_acked == lsn)
+            if (_acked != lsn)
             {
-                return;
+                _acked = lsn;
+                Release();
+                TellReleased();
+                Volatile.Write(ref _owesReplies, true);
             }
+        }
+    }
 
-            _acked = lsn;
-            Release();
-            TellReleased();
+    /// <summary>Sets <see cref="LogBatch.EndLsn"/>. A sync that this allows may wait until <see cref="EndRound"/>.</summary>
+    public void LimitSyncs(ulong lsn)
+    {
+        lock (_gate)
+        {
+            var wasAtLimit = DurableLsn >= Batch.EndLsn;
+            Batch.EndLsn = lsn;
+            if (wasAtLimit && DurableLsn < lsn && !IsDurable)
+            {
+                Volatile.Write(ref _owesSync, true);
+            }
+        }
+    }
+
+    /// <summary>Does what a round of replication has put off until its messages were sent and its lock was free.</summary>
+    /// <remarks>Any thread, which may then send replies itself.</remarks>
+    public void EndRound()
+    {
+        if (Interlocked.Exchange(ref _owesSync, false))
+        {
+            Wanted();
         }
 
-        Released();
+        if (Interlocked.Exchange(ref _owesReplies, false))
+        {
+            (SendReleased ?? Released)();
+        }
+    }
+
+    /// <summary>Lets the next batch begin. Any thread.</summary>
+    public void EndGathering()
+    {
+        Batch.IsGathering = false;
+        Grown();
     }
 
     /// <summary>Stops recording commands. The caller holds every slot's lock, so no change is in progress.</summary>
@@ -115,6 +164,7 @@ internal sealed partial class KeyLog
         {
             _following = true;
             _acked = ulong.MaxValue;
+            Batch.EndLsn = LogBatch.None;
             Release(LastLsn);
             TellReleased();
         }

@@ -26,6 +26,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     private ulong _committed;
     private ulong _written;
     private ulong _released;
+    private ulong _announced; // the released LSN when waiters were last woken
     private bool _rolling;
     private bool _busy;
     private bool _missedWrite; // a commit found another thread's write under way
@@ -178,7 +179,9 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     /// <exception cref="IOException">The disk failed; the process must exit.</exception>
     public WalTask? Begin(bool syncIsDue)
     {
-        if (DefersWrites || Math.Max(CommittedLsn, Volatile.Read(ref _syncTo)) > WrittenLsn || WaitingBytes > EarlyWriteBytes)
+        var isPaused = AreSyncsPaused && !syncIsDue;
+        var hasCommits = !isPaused && (DefersWrites || CommittedLsn > WrittenLsn);
+        if (hasCommits || Volatile.Read(ref _syncTo) > WrittenLsn || WaitingBytes > EarlyWriteBytes)
         {
             TryWrite(isCommit: false);
         }
@@ -259,16 +262,22 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     /// <summary>Completes a task from <c>Begin</c> after it has run.</summary>
     public void End(WalTask task)
     {
+        bool concernsClients;
         lock (_gate)
         {
             wal!.End(task);
-            _rolling = _busy = false;
             Release();
+            concernsClients = _rolling || _released != _announced;
+            _rolling = _busy = false;
             Monitor.PulseAll(_gate);
             TellReleased();
         }
 
-        Released();
+        if (concernsClients)
+        {
+            Released();
+        }
+
         Grown();
     }
 
@@ -360,7 +369,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
             }
         }
 
-        if (wal is not null && (wal.IsFull || SyncsEveryWrite || IsStalled))
+        if (wal is not null && (wal.IsFull || (SyncsEveryWrite && !AreSyncsPaused) || IsStalled))
         {
             Wanted();
         }
@@ -486,6 +495,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
 
     private void TellReleased()
     {
+        _announced = _released;
         _nextRelease.SetResult();
         _nextRelease = NewSource();
     }

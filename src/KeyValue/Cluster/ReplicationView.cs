@@ -15,12 +15,16 @@ public sealed class ReplicationView(TimeProvider time)
     private readonly ParkedCommands _writes = new();
     private volatile Published? _published;
     private SyncCounts _uncounted;
+    private long _awaitedAt;
 
     /// <summary>The last published status; null if this node does not run replication.</summary>
     public ReplicaStatus? Status => _published?.Status;
 
     /// <summary>Gets the first LSN and the size of the retained backlog; null while there is none.</summary>
     public Func<(ulong FirstLsn, long Bytes)?> Backlog { get; set; } = static () => null;
+
+    /// <summary>Called when a client begins to wait for copies, unless one did a moment ago.</summary>
+    internal Action Awaited { get; set; } = static () => { };
 
     /// <summary>Publishes the core's status as of <paramref name="now"/> on the core's clock, and wakes commands that
     /// wait for acknowledgements. Callable from any thread, in round order.</summary>
@@ -100,7 +104,15 @@ public sealed class ReplicationView(TimeProvider time)
     internal Task? AwaitCopies(Parking client) => _writes.Park(client, time);
 
     /// <summary>Calls back after each <see cref="Publish"/>, for WAIT.</summary>
-    internal void Add(Action look) => _waiting[look] = true;
+    internal void Add(Action look)
+    {
+        _waiting[look] = true;
+        if (_awaitedAt == 0 || time.GetElapsedTime(_awaitedAt) > ReplicaInput.CopiesAwaited.Duration / 2)
+        {
+            _awaitedAt = time.GetTimestamp();
+            Awaited();
+        }
+    }
 
     internal void Remove(Action look) => _waiting.TryRemove(look, out _);
 

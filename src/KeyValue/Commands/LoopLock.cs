@@ -34,6 +34,13 @@ internal sealed class LoopLock
         }
     }
 
+    /// <summary>As <see cref="Enter"/>, unless that would have to wait.</summary>
+    public bool TryEnter()
+    {
+        var state = Volatile.Read(ref _state);
+        return state < Exclusive && Interlocked.CompareExchange(ref _state, state + 1, state) == state;
+    }
+
     /// <summary>Upgrades a shared hold until <see cref="Exit"/>. Other exclusive holders may run first.</summary>
     public void RunAlone()
     {

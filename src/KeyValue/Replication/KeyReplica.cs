@@ -41,6 +41,7 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
         _replacer = new KeyReplacer(storage, _keys, server.Memory, server.DiskFailed, post, run);
         _stored = new StoredRecords(storage, run, () => post(new ReplicaInput.Appended()));
         _post = post;
+        server.Replication.Awaited = () => post(new ReplicaInput.CopiesAwaited());
         _log.Commit();
     }
 
@@ -95,6 +96,8 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
     ulong IRecoverableLog.FirstStoredLsn => _stored.FirstLsn;
 
     string? IRecoverableLog.Problem => _incoming.Problem ?? _replacer.Problem;
+
+    internal KeyLog Log => _log;
 
     /// <summary>Sets a non-blocking callback, run on any thread, for record commits, writes and syncs.</summary>
     public void OnAppended(Action appended) => _log.Appended = appended;
@@ -187,6 +190,10 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
     }
 
     void IReplicatedLog.Retain(ulong lsn) => _log.Retain(lsn);
+
+    bool IReplicatedLog.IsGathering => _log.Batch.IsGathering;
+
+    void IReplicatedLog.LimitSyncs(ulong lsn) => _log.LimitSyncs(lsn);
 
     int IReplicatedLog.Prefetch(ReadOnlySpan<byte> framed) => RecordPrefetch.Run(_keys, framed);
 

@@ -21,7 +21,10 @@ internal sealed class ServedKeys(ServingGate gate, KeyReplica log, ReplicationVi
 
     public void Depose() => gate.Depose();
 
-    public void Acked(ulong lsn) => log.Acked(lsn);
+    public void Acked(ulong lsn) => log.Log.SetAcked(lsn);
+
+    /// <summary>Must follow each round, outside its lock: starts the sync and sends the replies that it allowed.</summary>
+    public void RoundEnded() => log.Log.EndRound();
 
     public void Promised(long until) => gate.PromisedByReplicas(until);
 

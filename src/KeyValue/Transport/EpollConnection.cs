@@ -5,11 +5,14 @@ using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
 
-/// <summary>One client on an epoll loop. All work runs on the loop's thread; other threads post to it.</summary>
+/// <summary>One client on an epoll loop. Other threads than the loop's only post to it, or send held replies.</summary>
 internal sealed unsafe class EpollConnection : IDisposable
 {
     /// <summary>Milliseconds without a command after which an empty buffer is released.</summary>
     private const int IdleMs = 2000;
+
+    /// <summary>Longer output would keep a thread of replication from its own work.</summary>
+    private const int ShortBytes = 16 << 10;
 
     private readonly EpollLoop _loop;
     private readonly KeyValueServer _server;
@@ -236,12 +239,16 @@ internal sealed unsafe class EpollConnection : IDisposable
     /// <summary>Sends what it can. The rest waits until the socket is writable or the WAL releases it.</summary>
     public void Flush()
     {
-        if (IsClosed || _admission is not null || !Send())
+        if (IsClosed || _admission is not null)
         {
             return;
         }
 
-        if (Client.Output.Length > 0 || _blocked)
+        if (!Send())
+        {
+            Close();
+        }
+        else if (Client.Output.Length > 0 || _blocked)
         {
             if (!_blocked)
             {
@@ -263,6 +270,32 @@ internal sealed unsafe class EpollConnection : IDisposable
             }
 
             UpdateInterest();
+        }
+    }
+
+    /// <summary>As <see cref="Flush"/>, for <see cref="HeldReplies"/>. False if more than sending is left to do.</summary>
+    public bool TrySendHeld()
+    {
+        var isWaitingForInput = _state == LoopState.Hungry && !_inputEnded && !_blocked;
+        var triggersMore = Client.Tracker is not null || Client.Route.State == RouteState.Outgoing;
+        if (IsClosed || Client.IsClosing || !isWaitingForInput || triggersMore || Client.Output.Length > ShortBytes)
+        {
+            return false;
+        }
+
+        try
+        {
+            var isSent = Send() && !_blocked;
+            IsHeld = !isSent || Client.Output.Length > 0;
+            return isSent;
+        }
+#pragma warning disable CA1031 // As on the loop's thread, a fault closes only this connection.
+        catch (Exception fault)
+#pragma warning restore CA1031
+        {
+            _server.Report(fault);
+            Abort();
+            return false;
         }
     }
 
@@ -361,14 +394,10 @@ internal sealed unsafe class EpollConnection : IDisposable
             Client.Sent(sent);
         }
 
-        if (tls.IsBroken || sendable == Connection.Deposed)
-        {
-            Close();
-        }
-
-        return !IsClosed;
+        return !tls.IsBroken && sendable != Connection.Deposed;
     }
 
+    /// <summary>False if the connection must be closed.</summary>
     private bool Send()
     {
         if (_tls is not null)
@@ -396,11 +425,6 @@ internal sealed unsafe class EpollConnection : IDisposable
                 }
 
                 _blocked = error == LibC.WouldBlock;
-                if (!_blocked)
-                {
-                    Close();
-                }
-
                 return _blocked;
             }
 
@@ -409,14 +433,8 @@ internal sealed unsafe class EpollConnection : IDisposable
             Client.Sent((int)sent);
         }
 
-        if (sendable == Connection.Deposed)
-        {
-            // The writes behind these replies may be lost. As after a crash, the client must check for itself.
-            Close();
-            return false;
-        }
-
-        return true;
+        // The writes behind a deposed node's replies may be lost. As after a crash, the client must check for itself.
+        return sendable != Connection.Deposed;
     }
 
     /// <summary>Returns the bytes received; 0 or less if none are available or the input has ended.</summary>

@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Transport;
 /// Redis' ae and beforeSleep.</summary>
 /// <remarks>Kestrel reads 4 KiB blocks and flushes a pipe for each, which at pipeline depth 64 costs more than the
 /// commands. Here a 64 KiB read is parsed in place, and a connection's replies go out in one send (measured in
-/// bench/README.md). The first loop also accepts clients and runs the server's tick.</remarks>
+/// docs/benchmarks.md). The first loop also accepts clients and runs the server's tick.</remarks>
 internal sealed class EpollLoop : IDisposable
 {
     public const int ReceiveBytes = 64 * 1024;
@@ -30,7 +30,8 @@ internal sealed class EpollLoop : IDisposable
     private readonly ConcurrentQueue<(EpollConnection Connection, Posted What)> _posted = new();
     private readonly List<EpollConnection> _dirty = [];
     private readonly List<EpollConnection> _closing = [];
-    private readonly List<EpollConnection> _held = [];
+    private readonly HeldReplies _held;
+    private readonly Gathering? _gathering;
     private readonly Queue<EpollConnection> _resuming = [];
     private readonly List<(EpollConnection Connection, Posted What)> _postponed = [];
     private readonly List<Thread> _threads = [];
@@ -50,6 +51,8 @@ internal sealed class EpollLoop : IDisposable
     {
         (_server, _index, Lock, _acceptor) = (server, index, shared, acceptor);
         Dialer = new(_epoll);
+        _held = new(shared);
+        _gathering = server.Store.Log is { } log ? new(log) : null;
         foreach (var listener in acceptor?.Listeners ?? [])
         {
             _epoll.Add(listener, LibC.EpollIn);
@@ -113,6 +116,15 @@ internal sealed class EpollLoop : IDisposable
         }
     }
 
+    /// <summary>As <see cref="OnReleased"/>, but the caller sends the replies if that saves waking the loop.</summary>
+    public void SendReleased()
+    {
+        if (!_held.TrySend())
+        {
+            OnReleased();
+        }
+    }
+
     /// <summary>The 64 KiB receive buffer, which the current reader may use until it returns.</summary>
     public byte[] Shared => Loan.IsBorrowed ? _borrowersBuffer ??= new byte[ReceiveBytes] : _shared;
 
@@ -132,14 +144,7 @@ internal sealed class EpollLoop : IDisposable
     }
 
     /// <summary>Holds the connection's replies until the WAL releases them.</summary>
-    public void Hold(EpollConnection connection)
-    {
-        if (!connection.IsHeld)
-        {
-            connection.IsHeld = true;
-            _held.Add(connection);
-        }
-    }
+    public void Hold(EpollConnection connection) => _held.Add(connection);
 
     /// <summary>Runs the connection's remaining commands after other connections have had their turn.</summary>
     public void ResumeNextRound(EpollConnection connection) => _resuming.Enqueue(connection);
@@ -274,11 +279,25 @@ internal sealed class EpollLoop : IDisposable
     /// <summary>Sets the sleep flag before the last check for work. Others make a wake call only if set.</summary>
     private int Wait(int timeoutMs)
     {
+        if (_gathering?.WantsRound(isWokenByAck: _held.Count > HeldReplies.Few) == true)
+        {
+            var arrived = _epoll.Wait(0);
+            if (arrived > 0 || Volatile.Read(ref _released) != 0)
+            {
+                return arrived;
+            }
+
+            _gathering.End();
+        }
+
         // The first loop also commits the records that no reply waits for.
-        var awaitsLog = _held.Count > 0 || _acceptor is not null;
+        var hasUncommitted = _server.Store.Log is { IsFollowing: false } log && log.CommittedLsn != log.LastLsn;
+        var awaitsLog = _held.Count > 0 || (_acceptor is not null && hasUncommitted);
         Interlocked.Exchange(ref _sleep, awaitsLog ? AwaitsLog : Asleep);
         var hasWork = !_posted.IsEmpty || _postponed.Count > 0 || (awaitsLog && Volatile.Read(ref _released) != 0);
+        _held.Lend();
         var ready = _epoll.Wait(hasWork ? 0 : timeoutMs);
+        _held.Reclaim();
         Volatile.Write(ref _sleep, Awake);
         return ready;
     }
@@ -445,13 +464,7 @@ internal sealed class EpollLoop : IDisposable
         }
 
         Interlocked.Exchange(ref _released, 0);
-        foreach (var connection in _held)
-        {
-            connection.IsHeld = false;
-            MarkDirty(connection);
-        }
-
-        _held.Clear();
+        _held.MoveTo(this);
         CommitLog();
     }
 
@@ -467,6 +480,11 @@ internal sealed class EpollLoop : IDisposable
         {
             _server.Member.CommitLog();
             return;
+        }
+
+        if (_held.Count + _dirty.Count > HeldReplies.Few)
+        {
+            _gathering!.Begin();
         }
 
         var self = Thread.CurrentThread;

@@ -25,6 +25,7 @@ internal sealed class EpollTransport : IDisposable
         }
 
         server.Store.Log?.Released = OnReleased;
+        server.Store.Log?.SendReleased = () => Array.ForEach(_loops, static loop => loop.SendReleased());
         server.Gate.Woken = OnReleased;
         server.ReplaceStuckThreads = () => Array.ForEach(_loops, static loop => loop.ReplaceIfWriting());
         _busy.ServeClients = () => Array.ForEach(_loops, static loop => loop.ServeWhileBusy());

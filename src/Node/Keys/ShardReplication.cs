@@ -62,6 +62,7 @@ internal sealed class ShardReplication(
                 sync.See(status);
             },
             Acked = keys.Acked,
+            RoundEnded = keys.RoundEnded,
             Promised = keys.Promised,
             Drained = keys.Drain,
             Opened = keys.Open,

@@ -44,6 +44,10 @@ internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog, IRecove
 
     void IReplicatedLog.Retain(ulong lsn) => log.Retain(lsn);
 
+    bool IReplicatedLog.IsGathering => log.IsGathering;
+
+    void IReplicatedLog.LimitSyncs(ulong lsn) => log.LimitSyncs(lsn);
+
     int IReplicatedLog.Prefetch(ReadOnlySpan<byte> framed) => log.Prefetch(framed);
 
     public void Follow() => log.Follow();

@@ -59,6 +59,9 @@ internal sealed class SimulatedDriver<TInput>(SimulatedMember member, Prng rando
         });
     }
 
+    /// <summary>Runs a round at this time of the machine's clock, or earlier.</summary>
+    public void WakeAt(TimeSpan due) => SetTimer(member.Node.Clock.WorldAt(due));
+
     /// <summary>Proposes a command, and posts the input that its result translates to.</summary>
     public void Propose(Func<RequestId, TopologyCommand> build, Func<CommandResult, TInput?> translate) =>
         member.Keys.Cluster.Propose(build, result =>
@@ -76,7 +79,7 @@ internal sealed class SimulatedDriver<TInput>(SimulatedMember member, Prng rando
         var due = TimeSpan.MaxValue;
         if (member.Keys.Guarded(() => due = round(batch)))
         {
-            SetTimer(member.Node.Clock.WorldAt(due));
+            WakeAt(due);
         }
     }
 

@@ -51,7 +51,12 @@ internal sealed class SimulatedReplica(SimulatedMember member, Simulation world,
         var driver = _driver = new(member, random, Run);
         replica.OnAppended(() =>
         {
-            if (member.Up && !round.TryShip())
+            if (member.Up && round.TryShip())
+            {
+                driver.WakeAt(round.WakesAt);
+                _keys.RoundEnded();
+            }
+            else if (member.Up)
             {
                 driver.Ring();
             }
@@ -185,6 +190,7 @@ internal sealed class SimulatedReplica(SimulatedMember member, Simulation world,
         Topology = _newest;
         _isBehind = false;
         _round!.Run(batch);
+        _keys!.RoundEnded();
         return _round.WakesAt;
     }
 }

@@ -17,7 +17,7 @@ public sealed class BatchingTests
         Assert.Equal(5, MessagesForFiveWrites(Near with { NearRoundTrip = TimeSpan.Zero }));
 
     [Fact]
-    public void No_record_waits_for_a_sync() =>
+    public void No_record_waits_before_the_epoch_is_acknowledged() =>
         Assert.Equal(5, MessagesForFiveWrites(Near with { Ack = AckKind.Durable }));
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class BatchingTests
 
     [Fact]
     public void No_record_waits_behind_a_large_message() =>
-        Assert.Equal(5, MessagesForFiveWrites(Near, padding: 20_000));
+        Assert.Equal(10, MessagesForFiveWrites(Near, padding: 300_000)); // Each record takes two messages.
 
     /// <summary>The primary ticks after each write, and hears from its replica only after the last.</summary>
     private static int MessagesForFiveWrites(

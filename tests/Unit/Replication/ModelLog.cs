@@ -42,6 +42,14 @@ internal sealed partial class ModelLog(int registers = ModelLog.Slots) : IReplic
 
     void IReplicatedLog.Retain(ulong lsn) => Retained = lsn;
 
+    public ulong SyncLimit { get; private set; } = ulong.MaxValue;
+
+    void IReplicatedLog.LimitSyncs(ulong lsn) => SyncLimit = lsn;
+
+    public bool IsGathering { get; set; }
+
+    bool IReplicatedLog.IsGathering => IsGathering;
+
     /// <inheritdoc/>
     public ulong LastLsn => _base + (ulong)_records.Count - _uncommitted;
 

@@ -164,6 +164,9 @@ internal sealed class ReplicaBench
         }
     }
 
+    /// <summary>Moves the clock, without a tick.</summary>
+    public void Advance(TimeSpan time) => Now += time;
+
     public void FinishJobs()
     {
         for (var node = 0; node < Nodes.Count; node++)

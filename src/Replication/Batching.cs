@@ -1,0 +1,117 @@
+namespace Trefoil.Replication;
+
+/// <summary>Decides when a primary's new records go to each follower and to its own disk.</summary>
+/// <remarks>
+/// One batch is on its way at a time, and later records wait until a quorum holds it. So batches grow with the load,
+/// and each costs a copy one message and one sync. A follower that the last quorum did not include is a <i>spare</i>,
+/// and joins only one batch in each interval. If it is then the faster one, it takes the other's place.
+/// This class only delays records. It has no say in what is acknowledged.
+/// </remarks>
+internal sealed class Batching(List<Follower> followers)
+{
+    /// <summary>A batch without a quorum after this time holds nothing back.</summary>
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>How often a spare joins a batch while batches follow each other closely.</summary>
+    public static readonly TimeSpan SpareInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>A batch of this size gains nothing by growing, and would leave the link idle while it is synced.</summary>
+    private const int LargeBytes = 256 << 10;
+
+    private ulong _batchEnd;
+    private bool _isOnItsWay;
+    private TimeSpan _overdueAt;
+
+    /// <summary>Until then no follower is a spare, because clients count the copies.</summary>
+    public TimeSpan AllNeededUntil { get; set; }
+
+    /// <summary>The primary's own records after this LSN need no sync yet.</summary>
+    public ulong SyncLimit { get; private set; } = ulong.MaxValue;
+
+    /// <summary>When records that are held back must leave.</summary>
+    public TimeSpan Deadline { get; private set; } = TimeSpan.MaxValue;
+
+    /// <summary>Sets each follower's <see cref="Follower.DueLsn"/>. A quorum has <paramref name="heldLsn"/>.</summary>
+    public void Plan(IReplicatedLog log, ulong heldLsn, AckKind ack, TimeSpan now)
+    {
+        var lastLsn = log.LastLsn;
+        if (_isOnItsWay && heldLsn >= _batchEnd)
+        {
+            EndBatch(ack, now);
+        }
+
+        var isReady = lastLsn > _batchEnd && (!log.IsGathering || now >= _overdueAt);
+        if (!_isOnItsWay && isReady)
+        {
+            BeginBatch(lastLsn, now);
+        }
+
+        if (now >= _overdueAt || followers.Exists(IsTooSlowToWaitFor))
+        {
+            ReleaseAll(lastLsn, now);
+            return;
+        }
+
+        SyncLimit = _batchEnd;
+        Deadline = TimeSpan.MaxValue;
+        foreach (var follower in followers)
+        {
+            if (now < AllNeededUntil)
+            {
+                Release(follower, _batchEnd, now);
+            }
+
+            if (follower.DueLsn < lastLsn)
+            {
+                Deadline = _overdueAt;
+            }
+        }
+    }
+
+    /// <summary>In place of <see cref="Plan"/>, while no record may wait.</summary>
+    public void ReleaseAll(ulong lastLsn, TimeSpan now)
+    {
+        SyncLimit = ulong.MaxValue;
+        Deadline = TimeSpan.MaxValue;
+        foreach (var follower in followers)
+        {
+            Release(follower, lastLsn, now);
+        }
+    }
+
+    private static bool IsTooSlowToWaitFor(Follower follower) =>
+        !follower.IsSpare && (!follower.IsNear || follower.InFlightBytes >= LargeBytes);
+
+    private static void Release(Follower follower, ulong lsn, TimeSpan now)
+    {
+        if (lsn > follower.DueLsn)
+        {
+            follower.DueLsn = lsn;
+            follower.NextTurnAt = now + SpareInterval;
+        }
+    }
+
+    private void BeginBatch(ulong lastLsn, TimeSpan now)
+    {
+        _batchEnd = lastLsn;
+        _isOnItsWay = true;
+        _overdueAt = now + MaxDelay;
+        foreach (var follower in followers)
+        {
+            if (!follower.IsSpare || now >= follower.NextTurnAt)
+            {
+                Release(follower, lastLsn, now);
+            }
+        }
+    }
+
+    private void EndBatch(AckKind ack, TimeSpan now)
+    {
+        _overdueAt = now + MaxDelay;
+        _isOnItsWay = false;
+        foreach (var follower in followers)
+        {
+            follower.IsSpare = follower.Position(ack) < _batchEnd;
+        }
+    }
+}

@@ -1,0 +1,165 @@
+using Trefoil.Replication;
+using Trefoil.Sharding;
+using Xunit;
+
+namespace Trefoil.Unit.Replication;
+
+/// <summary>Node 0 is the primary. A disk syncs only when the test says so.</summary>
+public sealed class DurableBatchTests
+{
+    private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
+
+    [Fact]
+    public void Records_wait_for_the_batch_before_them_and_so_does_the_sync_of_the_primary()
+    {
+        var bench = Start(3);
+        var first = Write(bench);
+        Write(bench);
+        var last = Write(bench);
+        Assert.Equal((first, first), (bench.Logs[1].LastLsn, bench.Logs[0].SyncLimit));
+
+        Sync(bench, 0, 1);
+        Assert.Equal(first, bench.Acked(0));
+        Assert.Equal((last, last), (bench.Logs[1].LastLsn, bench.Logs[0].SyncLimit));
+    }
+
+    [Theory]
+    [InlineData(3, ReplicationMode.Quorum, new[] { 0, 100, 5 })]
+    [InlineData(5, ReplicationMode.Quorum, new[] { 0, 100, 100, 5, 5 })]
+    [InlineData(3, ReplicationMode.Synchronous, new[] { 0, 100, 100 })]
+    public void Only_the_copies_of_the_quorum_get_every_batch(int nodes, ReplicationMode mode, int[] expected)
+    {
+        var bench = Start(nodes, mode);
+        var messages = new int[nodes];
+        bench.Loses = (_, to, message) =>
+        {
+            messages[to] += message is ReplicaMessage.Records ? 1 : 0;
+            return false;
+        };
+        for (var i = 0; i < 100; i++)
+        {
+            bench.Advance(Millisecond);
+            var lsn = Write(bench);
+            Sync(bench, [.. Enumerable.Range(0, nodes)]);
+            Assert.Equal(lsn, bench.Acked(0));
+        }
+
+        Assert.Equal(expected, messages);
+    }
+
+    [Fact]
+    public void A_spare_gets_the_last_records_by_the_deadline()
+    {
+        var bench = Start(3);
+        var lsn = Write(bench);
+        Sync(bench, 0, 1);
+        Assert.Equal(lsn - 1, bench.Logs[2].LastLsn);
+
+        PassDeadline(bench);
+        Assert.Equal(lsn, bench.Logs[2].LastLsn);
+        Assert.True(bench.Nodes[0].Deadline > bench.Now + Batching.MaxDelay, "an idle primary keeps a short timer");
+    }
+
+    [Theory]
+    [InlineData(3, new[] { 0, 2 })]
+    [InlineData(3, new[] { 1, 2 })]
+    [InlineData(5, new[] { 2, 3, 4 })]
+    public void Disks_that_hang_delay_only_one_batch(int nodes, int[] healthy)
+    {
+        var bench = Start(nodes);
+        var delayed = Write(bench);
+        Sync(bench, healthy);
+        Assert.Equal(delayed - 1, bench.Acked(0));
+
+        PassDeadline(bench);
+        Sync(bench, healthy);
+        Assert.Equal(delayed, bench.Acked(0));
+
+        var next = Write(bench);
+        Sync(bench, healthy);
+        Assert.Equal(next, bench.Acked(0));
+    }
+
+    [Fact]
+    public void A_spare_that_is_faster_in_its_turn_takes_the_place_of_the_other_replica()
+    {
+        var bench = Start(3);
+        bench.Advance(Batching.SpareInterval);
+        Write(bench);
+        Sync(bench, 0, 2, 1);
+
+        var lsn = Write(bench);
+        Assert.Equal((lsn - 1, lsn), (bench.Logs[1].LastLsn, bench.Logs[2].LastLsn));
+    }
+
+    [Fact]
+    public void No_replica_is_a_spare_while_clients_wait_for_copies()
+    {
+        var bench = Start(3);
+        var lsn = Write(bench);
+        Sync(bench, 0, 1);
+        bench.Hand(0, new ReplicaInput.CopiesAwaited());
+        bench.Settle();
+        Assert.Equal(lsn, bench.Logs[2].LastLsn);
+        Assert.Equal(Write(bench), bench.Logs[2].LastLsn);
+    }
+
+    [Fact]
+    public void A_hand_over_to_a_spare_waits_for_no_timer()
+    {
+        var bench = Start(3);
+        var lsn = Write(bench);
+        bench.Hand(0, new ReplicaInput.HandOverAsked(1, ReplicaBench.Id(2)));
+        bench.Settle();
+        Assert.Equal((lsn, ulong.MaxValue), (bench.Logs[2].LastLsn, bench.Logs[0].SyncLimit));
+    }
+
+    [Fact]
+    public void An_event_loop_that_is_stuck_while_it_gathers_holds_records_only_until_the_deadline()
+    {
+        var bench = Start(3);
+        bench.Logs[0].IsGathering = true;
+        var lsn = Write(bench);
+        Assert.Equal(lsn - 1, bench.Logs[1].LastLsn);
+
+        PassDeadline(bench);
+        Assert.Equal((lsn, lsn), (bench.Logs[1].LastLsn, bench.Logs[0].SyncLimit));
+    }
+
+    /// <summary>After one batch, in which the nodes with the lowest numbers were the fastest.</summary>
+    private static ReplicaBench Start(int nodes, ReplicationMode mode = ReplicationMode.Quorum)
+    {
+        int[] all = [.. Enumerable.Range(0, nodes)];
+        var bench = new ReplicaBench(nodes, new() { NearRoundTrip = Millisecond, Ack = AckKind.Durable }) { Wanted = mode };
+        bench.Commit(view => view with { Mode = mode });
+        bench.Elect(0, all);
+        Sync(bench, all);
+        bench.Advance(Batching.SpareInterval);
+        Write(bench);
+        Sync(bench, all);
+        return bench;
+    }
+
+    private static ulong Write(ReplicaBench bench)
+    {
+        var lsn = bench.Write(0);
+        bench.Settle();
+        return lsn;
+    }
+
+    private static void Sync(ReplicaBench bench, params int[] inOrder)
+    {
+        foreach (var node in inOrder)
+        {
+            bench.Logs[node].Sync();
+            bench.Settle();
+        }
+    }
+
+    private static void PassDeadline(ReplicaBench bench)
+    {
+        Assert.Equal(bench.Now + Batching.MaxDelay, bench.Nodes[0].Deadline);
+        bench.Advance(Batching.MaxDelay);
+        bench.Settle();
+    }
+}
