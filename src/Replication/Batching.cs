@@ -3,7 +3,7 @@ namespace Trefoil.Replication;
 /// <summary>Decides when a primary's new records go to each follower and to its own disk.</summary>
 /// <remarks>
 /// One batch is on its way at a time, and later records wait until a quorum holds it. So batches grow with the load,
-/// and each costs a copy one message and one sync. A follower that the last quorum did not include is a <i>spare</i>,
+/// and each costs a copy one message and one sync. A follower that the last quorum did not include is <i>trailing</i>,
 /// and joins only one batch in each interval. If it is then the faster one, it takes the other's place.
 /// This class only delays records. It has no say in what is acknowledged.
 /// </remarks>
@@ -12,8 +12,8 @@ internal sealed class Batching(List<Follower> followers)
     /// <summary>A batch without a quorum after this time holds nothing back.</summary>
     public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>How often a spare joins a batch while batches follow each other closely.</summary>
-    public static readonly TimeSpan SpareInterval = TimeSpan.FromMilliseconds(20);
+    /// <summary>How often a trailing follower joins a batch while batches follow each other closely.</summary>
+    public static readonly TimeSpan TrailingInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>A batch of this size gains nothing by growing, and would leave the link idle while it is synced.</summary>
     private const int LargeBytes = 256 << 10;
@@ -22,7 +22,7 @@ internal sealed class Batching(List<Follower> followers)
     private bool _isOnItsWay;
     private TimeSpan _overdueAt;
 
-    /// <summary>Until then no follower is a spare, because clients count the copies.</summary>
+    /// <summary>Until then no follower trails, because clients count the copies.</summary>
     public TimeSpan AllNeededUntil { get; set; }
 
     /// <summary>The primary's own records after this LSN need no sync yet.</summary>
@@ -80,14 +80,14 @@ internal sealed class Batching(List<Follower> followers)
     }
 
     private static bool IsTooSlowToWaitFor(Follower follower) =>
-        !follower.IsSpare && (!follower.IsNear || follower.InFlightBytes >= LargeBytes);
+        !follower.IsTrailing && (!follower.IsNear || follower.InFlightBytes >= LargeBytes);
 
     private static void Release(Follower follower, ulong lsn, TimeSpan now)
     {
         if (lsn > follower.DueLsn)
         {
             follower.DueLsn = lsn;
-            follower.NextTurnAt = now + SpareInterval;
+            follower.NextTurnAt = now + TrailingInterval;
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed class Batching(List<Follower> followers)
         _overdueAt = now + MaxDelay;
         foreach (var follower in followers)
         {
-            if (!follower.IsSpare || now >= follower.NextTurnAt)
+            if (!follower.IsTrailing || now >= follower.NextTurnAt)
             {
                 Release(follower, lastLsn, now);
             }
@@ -111,7 +111,7 @@ internal sealed class Batching(List<Follower> followers)
         _isOnItsWay = false;
         foreach (var follower in followers)
         {
-            follower.IsSpare = follower.Position(ack) < _batchEnd;
+            follower.IsTrailing = follower.Position(ack) < _batchEnd;
         }
     }
 }

@@ -31,12 +31,12 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
     public bool IsNear { get; set; }
 
     /// <summary>A quorum had the last batch before it did; see <see cref="Batching"/>.</summary>
-    public bool IsSpare { get; set; }
+    public bool IsTrailing { get; set; }
 
     /// <summary>Records up to this LSN are sent as soon as the window allows.</summary>
     public ulong DueLsn { get; set; }
 
-    /// <summary>As a spare, it joins no batch before this time.</summary>
+    /// <summary>While it trails, it joins no batch before this time.</summary>
     public TimeSpan NextTurnAt { get; set; }
 
     public ulong Received { get; set; }

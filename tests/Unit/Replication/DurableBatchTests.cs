@@ -48,7 +48,7 @@ public sealed class DurableBatchTests
     }
 
     [Fact]
-    public void A_spare_gets_the_last_records_by_the_deadline()
+    public void A_trailing_replica_gets_the_last_records_by_the_deadline()
     {
         var bench = Start(3);
         var lsn = Write(bench);
@@ -81,10 +81,10 @@ public sealed class DurableBatchTests
     }
 
     [Fact]
-    public void A_spare_that_is_faster_in_its_turn_takes_the_place_of_the_other_replica()
+    public void A_trailing_replica_that_is_faster_in_its_turn_takes_the_place_of_the_other_replica()
     {
         var bench = Start(3);
-        bench.Advance(Batching.SpareInterval);
+        bench.Advance(Batching.TrailingInterval);
         Write(bench);
         Sync(bench, 0, 2, 1);
 
@@ -93,7 +93,7 @@ public sealed class DurableBatchTests
     }
 
     [Fact]
-    public void No_replica_is_a_spare_while_clients_wait_for_copies()
+    public void No_replica_trails_while_clients_wait_for_copies()
     {
         var bench = Start(3);
         var lsn = Write(bench);
@@ -105,7 +105,7 @@ public sealed class DurableBatchTests
     }
 
     [Fact]
-    public void A_hand_over_to_a_spare_waits_for_no_timer()
+    public void A_hand_over_to_a_trailing_replica_waits_for_no_timer()
     {
         var bench = Start(3);
         var lsn = Write(bench);
@@ -134,7 +134,7 @@ public sealed class DurableBatchTests
         bench.Commit(view => view with { Mode = mode });
         bench.Elect(0, all);
         Sync(bench, all);
-        bench.Advance(Batching.SpareInterval);
+        bench.Advance(Batching.TrailingInterval);
         Write(bench);
         Sync(bench, all);
         return bench;

@@ -3,6 +3,8 @@ using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
+using Trefoil.Replication;
+using Trefoil.Storage;
 using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;
@@ -73,6 +75,20 @@ public sealed class BatchedLogTests : IDisposable
         _log.Commit();
         RunWalThread();
         Assert.Equal((0, 1UL), (woken, _log.DurableLsn));
+    }
+
+    [Fact]
+    public void Clients_that_wait_for_copies_tell_replication_before_it_forgets_them()
+    {
+        var clock = new FakeClock();
+        using var copy = Copy.Open(new MemoryDisk(), clock);
+        copy.Lead(new ClusterId(1, 1), 1);
+        foreach (var expected in new[] { 1, 1, 2 })
+        {
+            clock.Advance(ReplicaInput.CopiesAwaited.Duration / 3);
+            copy.Session.Another().Call("WAIT 2 0");
+            Assert.Equal(expected, copy.Inputs.Count(input => input is ReplicaInput.CopiesAwaited));
+        }
     }
 
     /// <summary>Few clients are answered by the acknowledging thread, and many make their loop gather.</summary>
