@@ -116,6 +116,10 @@ internal static class Settled
         return isReady ? null : $"{node.Address} is not ready: {response}";
     }
 
+    /// <summary>As in decision 0004: a sharded cluster has five voters from six machines on.</summary>
+    private static int WantedVoters(Topology topology) =>
+        topology.IsSharded() && topology.Machines.Count >= 6 ? 5 : VoterController.TargetCount(topology.Machines.Count);
+
     private static IEnumerable<string> MemberProblems(Topology topology, NodeRecord member, Func<string, string> info)
     {
         if (info("topology_version") != $"{topology.Version}")
@@ -124,7 +128,7 @@ internal static class Settled
         }
 
         var voters = info("raft_voters").Split(',').Length;
-        if (info("raft_leader") == "" || voters != VoterController.TargetCount(topology.Machines.Count))
+        if (info("raft_leader") == "" || voters != WantedVoters(topology))
         {
             yield return $"sees {voters} Raft voters and the leader '{info("raft_leader")}'";
         }
