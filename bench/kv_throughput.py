@@ -20,7 +20,6 @@ ROUNDS = 5
 RUN_SECONDS = 0.75
 TLS_RUN_SECONDS = 4  # A run includes the handshakes of its clients.
 PIPELINED_BAR, TLS_BAR, OVERHEAD_BAR = 1.4, 1.0, 0.97
-GENERATOR_LIMIT, LEVEL, CPU_BAR = 0.9, 0.97, 0.8
 USER, PASSWORD = "bench", "bench-password"
 
 
@@ -68,16 +67,13 @@ def against_best(figures: Figures, rates: Figures) -> tuple[str, float]:
     return best, figures["trefoil"] / figures[best]
 
 
-def judge(what: str, runs: Runs, bar: float | None, may_be_level: bool = False) -> list[Row]:
+def judge(what: str, runs: Runs, bar: float | None) -> list[Row]:
     rates, cpu = medians(runs, "rps", 1000), medians(runs, "cpu_us_per_request")
     generator = medians(runs, "generator_share")
     (best, ratio), (_, cpu_ratio) = against_best(rates, rates), against_best(cpu, rates)
     row = Row(f"{what}, 1000/s", rates, ratio)
     if bar is not None:
         row.target, row.met = f">= {bar} x {best}", ratio >= bar
-    if bar and may_be_level and not row.met and generator["trefoil"] >= GENERATOR_LIMIT:
-        row.target = f"generator-bound, level with {best} at {CPU_BAR} x its CPU"
-        row.met = ratio >= LEVEL and cpu_ratio <= CPU_BAR
     return [row, Row("  server CPU per request, µs", cpu, cpu_ratio),
             Row("  context switches per request", medians(runs, "switches_per_request")),
             Row("  generator, share of a core", generator)]
@@ -132,7 +128,6 @@ def throughput(options: Namespace, programs: Programs) -> Result:
             measured = compare(servers, cases, size, options.rounds or ROUNDS, options.scale, seconds)
             for (test, pipeline, _), runs in measured.items():
                 what = f"{test} -P {pipeline} -d {size}"
-                is_plain = options.log == "off" and not (options.tls or options.auth or options.against)
-                result.rows += judge(what, runs, bar_of(options, test, pipeline), is_plain and test in ("SET", "GET"))
+                result.rows += judge(what, runs, bar_of(options, test, pipeline))
                 result.runs[what] = runs
     return result

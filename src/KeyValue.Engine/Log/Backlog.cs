@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Trefoil.KeyValue.Memory;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 
@@ -263,9 +262,6 @@ internal sealed class Backlog(ulong nextLsn, long limitBytes)
             BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(Length), (uint)record.Length);
             record.CopyTo(bytes.AsSpan(Length + LengthBytes));
             Length += LengthBytes + record.Length;
-
-            // A chunk has left the cache when it is used again, and releasing the lock waits for the writes to it.
-            Prefetch.Start(bytes.AsSpan(Length));
         }
 
         /// <summary>A cursor comes from a replica, so its offset may lie outside the record.</summary>

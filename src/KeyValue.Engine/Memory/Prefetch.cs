@@ -14,17 +14,6 @@ internal static unsafe class Prefetch
         }
     }
 
-    /// <summary>The three lines after the one in which the span begins.</summary>
-    public static void Start(ReadOnlySpan<byte> bytes)
-    {
-        fixed (byte* start = bytes)
-        {
-            Line(start + 64);
-            Line(start + 128);
-            Line(start + 192);
-        }
-    }
-
     /// <summary>The lock word and the first <paramref name="size"/> bytes of a managed object.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Object(object? instance, int size)
