@@ -81,7 +81,7 @@ def durable(options: Namespace, programs: Programs) -> Result:
     for case, runs in beside_valkey(options, programs, "always").items():
         what, p99 = f"SET -c {case.clients} -P {case.pipeline}", medians(runs, "p99_ms")
         rival, ratio = against_best(p99, medians(runs, "rps"))
-        result.rows += judge(what, runs, OVERHEAD_BAR if options.against else DURABLE_BARS[case])
+        result.rows += judge(what, runs, 1.0 if options.against else DURABLE_BARS[case])
         result.rows.append(Row("  p99, ms", p99, ratio, f"<= {P99_BAR} x {rival}", ratio <= P99_BAR))
         result.runs[what] = runs
     return result

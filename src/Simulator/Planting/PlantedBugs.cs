@@ -35,7 +35,12 @@ public static class PlantedBugs
         new("thaw-by-clock", "a source lets its clients in again by its clock", "slots", "`CopyOracle`: one server per slot", 10, 10) { Plant = world => new MigrationBugs.ThawByClock(world) },
         new("no-freeze", "slots are not frozen before they change hands", "slots", "`CopyOracle`: one server per slot", 24, 10) { Plant = _ => new MigrationBugs.NoFreeze() },
         new("no-changes", "what is written after a slot was copied does not follow it", "slots", "`RegisterHistory`, `Collection`", 30, 12) { Plant = _ => new MigrationBugs.NoChanges() },
-        new("complete-in-another-epoch", "what one attempt copied is taken for the next one's", "slots", "`RegisterHistory`, `Collection`", 30, 28) { Plant = _ => new MigrationBugs.CompletionInAnotherEpoch() },
+        new("complete-in-another-epoch", "what one attempt copied is taken for the next one's",
+            "slots, in scenario `moves`", "`RegisterHistory`, `Collection`", 20, 12)
+        {
+            Plant = _ => new MigrationBugs.CompletionInAnotherEpoch(),
+            Scenario = "moves",
+        },
         new("complete-too-early", "a target completes with what it alone holds", "migration driver", "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 20, 14) { Plant = _ => new MigrationBugs.CompletionTooEarly() },
         new("no-clean-up", "nobody empties the slots that it gave away", "slots", "`CopyOracle`: keys are where their slot is owned", 10, 2) { Plant = _ => new MigrationBugs.NoCleanUp() },
         new("key-fsync-skipped", "the keys' log is said to be durable without asking the disk", "disk of the engine", "`ShardOracle`: what was said to be held is there after a crash", 40, 2) { Plant = _ => new KeyBugs.NoSync() },
