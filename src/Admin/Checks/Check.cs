@@ -41,14 +41,14 @@ internal static class Check
             if (HasSuccessor(view, member))
             {
                 yield return new Finding(
-                    Severity.Error, "node-failed", $"{who} is missing: {member.Failure}",
+                    FindingKind.NodeFailed, $"{who} is missing: {member.Failure}",
                     "If it still has its disk, start it at another address. "
                     + $"Otherwise `trefoil cluster replace {member.Address}` lets the new node take its place.");
             }
             else if (member.Line.IsDead)
             {
                 yield return new Finding(
-                    Severity.Error, "node-failed", $"{who} is marked as failed: {member.Failure ?? "it is reachable from here."}",
+                    FindingKind.NodeFailed, $"{who} is marked as failed: {member.Failure ?? "it is reachable from here."}",
                     member.SlotCount > 0 && !view.ReplicasOf(member).Any()
                         ? "Start it again: its slots have no other copy."
                         : $"Start it again, or remove it with `trefoil cluster forget {member.Address}`.");
@@ -56,17 +56,17 @@ internal static class Check
             else if (member.Report is null)
             {
                 yield return new Finding(
-                    Severity.Error, "node-silent", $"{who} is unreachable from here: {member.Failure}",
+                    FindingKind.NodeSilent, $"{who} is unreachable from here: {member.Failure}",
                     member.Line.IsSuspect ? "Other nodes cannot reach it either." : "Check that it is running and that its advertised address is reachable from this machine.");
             }
             else if (member.Line.IsSuspect)
             {
-                yield return new Finding(Severity.Warning, "node-suspected", $"{who} is suspected: other nodes have not heard from it recently.");
+                yield return new Finding(FindingKind.NodeSuspected, $"{who} is suspected: other nodes have not heard from it recently.");
             }
 
             if (member.Report is { IsClusterOk: false })
             {
-                yield return new Finding(Severity.Error, "cluster-state", $"{member.Address} reports cluster_state:fail.");
+                yield return new Finding(FindingKind.ClusterState, $"{member.Address} reports cluster_state:fail.");
             }
         }
     }
@@ -81,20 +81,20 @@ internal static class Check
         foreach (var report in Current(view).Where(report => report.Signature != view.Best.Signature))
         {
             yield return new Finding(
-                Severity.Error, "map-differs", $"{report.Asked} has a different slot map (topology version {report.TopologyVersion}) than {view.Best.Asked} ({view.Best.TopologyVersion}).",
+                FindingKind.MapDiffers, $"{report.Asked} has a different slot map (topology version {report.TopologyVersion}) than {view.Best.Asked} ({view.Best.TopologyVersion}).",
                 "If this persists, the node is partitioned from the cluster. Check its log.");
         }
 
         foreach (var report in Current(view).Where(report => report.TopologyVersion < view.Best.TopologyVersion && report.Signature == view.Best.Signature))
         {
             yield return new Finding(
-                Severity.Warning, "topology-lags", $"{report.Asked} shows topology version {report.TopologyVersion}, {view.Best.Asked} shows {view.Best.TopologyVersion}.");
+                FindingKind.TopologyLags, $"{report.Asked} shows topology version {report.TopologyVersion}, {view.Best.Asked} shows {view.Best.TopologyVersion}.");
         }
 
         if (view.Reports.All(report => report.RaftLeader.Length == 0) && view.Best.Info.ContainsKey("raft_leader"))
         {
             yield return new Finding(
-                Severity.Error, "no-leader", "There is no Raft leader, so topology changes and failovers are blocked.",
+                FindingKind.NoLeader, "There is no Raft leader, so topology changes and failovers are blocked.",
                 "Restart a majority of the voters. If they are permanently lost, run `trefoil cluster recover`.");
         }
     }
@@ -104,7 +104,7 @@ internal static class Check
         if (view.IsSwitching)
         {
             yield return new Finding(
-                Severity.Warning, "switch-unfinished",
+                FindingKind.SwitchUnfinished,
                 "The switch to sharded mode has not finished, so only database 0 can be used.",
                 "It continues once the primary and its replicas are up. `trefoil cluster manage --sharded` waits for it, "
                 + "and `--sharded false` cancels it.");
@@ -113,7 +113,7 @@ internal static class Check
         if (view.FreeSlots is { Count: > 0 } free)
         {
             yield return new Finding(
-                Severity.Error, "slots-uncovered", $"{Say.Slots(SlotRanges.Count(free))} have no owner: {SlotRanges.Show(free, MostRanges)}.",
+                FindingKind.SlotsUncovered, $"{Say.Slots(SlotRanges.Count(free))} have no owner: {SlotRanges.Show(free, MostRanges)}.",
                 "Assign them with CLUSTER ADDSLOTSRANGE or `redis-cli --cluster fix`.");
         }
 
@@ -122,7 +122,7 @@ internal static class Check
             if (member.Report?.Info.GetValueOrDefault("cluster_unowned_keys") is { } keys)
             {
                 yield return new Finding(
-                    Severity.Error, "keys-unowned", $"{member.Address} has {keys} keys in slots that it does not own.",
+                    FindingKind.KeysUnowned, $"{member.Address} has {keys} keys in slots that it does not own.",
                     "Clients cannot read them. See 'Loading a dump file' in docs/operating/durability.md.");
             }
 
@@ -130,7 +130,7 @@ internal static class Check
             {
                 var open = SlotRanges.Normal(marks.Select(mark => SlotRanges.ReadOne(mark.TrimStart('[').Split('-')[0])).OfType<Sharding.SlotRange>());
                 yield return new Finding(
-                    Severity.Warning, "slots-open", $"{member.Address} has {Say.Slots(SlotRanges.Count(open))} marked as migrating or importing: {SlotRanges.Show(open, MostRanges)}.",
+                    FindingKind.SlotsOpen, $"{member.Address} has {Say.Slots(SlotRanges.Count(open))} marked as migrating or importing: {SlotRanges.Show(open, MostRanges)}.",
                     "If no migration is running, use `redis-cli --cluster fix` or CLUSTER SETSLOT ... STABLE.");
             }
         }
@@ -143,7 +143,7 @@ internal static class Check
         foreach (var old in groups.SkipLast(1))
         {
             yield return new Finding(
-                Severity.Warning, "version-lags", $"{string.Join(", ", old.Select(report => report.Asked))} run {old.Key}, others {groups[^1].Key}.", "Finish the upgrade.");
+                FindingKind.VersionLags, $"{string.Join(", ", old.Select(report => report.Asked))} run {old.Key}, others {groups[^1].Key}.", "Finish the upgrade.");
         }
     }
 }

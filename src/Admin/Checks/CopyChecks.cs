@@ -6,21 +6,22 @@ namespace Trefoil.Admin.Checks;
 /// <summary>Findings about copies that do not exist yet. Pure.</summary>
 internal static class CopyChecks
 {
-    public const string Incomplete = "copy-incomplete", Stuck = "copy-stuck", Behind = "replica-behind";
-    public const string UnderReplicated = "-under-replicated";
-
     public static IEnumerable<Finding> Of(ClusterView view) => Reported(view).Concat(Keys(view));
 
     /// <summary>Whether some data lacks a copy, or may, for as long as there is this finding.</summary>
     public static bool MeansMissingCopy(Finding finding) =>
-        finding.Severity == Severity.Error || finding.Code is Incomplete or Stuck or Behind
-        || finding.Code.EndsWith(UnderReplicated, StringComparison.Ordinal);
+        finding.Severity == Severity.Error || HasProgress(finding)
+        || finding.Kind == FindingKind.ReplicaBehind || finding.Kind == FindingKind.UnderReplicated;
+
+    /// <summary>Whether it is a node's own report of a copy that it lacks.</summary>
+    public static bool HasProgress(Finding finding) =>
+        finding.Kind == FindingKind.CopyIncomplete || finding.Kind == FindingKind.CopyStuck;
 
     private static IEnumerable<Finding> Reported(ClusterView view) =>
         from member in view.Machines
         from copy in member.Copies
         select new Finding(
-            Severity.Warning, copy.Obstacle is null ? Incomplete : Stuck,
+            copy.Obstacle is null ? FindingKind.CopyIncomplete : FindingKind.CopyStuck,
             $"{member.Address} lacks a copy of the {copy.Model}: {Say.Progress(copy)}.",
             "Stop no other node before `trefoil cluster check --wait` has ended.");
 
@@ -37,9 +38,9 @@ internal static class CopyChecks
         if (shards.Count(shard => topology.MembersOf(shard).Count() < wanted) is > 0 and var lacking)
         {
             yield return new Finding(
-                Severity.Warning, "keys" + UnderReplicated,
+                FindingKind.UnderReplicated,
                 $"{lacking} of {shards.Count} shards of keys have fewer than {wanted} members.",
-                "The cluster adds them on nodes that have room.");
+                "The cluster adds them on nodes that have room.", Model: "keys");
         }
     }
 }

@@ -18,7 +18,7 @@ internal static class DurabilityChecks
         .Select(text => uint.TryParse(text, CultureInfo.InvariantCulture, out var seconds) ? seconds : 0)
         .Where(seconds => seconds > 0).OrderDescending().Take(1)
         .Select(seconds => new Finding(
-            Severity.Warning, "writes-may-be-lost",
+            FindingKind.WritesMayBeLost,
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"Acknowledged writes of keys may be lost: before {DateTimeOffset.FromUnixTimeSeconds(seconds):u}, too many "
@@ -37,7 +37,7 @@ internal static class DurabilityChecks
                 var longest = view.Members.Where(member => set.Contains(member.Id) && member.Report is not null)
                     .DefaultIfEmpty(shard.First()).MaxBy(member => member.Report!.Offset)!.Address;
                 yield return new Finding(
-                    Severity.Error, "election-waits",
+                    FindingKind.ElectionWaits,
                     $"A shard of keys has no primary until {string.Join(" or ", absent)} returns, because "
                     + $"{string.Join(" and ", shard.Select(member => member.Address))} may have lost acknowledged writes.",
                     $"If it is gone for good, `trefoil cluster failover {longest} --force` accepts the loss.");

@@ -5,21 +5,19 @@ namespace Trefoil.Admin.Checks;
 /// <summary>Faults of nodes that are running: hung or full disks, and broken links. Pure.</summary>
 internal static class FaultChecks
 {
-    public const string LinkDown = "link-down";
-
     public static IEnumerable<Finding> Of(ClusterView view)
     {
         foreach (var member in view.Machines.Where(member => member.Stall is not null))
         {
             yield return new Finding(
-                Severity.Error, "disk-stalled", $"{member.Address}: {member.Stall}.",
+                FindingKind.DiskStalled, $"{member.Address}: {member.Stall}.",
                 "Check that machine's disk and its kernel log. The node rejoins by itself when the disk answers.");
         }
 
         foreach (var member in view.Machines.Where(member => member.DiskFull is not null))
         {
             yield return new Finding(
-                Severity.Error, "disk-full", $"{member.Address}: {member.DiskFull}.",
+                FindingKind.DiskFull, $"{member.Address}: {member.DiskFull}.",
                 "Delete data or enlarge the disk. The node takes writes again by itself.");
         }
 
@@ -31,7 +29,7 @@ internal static class FaultChecks
             {
                 var (from, to) = Misses(one, other) ? (one, other) : (other, one);
                 yield return new Finding(
-                    Severity.Error, LinkDown,
+                    FindingKind.LinkDown,
                     Misses(to, from) ? $"{from.Address} and {to.Address} cannot reach each other."
                         : $"{from.Address} cannot reach {to.Address}.",
                     "Check the network and the firewalls between these two machines, in both directions.");

@@ -8,6 +8,12 @@ internal enum Severity
     Error,
 }
 
-/// <summary>The result of a check. <paramref name="Code"/> is a stable identifier for scripts, <paramref name="Text"/>
-/// describes the problem and its location, and <paramref name="Remedy"/> is "" if no action is needed.</summary>
-internal sealed record Finding(Severity Severity, string Code, string Text, string Remedy = "");
+/// <summary>The result of a check. <paramref name="Text"/> describes the problem and its location, and
+/// <paramref name="Remedy"/> is "" if no action is needed. Some kinds name a <paramref name="Model"/>.</summary>
+internal sealed record Finding(FindingKind Kind, string Text, string Remedy = "", string Model = "")
+{
+    public Severity Severity => Kind.Severity;
+
+    /// <summary>A stable identifier for scripts.</summary>
+    public string Code => Kind.Code.Replace("MODEL", Model, StringComparison.Ordinal);
+}

@@ -12,7 +12,7 @@ internal static class MigrationChecks
         foreach (var row in all.Where(row => row.IsRunning))
         {
             yield return new Finding(
-                Severity.Note, "migration-runs",
+                FindingKind.MigrationRuns,
                 $"{Describe(view, row)} is running{(row.Phase.Length > 0 ? $" ({row.Phase}, {row.SlotsCopied} copied{(row.Attempt > 1 ? $", attempt {row.Attempt}{(row.Message.Length > 0 ? $": {row.Message}" : "")}" : "")})" : "")}.",
                 "Follow it with `trefoil cluster status`, or stop it with `trefoil cluster reshard --cancel`.");
         }
@@ -20,7 +20,7 @@ internal static class MigrationChecks
         foreach (var row in all.Where(row => row.State == "failed" && !IsPast(view, all, row)))
         {
             yield return new Finding(
-                Severity.Warning, "migration-failed", $"{Describe(view, row)} failed: {row.Message.TrimEnd('.')}.",
+                FindingKind.MigrationFailed, $"{Describe(view, row)} failed: {row.Message.TrimEnd('.')}.",
                 "Nothing was lost: the source has kept its slots. Fix the cause and retry.");
         }
     }

@@ -10,13 +10,13 @@ internal static class ModelChecks
     {
         foreach (var member in view.Machines.Where(member => member.Damage is not null))
         {
-            yield return new Finding(Severity.Error, "store-damaged", $"{member.Address}: {member.Damage}");
+            yield return new Finding(FindingKind.StoreDamaged, $"{member.Address}: {member.Damage}");
         }
 
         if (view.Topology?.SettingOf(PortableSettings.RestoreKey) is not null)
         {
             yield return new Finding(
-                Severity.Warning, "restore-unfinished", "A restore was begun and has not ended, so data may be missing.",
+                FindingKind.RestoreUnfinished, "A restore was begun and has not ended, so data may be missing.",
                 "If it is no longer running, repeat the same `trefoil backup restore` command.");
         }
 
@@ -26,18 +26,19 @@ internal static class ModelChecks
             if (model.Unavailable > 0)
             {
                 yield return new Finding(
-                    Severity.Error, $"{model.Name}-unavailable",
+                    FindingKind.Unavailable,
                     $"{model.Unavailable} of {model.Copies.Count} ranges of {model.Name} have no copy on a running node.",
-                    "Start the nodes that are down. Forgetting them loses data that has no other copy.");
+                    "Start the nodes that are down. Forgetting them loses data that has no other copy.", model.Name);
             }
 
             if (model.UnderReplicated > 0)
             {
                 yield return new Finding(
-                    Severity.Warning, model.Name + CopyChecks.UnderReplicated,
+                    FindingKind.UnderReplicated,
                     $"{model.UnderReplicated} of {model.Copies.Count} ranges of {model.Name} have fewer than "
                     + $"{model.Wanted} complete copies on running nodes.",
-                    isAllUp ? "The cluster is copying them." : "Start the nodes that are down, or forget them.");
+                    isAllUp ? "The cluster is copying them." : "Start the nodes that are down, or forget them.",
+                    model.Name);
             }
         }
     }

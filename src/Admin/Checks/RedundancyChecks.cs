@@ -22,7 +22,7 @@ internal static class RedundancyChecks
         if (view.Machines.Count == 2)
         {
             yield return new Finding(
-                Severity.Warning, "two-nodes", "Two nodes have one Raft voter: without it, neither serves keys.", StartAnother);
+                FindingKind.TwoNodes, "Two nodes have one Raft voter: without it, neither serves keys.", StartAnother);
         }
 
         if (view.Topology is not { } topology || !topology.PlacesByMachine())
@@ -33,7 +33,7 @@ internal static class RedundancyChecks
         foreach (var machine in topology.LackingMembers().Where(machine => view.IsUp(machine.Id)))
         {
             yield return new Finding(
-                Severity.Warning, "members-missing",
+                FindingKind.MembersMissing,
                 $"{view.NameOf(machine.RespId)} has not opened the ports for all the shards that it should hold.",
                 "If this persists, its log names the port. Free it, or restart the node with other member_ports.");
         }
@@ -41,7 +41,7 @@ internal static class RedundancyChecks
         if (topology.FixedShards() is { } wanted && topology.MostShards() is var most && most < wanted)
         {
             yield return new Finding(
-                Severity.Warning, "shards-missing",
+                FindingKind.ShardsMissing,
                 $"The setting shards is {wanted}, but these nodes can hold only {most}.", StartAnother);
         }
     }
@@ -51,7 +51,7 @@ internal static class RedundancyChecks
         foreach (var member in view.Machines.Where(view.IsDraining))
         {
             yield return new Finding(
-                Severity.Note, "draining", $"{member.Address} is being drained.",
+                FindingKind.Draining, $"{member.Address} is being drained.",
                 $"`trefoil cluster drain {member.Address}` waits for the drain; --cancel stops it.");
         }
     }
@@ -62,7 +62,7 @@ internal static class RedundancyChecks
         if (alone.Count > 0)
         {
             yield return new Finding(
-                Severity.Warning, "no-replica", $"{Say.Some(alone.Count, "primary has", "primaries have")} no replica: {string.Join(", ", alone.Select(primary => primary.Address))}.",
+                FindingKind.NoReplica, $"{Say.Some(alone.Count, "primary has", "primaries have")} no replica: {string.Join(", ", alone.Select(primary => primary.Address))}.",
                 "If it dies, its slots are down until it returns. "
                 + (view.IsManaged ? StartAnother
                     : view.Best.Voters.Count == 0 ? "A static cluster does not replicate keys."
@@ -72,7 +72,7 @@ internal static class RedundancyChecks
         foreach (var replica in view.Members.Where(member => !member.IsPrimary && !member.Line.IsDead && !view.Counts(member) && !view.IsSpare(member)))
         {
             yield return new Finding(
-                Severity.Warning, CopyChecks.Behind, $"{replica.Address} has not caught up with {view.NameOf(replica.PrimaryId)}: it cannot take over yet.");
+                FindingKind.ReplicaBehind, $"{replica.Address} has not caught up with {view.NameOf(replica.PrimaryId)}: it cannot take over yet.");
         }
     }
 
@@ -85,7 +85,7 @@ internal static class RedundancyChecks
             foreach (var zone in zones)
             {
                 yield return new Finding(
-                    Severity.Warning, "same-zone", $"{string.Join(" and ", zone.Select(member => member.Address))} share a shard and are in the same zone, {zone.Key}.",
+                    FindingKind.SameZone, $"{string.Join(" and ", zone.Select(member => member.Address))} share a shard and are in the same zone, {zone.Key}.",
                     $"Losing that zone would lose several copies{OfSlots(primary)}: {Remedy()}");
             }
         }
@@ -113,13 +113,13 @@ internal static class RedundancyChecks
         if (away.Count > 0)
         {
             yield return new Finding(
-                Severity.Warning, "voters-away", $"{away.Count} of {voters.Count} voters are unreachable: {string.Join(", ", away.Select(view.NameOf))}.",
+                FindingKind.VotersAway, $"{away.Count} of {voters.Count} voters are unreachable: {string.Join(", ", away.Select(view.NameOf))}.",
                 "Topology changes and failovers need a majority of them.");
         }
         else if (voters.Count < VoterController.TargetCount(view.Machines.Count))
         {
             yield return new Finding(
-                Severity.Warning, "few-voters", $"{voters.Count} of {VoterController.TargetCount(view.Machines.Count)} voters are in place.", "The cluster adds the rest automatically.");
+                FindingKind.FewVoters, $"{voters.Count} of {VoterController.TargetCount(view.Machines.Count)} voters are in place.", "The cluster adds the rest automatically.");
         }
     }
 
@@ -131,7 +131,7 @@ internal static class RedundancyChecks
         if (primaries.Count > 1 && uneven.Count > 0 && !view.IsStandalone)
         {
             yield return new Finding(
-                Severity.Note, "uneven", $"The primaries own between {primaries.Min(primary => primary.SlotCount)} and {Say.Slots(primaries.Max(primary => primary.SlotCount))}.",
+                FindingKind.Uneven, $"The primaries own between {primaries.Min(primary => primary.SlotCount)} and {Say.Slots(primaries.Max(primary => primary.SlotCount))}.",
                 "Run `trefoil cluster rebalance`.");
         }
     }

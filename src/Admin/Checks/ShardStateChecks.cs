@@ -7,8 +7,8 @@ namespace Trefoil.Admin.Checks;
 /// <summary>Findings about time-series shards that an operator has set ReadOnly or Offline. Pure.</summary>
 internal static class ShardStateChecks
 {
-    public const string Offline = "shards-offline";
-    public const string ReadOnly = "shards-read-only";
+    public static bool MeansClosed(Finding finding) =>
+        finding.Kind == FindingKind.ShardsOffline || finding.Kind == FindingKind.ShardsReadOnly;
 
     public static IEnumerable<Finding> Of(ClusterView view)
     {
@@ -16,14 +16,14 @@ internal static class ShardStateChecks
         if (view.ClosedShards(ShardState.Offline) is [_, ..] offline)
         {
             yield return new Finding(
-                Severity.Error, Offline, $"{Name(offline)} Offline: queries and writes there are refused.",
+                FindingKind.ShardsOffline, $"{Name(offline)} Offline: queries and writes there are refused.",
                 Remedy("offline_shards", offline));
         }
 
         if (view.ClosedShards(ShardState.ReadOnly) is [_, ..] readOnly)
         {
             yield return new Finding(
-                Severity.Warning, ReadOnly, $"{Name(readOnly)} ReadOnly: writes there are refused.",
+                FindingKind.ShardsReadOnly, $"{Name(readOnly)} ReadOnly: writes there are refused.",
                 Remedy("read_only_shards", readOnly));
         }
 
@@ -32,7 +32,7 @@ internal static class ShardStateChecks
             var states = groups.Select(group =>
                 $"{string.Join(", ", group.Select(report => report.Asked))} ({(group.Key.Length > 0 ? group.Key : "all active")})");
             yield return new Finding(
-                Severity.Error, "shard-states-differ", $"Nodes have different shard states: {string.Join("; ", states)}.",
+                FindingKind.ShardStatesDiffer, $"Nodes have different shard states: {string.Join("; ", states)}.",
                 "Give all nodes the same cluster file. A node logs why it cannot use its file.");
         }
 

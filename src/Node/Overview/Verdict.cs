@@ -16,9 +16,9 @@ internal static class Verdict
         ClusterView view, IReadOnlyList<ModelCopies> models, IReadOnlyList<Finding> findings, IReadOnlyList<string> asynchronous)
     {
         models = [.. models.Where(model => model.Enabled && model.Ranges > 0)];
-        List<string> faults = [.. Faults(view), .. Texts(FaultChecks.LinkDown).Take(MostNamed)];
-        List<string> outages = [.. Outages(view, models), .. Texts(ShardStateChecks.Offline)];
-        List<string> risks = outages.Count > 0 ? [] : [.. Risks(view, models, asynchronous), .. Texts(ShardStateChecks.ReadOnly)];
+        List<string> faults = [.. Faults(view), .. Texts(FindingKind.LinkDown).Take(MostNamed)];
+        List<string> outages = [.. Outages(view, models), .. Texts(FindingKind.ShardsOffline)];
+        List<string> risks = outages.Count > 0 ? [] : [.. Risks(view, models, asynchronous), .. Texts(FindingKind.ShardsReadOnly)];
         if (faults.Count + outages.Count == 0 && findings.FirstOrDefault(found => found.Severity == Severity.Error) is { } error)
         {
             risks.Add(error.Text);
@@ -34,7 +34,7 @@ internal static class Verdict
                 found.Severity.ToString().ToLowerInvariant(), found.Code, found.Text, found.Remedy.Length > 0 ? found.Remedy : null)),
         ]);
 
-        IEnumerable<string> Texts(string code) => findings.Where(found => found.Code == code).Select(found => found.Text);
+        IEnumerable<string> Texts(FindingKind kind) => findings.Where(found => found.Kind == kind).Select(found => found.Text);
     }
 
     public static bool HasMajority(ClusterView view) => view.Best.Voters.Count is var all && (all == 0 || VotersUp(view) > all / 2);

@@ -1,4 +1,5 @@
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Lifecycle;
 using Xunit;
 using static Trefoil.Cluster.Managed.SeededNode;
 using static Trefoil.Cluster.Managed.SeededNodes;
@@ -23,6 +24,18 @@ public sealed class StartTests
         node.Dispose();
         await StartAsync(node);
         Assert.Equal("1", await node.RedisAsync("GET", "a"));
+    }
+
+    [Fact]
+    public async Task The_check_waits_for_a_node_that_does_not_listen_yet()
+    {
+        using var nodes = new SeededNodes("start", 1, seeds: 0);
+        var waiting = nodes[0].ClusterAsync("check", "--wait");
+        Assert.Equal(3, (await nodes[0].ClusterAsync("check")).ExitCode);
+
+        nodes[0].Start();
+
+        Assert.Contains("16384 of 16384 slots owned", (await waiting).Ok().Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -46,12 +46,12 @@ internal static class ClusterText
                 new[] { Screen.Safe(node.Name), view.NameOf(node.Record.RespId), ShardMapText.Of(node.Tags) })]));
         }
 
-        foreach (var closed in findings.Where(found => found.Code is ShardStateChecks.Offline or ShardStateChecks.ReadOnly))
+        foreach (var closed in findings.Where(ShardStateChecks.MeansClosed))
         {
             text.Append($"\n{closed.Text}\n");
         }
 
-        if (findings.Where(found => found.Code is CopyChecks.Incomplete or CopyChecks.Stuck).ToList() is [_, ..] copies)
+        if (findings.Where(CopyChecks.HasProgress).ToList() is [_, ..] copies)
         {
             text.Append('\n').AppendJoin('\n', copies.Select(copy => copy.Text)).Append('\n');
         }

@@ -26,6 +26,11 @@ internal static class LookVerbs
     /// <remarks>If it <paramref name="waits"/>, it first waits until there is no error and every copy exists.</remarks>
     public static async Task<CliFailure?> CheckAsync(ClusterSession session, bool waits, CancellationToken cancellation)
     {
+        if (waits && await Watch.UntilListeningAsync(session, cancellation) is { } unreached)
+        {
+            return unreached;
+        }
+
         if (waits && await Watch.UntilAsync(session, MissingCopy, cancellation) is { } unfinished)
         {
             return unfinished;
@@ -46,7 +51,7 @@ internal static class LookVerbs
 
     /// <summary>A node's own report comes first, since it has the progress.</summary>
     private static string? MissingCopy(ClusterView view) => Check.Of(view).Where(CopyChecks.MeansMissingCopy)
-        .MinBy(finding => finding.Code is CopyChecks.Incomplete or CopyChecks.Stuck ? 0 : 1)?.Text.TrimEnd('.');
+        .MinBy(finding => CopyChecks.HasProgress(finding) ? 0 : 1)?.Text.TrimEnd('.');
 
     private static async Task<CliFailure?> ShowAsync(ClusterSession session, Func<ClusterView, string> show, CancellationToken cancellation)
     {

@@ -13,6 +13,22 @@ internal static class Watch
     /// <summary>While bytes are copied, the text changes at every look. It is printed no more often than this.</summary>
     private static readonly TimeSpan BetweenProgress = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan ToListen = TimeSpan.FromSeconds(10);
+
+    /// <summary>Gives a node that was started a moment ago the time to open its port.</summary>
+    public static async Task<CliFailure?> UntilListeningAsync(ClusterSession session, CancellationToken cancellation)
+    {
+        var time = session.Calls.Time;
+        for (var began = time.GetTimestamp(); ; await session.PauseAsync(cancellation))
+        {
+            var (_, failure) = await session.LookAsync(cancellation);
+            if (failure?.ExitCode != ExitCodes.Unreachable || time.GetElapsedTime(began) > ToListen)
+            {
+                return failure;
+            }
+        }
+    }
+
     /// <summary>Prints what is missing until nothing is, for as long as the topology or a copy keeps changing.</summary>
     public static async Task<CliFailure?> UntilAsync(
         ClusterSession session, Func<ClusterView, string?> missingIn, CancellationToken cancellation)
