@@ -8,6 +8,7 @@ if (GcVariables.Apply(args) is { } problem)
     return 1;
 }
 
+HomeVariable.Ensure();
 if (OperatingSystem.IsWindows() && args is not [ChildNode.Flag, ..])
 {
     Console.OutputEncoding = new UTF8Encoding(); // The default code page would garble users' text.

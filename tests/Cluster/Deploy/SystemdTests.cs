@@ -49,6 +49,22 @@ public sealed class SystemdTests : IDisposable
         await first.ExitsAsync(1, "did not answer", "health");
     }
 
+    [Fact]
+    [Interop]
+    public async Task TLS_works_for_a_dynamic_user_who_has_no_home_directory()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "user namespaces may need root");
+        (await Tool.TrefoilAsync("cert", "init", "127.0.0.1", "--dir", PathOf("ca"))).Ok();
+        var port = Ports.Take(5);
+        string[] asStranger = ["unshare", "--map-user=61999", "env", "-u", "HOME"];
+
+        using var node = new DeployedServer(
+            asStranger, _directory, ["TREFOIL_CERTS_DIR=ca/127.0.0.1", .. NodePorts(port)], ["start"]);
+
+        await node.LogsAsync("ready:");
+        await node.ExitsAsync(0, "PONG", "kv", "ping", "--node", $"127.0.0.1:{port}", "--cacert", "ca/ca.crt");
+    }
+
     [Theory]
     [InlineData("archive")]
     [InlineData("check")]
