@@ -9,15 +9,18 @@ namespace Trefoil.ControlPlane;
 /// <param name="MayLose">Records that somebody who answered has and the winner has not; above 0 only if an operator forced it.</param>
 internal sealed record ElectionOutcome(NodeId Winner, IReadOnlyList<NodeId> ReplicaSet, ulong MayLose)
 {
+    /// <summary>How <see cref="Describe"/> ends if the election may lose writes.</summary>
+    public const string MayBeLost = "may be lost";
+
     /// <summary>Too few members still had what they acknowledged, so nobody knows whether the winner has all of it.</summary>
     public bool LacksWitnesses { get; init; }
 
     /// <summary>One line for the log.</summary>
     public string Describe(ShardRecord shard, bool holdsKeys) =>
         $"{Winner} to lead shard {shard.Id} in epoch {shard.Epoch}, replica set of {ReplicaSet.Count}, before it {shard.Primary}"
-        + (shard.IsForced ? $"; forced: at least {MayLose} records may be lost"
+        + (shard.IsForced ? $"; forced: at least {MayLose} records {MayBeLost}"
             : !LacksWitnesses ? ""
-            : holdsKeys ? "; too few witnesses: acknowledged writes may be lost"
+            : holdsKeys ? $"; too few witnesses: acknowledged writes {MayBeLost}"
             : "; too few witnesses, but the shard has no keys");
 }
 

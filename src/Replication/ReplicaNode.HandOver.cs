@@ -79,7 +79,7 @@ public sealed partial class ReplicaNode
     {
         lead.HandOver = going;
         effects.Add(new ReplicaEffect.PauseForHandOver());
-        Note(ReplicaEvent.HandOver, $"to {going.To}: paused at {_log.LastLsn}", effects);
+        Note(ReplicaEvent.HandOver, $"to {going.To}: writes pause until it has WAL record {_log.LastLsn}", effects);
     }
 
     /// <summary>Waits for the successor to hold all there is; then it is the topology's decision, and nothing is answered until it is seen.</summary>

@@ -85,8 +85,8 @@ public sealed partial class ReplicaNode
         var problem = _log.Recovery?.Problem ?? "the snapshot could not be read";
         var (what, detail) = (installed.Ok, install.IsRewind) switch
         {
-            (true, true) => (ReplicaEvent.Rewound, $"from {install.OpenedAt} to {_log.LastLsn}"),
-            (true, false) => (ReplicaEvent.Installed, $"up to {_log.LastLsn}, consistent from {_log.ConsistentLsn}"),
+            (true, true) => (ReplicaEvent.Rewound, $"the WAL, from record {install.OpenedAt} to {_log.LastLsn}"),
+            (true, false) => (ReplicaEvent.Installed, $"the primary's snapshot, as of WAL record {_log.LastLsn}"),
             (false, true) => (ReplicaEvent.Snapshot, $"the log cannot be rewound, because {problem}"),
             (false, false) => (ReplicaEvent.InstallFailed, $"{problem}; taking another"),
         };

@@ -45,7 +45,7 @@ public sealed partial class ReplicaNode
         var transfer = new SnapshotTransfer(NextNumber()) { IsStream = true, Ready = true };
         transfer.CoveredLsn = _log.Recovery!.BeginStream(transfer.Id);
         lead.Transfers.Add(transfer);
-        Note(ReplicaEvent.Snapshot, $"transfer {transfer.Id & uint.MaxValue} begins at {transfer.CoveredLsn}", effects);
+        Note(ReplicaEvent.Snapshot, $"sending all keys to a replica, as of WAL record {transfer.CoveredLsn}", effects);
         return transfer;
     }
 
@@ -59,7 +59,7 @@ public sealed partial class ReplicaNode
 
         var transfer = new SnapshotTransfer(NextNumber());
         lead.Transfers.Add(transfer);
-        Note(ReplicaEvent.Snapshot, $"transfer {transfer.Id & uint.MaxValue} begins at {_log.LastLsn}", effects);
+        Note(ReplicaEvent.Snapshot, $"sending all keys to a replica, as of WAL record {_log.LastLsn}", effects);
         _log.MakeSnapshot(transfer.Id);
         return transfer;
     }

@@ -232,7 +232,7 @@ internal sealed class ControlHosting(
         Leased = static (_, _) => { },
         MemberLeased = (lease, promised, until) =>
             Roles.GetValueOrDefault(lease.Member)?.TakeLease(lease.Epoch, promised, until),
-        Note = (what, detail) => NodeLog.Control(log, what.ToString(), detail),
+        Note = (what, detail) => ProtocolLog.Write(log, Source.Topology, what, detail),
         Refused = warning => NodeLog.RaftRefused(log, warning),
         Late = late => NodeLog.Late(log, late.TotalMilliseconds),
         Fatal = error => Shutdown.AtOnce(log, error),

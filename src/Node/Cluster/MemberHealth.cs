@@ -51,7 +51,10 @@ internal sealed class MemberHealth(
             return;
         }
 
-        NodeLog.Member(log, what, member.Id.ToString(), member.Address.ToString());
+        // Gossip meets every member anew at each start. The timeline logs those that really join.
+        var level = what == "joined" ? LogLevel.Debug : LogLevel.Information;
+        var (id, address) = (member.Id.ToString(), member.Address.ToString());
+        NodeLog.Member(log, level, what, id, address);
         control(new ControlInput.Health(member.Id, health));
         source.HasLeft[member.Id] = what == "left";
         source.SetHealth(member.Id, liveness);

@@ -152,7 +152,7 @@ public static class ConfigKeys
             0, 600_000, c => c.SwimSuspicionTimeoutMs, (c, v) => c with { SwimSuspicionTimeoutMs = v }),
         new Number("election_timeout_ms", "Raft election timeout. The actual wait is one to two times this value.",
             30, 20_000, c => c.ElectionTimeoutMs, (c, v) => c with { ElectionTimeoutMs = v }),
-        new Number("lease_ms", "Length of a primary's lease, which a failover waits for. Fixed when a cluster is founded.",
+        new Number("lease_ms", "Length of a primary's lease, which some failovers wait for. Fixed when a cluster is founded.",
             300, 60_000, c => c.LeaseMs, (c, v) => c with { LeaseMs = v }),
     ];
 

@@ -71,7 +71,7 @@ internal sealed class ShardReplication(
             Deposed = keys.Depose,
             Propose = build => source.ProposeAsync(build, CancellationToken.None).AsTask(),
             Control = input => control.Control.Post(hosted.IsNone ? input : input with { Member = hosted }),
-            Note = (what, detail) => NodeLog.Replica(log, what.ToString(), KeyNotices.About(server, detail)),
+            Note = (what, detail) => ProtocolLog.Write(log, source.Topology, what, KeyNotices.About(server, detail)),
             Fatal = fatal,
         };
         var config = new ReplicationConfig().ForNode(control.AtStart.Boot) with { FirstNumber = start.FirstNumber };

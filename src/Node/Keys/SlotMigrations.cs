@@ -5,7 +5,6 @@ using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.Migration;
 using Trefoil.Node.Cluster;
-using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 
@@ -34,7 +33,7 @@ internal sealed class SlotMigrations : IDisposable
         {
             Propose = build => source.ProposeAsync(build, CancellationToken.None).AsTask(),
             Reported = server.Moves.Publish,
-            Note = (what, detail) => NodeLog.Migration(log, what.ToString(), KeyNotices.About(server, detail)),
+            Note = (what, detail) => ProtocolLog.Write(log, source.Topology, what, KeyNotices.About(server, detail)),
             Fatal = fatal,
         };
         var driver = new MigrationDriver(

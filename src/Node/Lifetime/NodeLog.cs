@@ -40,14 +40,17 @@ internal static partial class NodeLog
     [LoggerMessage(14, LogLevel.Warning, "memory: the heap cannot be limited to {Megabytes} MiB, {Committed} MiB are in use")]
     public static partial void HeapLimitRefused(ILogger log, long megabytes, long committed);
 
-    [LoggerMessage(10, LogLevel.Information, "control: {What}: {Detail}")]
-    public static partial void Control(ILogger log, string what, string detail);
+    [LoggerMessage(EventId = 10, Message = "control: {What}: {Detail}")]
+    public static partial void Control(ILogger log, LogLevel level, string what, string detail);
 
-    [LoggerMessage(15, LogLevel.Information, "replication: {What}: {Detail}")]
-    public static partial void Replica(ILogger log, string what, string detail);
+    [LoggerMessage(EventId = 15, Message = "replication: {What}: {Detail}")]
+    public static partial void Replica(ILogger log, LogLevel level, string what, string detail);
 
-    [LoggerMessage(17, LogLevel.Information, "migration: {What}: {Detail}")]
-    public static partial void Migration(ILogger log, string what, string detail);
+    [LoggerMessage(EventId = 17, Message = "migration: {What}: {Detail}")]
+    public static partial void Migration(ILogger log, LogLevel level, string what, string detail);
+
+    [LoggerMessage(EventId = 62, Message = "cluster: {Text}")]
+    public static partial void ClusterChanged(ILogger log, LogLevel level, string text);
 
     [LoggerMessage(16, LogLevel.Critical, "replication: cannot continue replicating, stopping: {Reason}")]
     public static partial void CannotFollow(ILogger log, string reason);
@@ -61,8 +64,8 @@ internal static partial class NodeLog
     [LoggerMessage(18, LogLevel.Error, "replication_ack is 'durable', but appendonly = false, so this node acknowledges no writes. Run CONFIG SET replication-ack received, or set appendonly = true")]
     public static partial void NothingDurable(ILogger log);
 
-    [LoggerMessage(20, LogLevel.Information, "membership: {What} {NodeId} at {Address}")]
-    public static partial void Member(ILogger log, string what, string nodeId, string address);
+    [LoggerMessage(EventId = 20, Message = "membership: {What} {NodeId} at {Address}")]
+    public static partial void Member(ILogger log, LogLevel level, string what, string nodeId, string address);
 
     [LoggerMessage(21, LogLevel.Warning, "membership: {Address} belongs to another cluster, '{Name}'")]
     public static partial void ForeignCluster(ILogger log, string address, string name);

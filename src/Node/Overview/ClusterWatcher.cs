@@ -1,12 +1,14 @@
+using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Sharding;
 
 namespace Trefoil.Node.Overview;
 
-/// <summary>Feeds the node's <see cref="Timeline"/>, even without viewers. Queries no other node.</summary>
+/// <summary>Feeds the node's <see cref="Timeline"/> and logs its events. Queries no other node.</summary>
 internal sealed class ClusterWatcher : IAsyncDisposable
 {
     /// <summary>Polling interval for changes that raise no event: the Raft leader and store damage.</summary>
@@ -16,11 +18,12 @@ internal sealed class ClusterWatcher : IAsyncDisposable
     private readonly NodeContext _node;
     private readonly Timeline _timeline;
     private readonly ITimer _timer;
+    private bool _hasNamedPrimaries;
 
     public ClusterWatcher(NodeContext node)
     {
         _node = node;
-        _timeline = new(Now());
+        _timeline = new(Now()) { Added = Log };
         _timer = node.Time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         node.Cluster.TopologyChanged += Wake;
         Wake();
@@ -32,6 +35,7 @@ internal sealed class ClusterWatcher : IAsyncDisposable
         {
             var now = Now();
             _timeline.Observe(now);
+            LogFirstPrimaries(now.Topology);
             return (now, _timeline.Events);
         }
     }
@@ -58,6 +62,27 @@ internal sealed class ClusterWatcher : IAsyncDisposable
 
     /// <summary>Runs on the control and SWIM threads, so the work is left to the thread pool.</summary>
     private void Wake() => _timer.Change(TimeSpan.Zero, Interval);
+
+    private void Log(ClusterEvent news) => NodeLog.ClusterChanged(
+        _node.Log, news.Severity == Timeline.Error ? LogLevel.Warning : LogLevel.Information, news.Text);
+
+    /// <summary>The timeline has only changes, so a reader of the log needs the state that they start from.</summary>
+    private void LogFirstPrimaries(Topology topology)
+    {
+        if (_hasNamedPrimaries)
+        {
+            return;
+        }
+
+        var primaries = topology.Nodes.Where(node => topology.SlotCountOf(node.Id) > 0)
+            .Select(node => new HostPort(node.Endpoints.Host, node.Endpoints.RespPort)).ToList();
+        if (primaries.Count > 0)
+        {
+            _hasNamedPrimaries = true;
+            var text = $"Keys are served by {string.Join(", ", primaries)}.";
+            NodeLog.ClusterChanged(_node.Log, LogLevel.Information, text);
+        }
+    }
 
     private Moment Now()
     {

@@ -31,9 +31,9 @@ internal sealed class Timeline
     /// <summary>Ranges move a few at a time. Moves with shorter pauses than this are reported as one.</summary>
     private const long QuietMs = 5000;
 
+    public const string Error = "error";
     private const string Info = "info";
     private const string Warning = "warning";
-    private const string Error = "error";
 
     private readonly Dictionary<RangeKind, (long LastSeen, int Done)> _copying = [];
     private Moment _before;
@@ -49,6 +49,9 @@ internal sealed class Timeline
 
     /// <summary>Newest first. Replaced as a whole, so any thread may read it.</summary>
     public IReadOnlyList<ClusterEvent> Events { get; private set; } = [];
+
+    /// <summary>Gets each event after the first, as it is added.</summary>
+    public Action<ClusterEvent>? Added { get; init; }
 
     public void Observe(Moment now)
     {
@@ -124,6 +127,12 @@ internal sealed class Timeline
             foreach (var replica in shard.ReplicaSet.Except(old.ReplicaSet).Where(node => node != shard.Primary))
             {
                 Tell(Info, replica, $"Replica {Name(replica)} is in sync with {Name(shard.Primary)}.");
+            }
+
+            var members = _now.Topology.MembersOf(shard).Select(member => member.Id).Where(node => node != old.Primary);
+            foreach (var replica in old.ReplicaSet.Except(shard.ReplicaSet).Intersect(members).Where(_now.IsUp))
+            {
+                Tell(Warning, replica, $"Replica {Name(replica)} is no longer in sync with {Name(shard.Primary)}.");
             }
         }
     }
@@ -226,5 +235,6 @@ internal sealed class Timeline
         var news = new ClusterEvent(earlier ?? _now.Time, severity, node.IsNone ? null : Name(node), text);
         var later = Events.TakeWhile(known => known.Time > earlier).ToList();
         Events = [.. later.Append(news).Concat(Events.Skip(later.Count)).Take(Capacity)];
+        Added?.Invoke(news);
     }
 }

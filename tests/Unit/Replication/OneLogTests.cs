@@ -244,7 +244,7 @@ public sealed class OneLogTests
         bench.Hand(1, bench.Logs[1].FinishJob(ok: false));
         bench.Pass(2000);
 
-        Assert.Equal(2, bench.Take<ReplicaEffect.Note>(0).Count(note => note.Detail.Contains("begins at", StringComparison.Ordinal)));
+        Assert.Equal(2, bench.Take<ReplicaEffect.Note>(0).Count(note => note.Detail.Contains("sending all keys", StringComparison.Ordinal)));
         AssertEqual(bench, 1, 0);
     }
 

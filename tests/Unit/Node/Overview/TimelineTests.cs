@@ -32,6 +32,14 @@ public sealed class TimelineTests
     }
 
     [Fact]
+    public void A_running_replica_that_falls_behind_is_told()
+    {
+        _scene.InSync([Member(1), Member(2)]);
+
+        Assert.Equal(["Replica 7003 is no longer in sync with 7001."], News());
+    }
+
+    [Fact]
     public void Members_join_shut_down_and_are_removed()
     {
         _scene.Do(id => new TopologyCommand.AddNode(id, Record(5), []));
