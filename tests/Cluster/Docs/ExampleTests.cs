@@ -6,7 +6,7 @@ namespace Trefoil.Cluster.Docs;
 /// <summary>The manual's examples work as shown.</summary>
 public sealed class ExampleTests
 {
-    private static readonly string Manual = Path.Combine(AppContext.BaseDirectory, "..", "..", "..", "..", "docs");
+    internal static readonly string Manual = Path.Combine(AppContext.BaseDirectory, "..", "..", "..", "..", "docs");
 
     public static TheoryData<string> Guides =>
         [.. Directory.GetFiles(Path.Combine(Manual, "guides")).Select(path => Path.GetFileName(path))];
