@@ -47,6 +47,8 @@ services:
       - 127.0.0.1:6379:6379 # gateway, Redis
       - 127.0.0.1:18181:18181 # gateway, HTTP
       - 127.0.0.1:7001-7003:7001-7003 # nodes, Redis
+      - 127.0.0.1:17001-17003:17001-17003 # their second key members, with shards
+      - 127.0.0.1:27001-27003:27001-27003 # their third
       - 127.0.0.1:7101-7103:7101-7103 # nodes, HTTP API
       - 127.0.0.1:7201-7203:7201-7203 # nodes, InfluxDB
 

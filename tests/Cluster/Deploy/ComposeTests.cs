@@ -1,6 +1,8 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using Trefoil.Cluster.Failover.Network;
 using Trefoil.Cluster.Harness;
+using Trefoil.Sharding;
 using Xunit;
 
 namespace Trefoil.Cluster.Deploy;
@@ -48,6 +50,11 @@ public sealed class ComposeTests : IDisposable
         var members = table.Trim().Split('\n').Select(line => line.Split(' ', '@')[1]).ToList();
         Assert.Equal(3, members.Count);
         Assert.Subset(published.ToHashSet(), members.Append("127.0.0.1:6379").ToHashSet());
+        Assert.All(
+            from address in members
+            from ordinal in Enumerable.Range(1, 2)
+            select KeyMembers.DefaultPort(IPEndPoint.Parse(address).Port, ordinal),
+            port => Assert.Contains($"127.0.0.1:{port}", published));
         foreach (var port in members.Select(address => address.Split(':')[1]))
         {
             await Eventually.Equals($"a write at {port}", "OK", () => RedisAsync(port, "set", port, "v"), DeployedServer.Deadline);

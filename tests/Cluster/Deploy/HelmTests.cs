@@ -1,6 +1,7 @@
 using Trefoil.Cli;
 using Trefoil.Cluster.Failover.Network;
 using Trefoil.Cluster.Harness;
+using Trefoil.Sharding;
 using Xunit;
 
 namespace Trefoil.Cluster.Deploy;
@@ -69,6 +70,30 @@ public sealed class HelmTests
     }
 
     [Fact]
+    public async Task The_headless_service_lists_once_every_port_that_a_pod_can_have()
+    {
+        var release = await Release.RenderAsync(@"settings.member_ports=7000\,16379");
+        var container = release.Find("StatefulSet", Release.Name)["spec"]!["template"]!["spec"]!["containers"]![0]!;
+        var declared = container["ports"]!.AsArray().Select(port => $"{port!["containerPort"]}");
+        var members = Enumerable.Range(0, KeyMembers.MaxPerMachine).Select(i => $"{KeyMembers.DefaultPort(6379, i)}");
+
+        var listed = release.Find("Service", "trefoil-headless")["spec"]!["ports"]!.AsArray();
+
+        Assert.Equal(declared.Union(members).Append("7000").Order(), listed.Select(port => $"{port!["port"]}").Order());
+    }
+
+    [Fact]
+    public async Task An_upgrade_first_waits_for_all_copies()
+    {
+        var job = (await Release.RenderAsync("replicas=3", "--is-upgrade")).Find("Job", "trefoil-upgrade-check");
+
+        Assert.Equal("pre-upgrade", $"{job["metadata"]!["annotations"]!["helm.sh/hook"]}");
+        Assert.Equal(
+            "cluster check --wait --node=trefoil.shop.svc.cluster.local:6379",
+            string.Join(' ', job["spec"]!["template"]!["spec"]!["containers"]![0]!["args"]!.AsArray()));
+    }
+
+    [Fact]
     public async Task The_backup_pods_have_valid_commands_and_the_variables_for_S3()
     {
         var release = await Release.RenderAsync($"{BackupToS3},tls.enabled=true,tls.existingSecret=own");
@@ -125,7 +150,7 @@ public sealed class HelmTests
 
         async Task ServesAsync(string reply, params string[] command)
         {
-            pods.PublishNames();
+            pods.PublishNames(Pods[0]);
             foreach (var pod in Pods.Append("gateway"))
             {
                 await pods.ProbeAsync(pod, "readinessProbe");

@@ -12,20 +12,25 @@ internal sealed class PodLab : IDisposable
     private readonly List<DeployedServer> _servers = [];
     private readonly Release _release;
     private readonly NetworkLab _lab;
+    private string? _subdomain;
+    private string[] _names = [];
 
     public PodLab(Release release, NetworkLab lab)
     {
         (_release, _lab) = (release, lab);
-        PublishNames();
+        PublishNames(behindService: null);
         File.WriteAllText(PathOf("nsswitch.conf"), "passwd: files\nhosts: files\n");
     }
 
     /// <summary>The pod's file system, which outlives it.</summary>
     public string RootOf(string pod) => PathOf(pod);
 
-    public DeployedServer Start(JsonNode workload, string pod, int host)
+    public DeployedServer Start(JsonNode workload, string pod, int host) =>
+        StartPod(workload["spec"]!["template"]!["spec"]!, pod, host);
+
+    public DeployedServer StartPod(JsonNode spec, string pod, int host)
     {
-        var spec = workload["spec"]!["template"]!["spec"]!;
+        _subdomain ??= (string?)spec["subdomain"] ?? $"{_release.Find("StatefulSet", Release.Name)["spec"]!["serviceName"]}";
         var container = spec["containers"]![0]!;
         _pods[pod] = (host, container);
         _servers.Add(new(
@@ -37,39 +42,54 @@ internal sealed class PodLab : IDisposable
     /// <summary>Runs the containers of a CronJob in their order on host 0, and returns the pod's file system.</summary>
     public async Task<string> RunJobAsync(JsonNode cronJob)
     {
-        var (spec, root) = (cronJob["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!, RootOf("job"));
+        var spec = cronJob["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!;
         foreach (var container in spec["initContainers"]!.AsArray().Concat(spec["containers"]!.AsArray()))
         {
-            var arguments = container!["args"]!.AsArray().Select(word => $"{word}".Replace("=/", $"={root}/", StringComparison.Ordinal));
-            string[] environment = [.. Image.Environment, .. _release.Prepare(spec, container, "job", root)];
-            (await Tool.RunAsync("ip", [.. Enter(0)[1..], "env", .. environment, Tool.Trefoil, .. arguments])).Ok();
+            (await RunAsync(spec, container!, "job")).Ok();
         }
 
-        return root;
+        return RootOf("job");
     }
 
-    /// <summary>Gives the pods that have started the names that a headless Service would, and the first the Service's.</summary>
-    public void PublishNames()
+    /// <summary>Runs a container to its end on host 0.</summary>
+    public Task<ToolResult> RunAsync(JsonNode spec, JsonNode container, string pod)
     {
-        var service = _release.Find("StatefulSet", Release.Name)["spec"]!["serviceName"];
-        var lines = _pods.Select(pod =>
-            $"{NetworkLab.AddressOf(pod.Value.Host)} {pod.Key}.{service}.{Release.Namespace}.svc.cluster.local");
-        var first = _pods.Take(1).Select(pod =>
-            $"{NetworkLab.AddressOf(pod.Value.Host)} {Release.Name}.{Release.Namespace}.svc.cluster.local");
-        File.WriteAllLines(PathOf("hosts"), lines.Concat(first).Prepend("127.0.0.1 localhost"));
+        var command = (container["command"]?.AsArray().Select(word => $"{word}") ?? Image.EntryPoint)
+            .Select(word => word == "trefoil" ? Tool.Trefoil : word);
+        var arguments = container["args"]!.AsArray()
+            .Select(word => $"{word}".Replace("=/", $"={RootOf(pod)}/", StringComparison.Ordinal));
+        string[] environment = [.. Image.Environment, .. _release.Prepare(spec, container, pod, RootOf(pod))];
+        return Tool.RunAsync("ip", [.. Enter(0)[1..], "env", .. environment, .. command, .. arguments]);
     }
 
-    /// <summary>Waits until a probe, sent from host 0 as a kubelet would, gets this status.</summary>
-    public Task ProbeAsync(string pod, string probe, string status = "200")
+    /// <summary>Gives the pods that have started the names that a headless Service would, and one the Service's.</summary>
+    public void PublishNames(string? behindService)
+    {
+        const string Domain = $"{Release.Namespace}.svc.cluster.local";
+        string[] names =
+        [
+            "127.0.0.1 localhost",
+            .. _pods.Select(pod => $"{NetworkLab.AddressOf(pod.Value.Host)} {pod.Key}.{_subdomain}.{Domain}"),
+            behindService is null ? "" : $"{NetworkLab.AddressOf(_pods[behindService].Host)} {Release.Name}.{Domain}",
+        ];
+        if (!names.SequenceEqual(_names))
+        {
+            File.WriteAllLines(PathOf("hosts"), _names = names);
+        }
+    }
+
+    /// <summary>Waits until a probe gets this status.</summary>
+    public Task ProbeAsync(string pod, string probe, string status = "200") =>
+        Eventually.Equals($"{probe} of {pod}", status, () => StatusAsync(pod, probe), DeployedServer.Deadline);
+
+    /// <summary>The HTTP status of a probe, sent from host 0 as a kubelet would.</summary>
+    public Task<string> StatusAsync(string pod, string probe)
     {
         var (host, container) = _pods[pod];
         var get = container[probe]!["httpGet"]!;
         var port = container["ports"]!.AsArray().Single(port => $"{port!["name"]}" == $"{get["port"]}")!["containerPort"];
         var url = $"{get["scheme"]}://{NetworkLab.AddressOf(host)}:{port}{get["path"]}";
-        return Eventually.Equals(
-            $"{probe} of {pod}", status,
-            () => ClientAsync("curl", "-sk", "--noproxy", "*", "-m", "10", "-o", "/dev/null", "-w", "%{http_code}", url),
-            DeployedServer.Deadline);
+        return ClientAsync("curl", "-sk", "--noproxy", "*", "-m", "10", "-o", "/dev/null", "-w", "%{http_code}", url);
     }
 
     /// <summary>The output of a program on host 0.</summary>

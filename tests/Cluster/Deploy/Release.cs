@@ -16,13 +16,14 @@ internal sealed partial class Release(List<JsonNode> objects)
 
     public IEnumerable<string> Kinds => objects.Select(item => $"{item["kind"]}");
 
-    public static Task<ToolResult> TemplateAsync(string values) =>
-        Tool.RunAsync("helm", "template", Name, Chart, "--namespace", Namespace, "--set", values);
+    public static Task<ToolResult> TemplateAsync(string values, params string[] options) =>
+        Tool.RunAsync("helm", ["template", Name, Chart, "--namespace", Namespace, "--set", values, .. options]);
 
-    public static async Task<Release> RenderAsync(string values)
+    public static async Task<Release> RenderAsync(string values, params string[] options)
     {
         var yaml = new YamlStream();
-        yaml.Load(new StringReader((await TemplateAsync($"image.repository=example/trefoil,{values}")).Ok().Output));
+        var rendered = await TemplateAsync($"image.repository=example/trefoil,{values}", options);
+        yaml.Load(new StringReader(rendered.Ok().Output));
         return new([.. yaml.Documents.Select(document => JsonOf(document.RootNode))]);
     }
 

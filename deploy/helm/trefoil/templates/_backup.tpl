@@ -1,16 +1,6 @@
-{{/* The pod fields of the backup job and the archiver. They get the CA, and not the nodes' key. */}}
+{{/* The pod fields of the backup job and the archiver. */}}
 {{- define "trefoil.backupPod" -}}
-{{ include "trefoil.podBasics" . }}
-volumes:
-  - name: tmp
-    emptyDir: {}
-  {{- if .Values.tls.enabled }}
-  - name: certs
-    secret:
-      secretName: {{ include "trefoil.tlsSecret" . }}
-      items:
-        - {key: ca.crt, path: ca.crt}
-  {{- end }}
+{{ include "trefoil.clientPod" . }}
   {{- with .Values.backup.existingClaim }}
   - name: backups
     persistentVolumeClaim: {claimName: {{ . | quote }}}
@@ -26,22 +16,14 @@ volumes:
 
 {{/* The arguments of `create` and `archive`. */}}
 {{- define "trefoil.backupSource" -}}
-- --node={{ include "trefoil.name" . }}.{{ include "trefoil.domain" . }}:6379
+{{ include "trefoil.clientArguments" . }}
 - {{ printf "--to=%s" (include "trefoil.repository" .) | quote }}
-{{- if .Values.tls.enabled }}
-- --cacert=/etc/trefoil/certs/ca.crt
-{{- end }}
 {{- end }}
 
 {{- define "trefoil.backupContainer" -}}
 {{- $backup := .Values.backup -}}
-{{ include "trefoil.containerBasics" . }}
 resources: {{- toYaml $backup.resources | nindent 2 }}
-volumeMounts:
-  - {name: tmp, mountPath: /tmp}
-  {{- if .Values.tls.enabled }}
-  - {name: certs, mountPath: /etc/trefoil/certs, readOnly: true}
-  {{- end }}
+{{ include "trefoil.clientContainer" . }}
   {{- if $backup.existingClaim }}
   - {name: backups, mountPath: /var/backups/trefoil}
   {{- end }}

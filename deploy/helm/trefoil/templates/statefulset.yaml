@@ -7,7 +7,7 @@ metadata:
 spec:
   serviceName: {{ $name }}-headless
   replicas: {{ .Values.replicas }}
-  # No node is ready before a majority has started. Updates still replace one pod at a time.
+  # No node is ready before a majority has started. Updates replace one pod at a time; see upgrade-check.yaml.
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:
