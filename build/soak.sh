@@ -3,10 +3,11 @@
 
 soak_parts() { grep -v '^#' tests/soak-parts.txt; }
 
-# The runner's filter for part NUMBER, which is PROJECT PREFIX... It leaves out the tests of other lines above it.
+# The runner's filter for part NUMBER, which is PROJECT PREFIX... It leaves out the tests of other lines above it,
+# and without PREFIX those of all other lines.
 soak_filter() {
     soak_parts | awk -v part="$1" -v project="$2" -v line="${*:2}" '
-        NR == part || (NR < part && $1 == project && $0 != line) {
+        NR == part || ((NR < part || line == project) && $1 == project && $0 != line) {
             for (i = 2; i <= NF; i++) printf "%s\nTrefoil.%s.%s*\n", NR == part ? "-method" : "-method-", project, $i
         }'
 }
@@ -34,8 +35,9 @@ soak_tests() {
         need_packages librocksdb7.8 # Release 0.1.0 loads it.
         build_releases +1
     fi
-    if [[ ${*:2} == Cluster*" Failover.Clients."* ]]; then need_packages ruby-sidekiq; fi
+    if [[ ${*:2} == Cluster*" Failover."* ]]; then need_packages ruby-sidekiq; fi
     if [[ ${*:2} == Cluster*" Import."* ]]; then need_redis8; fi
+    if [[ ${*:2} == Cluster*" Deploy.Kubernetes"* ]]; then need_kubernetes; fi
     TREFOIL_SOAK_SHARES=$(soak_parts | grep -cxF "${*:2}") \
         soak_project "$1" "$2" "${filter[@]}" -trait Soak=yes -trait Soak=only
 }
@@ -56,6 +58,14 @@ soak_seeds() {
     done
 }
 
+# soak_guest NAME runs tests/Guest/NAME.sh in a virtual machine.
+soak_guest() {
+    need_packages qemu-system-x86 mmdebstrap e2fsprogs
+    use_archive
+    build/guest-image.sh "$PWD/artifacts/guest"
+    count_as_test build/guest.sh artifacts/guest "$(dirname "$TREFOIL_PROGRAM")" "tests/Guest/$1.sh"
+}
+
 soak_part() {
     local part
     if [[ ! $1 =~ ^[1-9][0-9]{0,3}$ ]] || ! read -ra part < <(soak_parts | sed -n "$1p"); then
@@ -65,6 +75,7 @@ soak_part() {
     case ${part[0]} in
         seeds) soak_seeds "${part[@]:1}" ;;
         threads) soak_threads "$1" "${part[@]:1}" ;;
+        guest) soak_guest "${part[1]}" ;;
         model) count_as_test ./build.sh model ;;
         install) count_as_test ./build.sh check-install ;;
         *) soak_tests "$1" "${part[@]}" ;;

@@ -32,6 +32,8 @@ missing_packages() {
     for package in "$@"; do
         case $package in
             python3 | curl | shellcheck | flake8 | mypy | victoria-metrics | spin | gcc | serf | wrk) command -v "$package" ;;
+            mmdebstrap) command -v mmdebstrap ;;
+            qemu-system-x86) command -v qemu-system-x86_64 ;;
             redis-server) command -v redis-server ;;
             redis-tools) command -v redis-cli && command -v redis-benchmark ;;
             nodejs) command -v node ;;
@@ -124,6 +126,17 @@ need_redis8() {
     if [[ ! -x $TREFOIL_TEST_REDIS8 ]] &&
         ! micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge redis-server=8.8 >&2; then
         say "needs micromamba to install Redis 8.8, or its redis-server in TREFOIL_TEST_REDIS8."
+        exit 2
+    fi
+}
+
+# The version is fixed, because the test also shows what its StatefulSet controller does without the chart's check.
+need_kubernetes() {
+    local prefix=$PWD/artifacts/kubernetes
+    PATH=$prefix/bin:$PATH
+    if [[ ! -x $prefix/bin/kube-apiserver ]] &&
+        ! micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge kubernetes-{server,client}=1.34 etcd >&2; then
+        say "needs micromamba to install Kubernetes 1.34 and etcd, or their programs in $prefix/bin."
         exit 2
     fi
 }

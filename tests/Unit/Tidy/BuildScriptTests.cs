@@ -73,6 +73,17 @@ public sealed class BuildScriptTests : IDisposable
         Assert.StartsWith($"soak=1 -noLogo -noColor -longRunning 300 {filter} {SoakTraits} -xml ", line, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_part_for_all_others_leaves_out_later_parts_too()
+    {
+        File.WriteAllText(Path.Combine(_root, "tests/soak-parts.txt"), "Unit\nUnit A\n");
+        Script("artifacts/bin/Unit/release/Trefoil.Unit", "shift 4; echo \"$*\"");
+
+        var line = (await RunForLines("soak", "--part", "1")).Lines[0];
+
+        Assert.StartsWith($"-method- Trefoil.Unit.A* {SoakTraits}", line, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("1", "1 -method A*")]
     [InlineData("3", "2 -method- A* -method B*")]
