@@ -80,6 +80,11 @@ internal sealed class ClaimRestore(AssertionService service, AssertionCluster cl
         }
 
         var level = CanReach(AckLevel.All) ? AckLevel.All : AckLevel.Quorum;
+        if (writes.Exists(write => cluster.RoomProblem(map, level, write.Range) is not null))
+        {
+            throw BackupRefusal.DiskFull();
+        }
+
         if (!CanReach(level) || !(await cluster.Writer.WriteAsync(map, level, writes, Timeout, cancellation)).IsEnough)
         {
             throw TooFewCopies();

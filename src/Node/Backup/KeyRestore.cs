@@ -53,6 +53,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         var (id, offset) = (reader.Varint(), (long)reader.Varint());
         KeyCalls.Require(!reader.Failed && offset == (id == 0 ? 0 : files.LengthOf(id))
             && offset + reader.Remaining <= MaxStagedBytes);
+        RequireDisk(reader.Remaining);
         id = id == 0 ? files.Create() : id;
         files.Write(id, offset, request[^reader.Remaining..]);
         var answer = KeyCalls.Answer();
@@ -157,6 +158,11 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
     private bool TryStore(Checked record, KeyTerm term)
     {
         RequireRoom(record.Growth);
+        if (record.Growth > 0)
+        {
+            RequireDisk(record.Bytes.Length);
+        }
+
         var table = server.Store.Table(record.Slot);
         lock (table)
         {
@@ -224,6 +230,14 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
             throw new BackupRefusal(
                 InvalidCodes.BodyTooLarge,
                 $"the keys do not fit in maxmemory ({limit} bytes): raise it or add shards, and restore again");
+        }
+    }
+
+    private void RequireDisk(long bytes)
+    {
+        if (server.Disk.Refusal(grows: true, bytes) is not null)
+        {
+            throw BackupRefusal.DiskFull();
         }
     }
 

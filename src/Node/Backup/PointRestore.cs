@@ -115,7 +115,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
                     : BackupMessage.Write(),
             WriteResult.NoDatabase or WriteResult.NoPolicy => throw UnknownPolicy(),
             WriteResult.TooFewCopies(var copies, var reason) => throw BackupRefusal.Busy($"{copies.Message}: {reason}"),
-            WriteResult.NoRoom => throw BackupRefusal.Malformed(WriteResult.NoRoom.Error),
+            WriteResult.NoRoom => throw BackupRefusal.DiskFull(),
             _ => throw BackupRefusal.Busy("the write queue is full, or the node is shutting down"),
         };
     }

@@ -26,6 +26,10 @@ internal sealed class BackupRefusal(string code, string detail) : Exception(deta
     public static BackupRefusal NotOwner(string detail) => new(ProblemCodes.StaleRoute, detail);
 
     public static BackupRefusal Busy(string detail) => new(ProblemCodes.Busy, detail);
+
+    /// <summary>Not a 503, because waiting frees no space.</summary>
+    public static BackupRefusal DiskFull() =>
+        new(InvalidCodes.BodyTooLarge, "the disk is full: free space or enlarge it, and restore again");
 }
 
 /// <summary>Serves <c>/v1/backup/{path}</c> to read node data and <c>/v1/restore/{path}</c> to write it.</summary>

@@ -51,7 +51,7 @@ public sealed class BackupVerbTests
 
         AssertFails(
             await OnSmallDiskAsync(folder, "16m", "backup", "drill", "--from", repository.Location, "--dir", folder),
-            "the drill failed", "No space left");
+            "the drill failed", "the disk is full");
     }
 
     /// <summary>Runs trefoil with a file system of this size on a folder, which no other process sees.</summary>
