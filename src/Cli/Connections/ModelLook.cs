@@ -25,6 +25,12 @@ internal static class ModelLook
         }
 
         var reply = await calls.LookAsync(view.Best.Asked, cancellation, "TREFOIL.TOPOLOGY", "0");
+        if (reply is { IsError: false, Bytes: null })
+        {
+            var reason = $"{view.Best.Asked} has not joined a cluster yet. Its log says what it is waiting for.";
+            return (null, CliFailure.Failed(reason) with { IsJoining = true });
+        }
+
         if (reply is not { IsError: false, Bytes: { } bytes } || !Topology.TryDecode(bytes.Span, out var topology))
         {
             return (null, NodeCalls.FailureOf(reply, view.Best.Asked, "TREFOIL.TOPOLOGY")

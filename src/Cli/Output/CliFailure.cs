@@ -8,6 +8,9 @@ internal sealed record CliFailure(int ExitCode, string Message)
     /// <summary>The message is in the log already, and is not printed again.</summary>
     public bool IsReported { get; init; }
 
+    /// <summary>The node that was asked is not in a cluster yet, which waiting may mend.</summary>
+    public bool IsJoining { get; init; }
+
     public static CliFailure Failed(string message) => new(ExitCodes.Failed, message);
 
     public static CliFailure Usage(string message) => new(ExitCodes.Usage, message);

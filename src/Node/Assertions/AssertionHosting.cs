@@ -209,14 +209,15 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
 
     private void Tell(SyncPair pair, SyncReport report, TimeSpan took)
     {
+        var peer = ProtocolLog.NameOf(pair.Node, node.Cluster.Topology);
         if (report.Failure is { } failure)
         {
-            NodeLog.RangeNotCompared(_log, pair.Set, pair.Node.ToString(), failure);
+            NodeLog.RangeNotCompared(_log, pair.Set, peer, failure);
         }
         else
         {
             NodeLog.RangeCompared(
-                _log, pair.Set, pair.Node.ToString(), report.RecordsReceived, report.RecordsSent, report.BytesReceived + report.BytesSent, (long)took.TotalMilliseconds);
+                _log, pair.Set, peer, report.RecordsReceived, report.RecordsSent, report.BytesReceived + report.BytesSent, (long)took.TotalMilliseconds);
         }
     }
 

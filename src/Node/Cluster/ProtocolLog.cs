@@ -55,10 +55,12 @@ internal static partial class ProtocolLog
         }
     }
 
-    private static string WithAddresses(string detail, Topology topology) => NodeIds().Replace(detail, id =>
-        topology.Nodes.FirstOrDefault(node => node.Id.ToString() == id.Value) is { Endpoints: var at }
-            ? new HostPort(at.Host, at.RespPort).ToString()
-            : id.Value);
+    /// <summary>The address at which clients know a member; its id if it is not in the topology.</summary>
+    public static string NameOf(NodeId member, Topology topology) =>
+        topology.Find(member) is { Endpoints: var at } ? new HostPort(at.Host, at.RespPort).ToString() : $"{member}";
+
+    private static string WithAddresses(string detail, Topology topology) =>
+        NodeIds().Replace(detail, id => NodeId.TryParse(id.Value, out var member) ? NameOf(member, topology) : id.Value);
 
     /// <summary>A shard has the id of its first primary, whose address would mislead.</summary>
     [GeneratedRegex(@"(?<!shard )\b[0-9a-f]{32}\b")]

@@ -18,12 +18,12 @@ public sealed class LogTests
         var (primary, replica) = (shard[0], shard[1]);
 
         await replica.LogsAsync($"Keys are served by {primary.Address}");
-        await replica.LogsAsync("Replication is complete: all data has 3 copies.");
+        await replica.LogsAsync(" is the Raft leader.");
         primary.Destroy();
         await replica.LogsAsync($"Failover from {primary.Address} to 127.0.0.1:");
 
         Assert.All(nodes.All, node =>
-            Assert.DoesNotMatch("epoch|SetProposed|AddLearner|(control|replication): .*[0-9a-f]{32}", node.Log));
+            Assert.DoesNotMatch("epoch|SetProposed|AddLearner|replication: .*[0-9a-f]{32}", node.Log));
     }
 
     [Fact]

@@ -27,15 +27,17 @@ public sealed class StartTests
     }
 
     [Fact]
-    public async Task The_check_waits_for_a_node_that_does_not_listen_yet()
+    public async Task The_check_waits_for_a_node_to_listen_and_to_join()
     {
-        using var nodes = new SeededNodes("start", 1, seeds: 0);
-        var waiting = nodes[0].ClusterAsync("check", "--wait");
+        using var nodes = new SeededNodes("start", 2, seeds: 2);
+        using var check = ChildProcess.Start(Tool.Trefoil, "cluster", "check", "--wait", "--node", nodes[0].Address);
         Assert.Equal(3, (await nodes[0].ClusterAsync("check")).ExitCode);
 
         nodes[0].Start();
+        await check.LogsAsync($"waiting: {nodes[0].Address} has not joined a cluster yet");
+        nodes[1].Start();
 
-        Assert.Contains("16384 of 16384 slots owned", (await waiting).Ok().Output, StringComparison.Ordinal);
+        Assert.Contains("16384 of 16384 slots owned", (await check.EndAsync()).Ok().Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -10,8 +10,8 @@ public sealed class FindingsPageTests
         if there is an error, and with 0 if there are only warnings and notes. It exits with 3 if the node of `--node` cannot
         be reached, or does not reply within 15 s. `MODEL` stands for `claims` or `points`, and in a warning also for `keys`.
 
-        With `--wait`, it gives that node 10 s to open its port. It then waits for as long as there is a finding that the
-        column **Waits** marks, and fails after 30 minutes without progress.
+        With `--wait`, it gives that node 30 s to open its port, and waits until it has joined. It then waits for as
+        long as there is a finding that the column **Waits** marks, and fails after 30 minutes without progress.
         """;
 
     [Fact]

@@ -26,7 +26,7 @@ internal static class LookVerbs
     /// <remarks>If it <paramref name="waits"/>, it first waits until there is no error and every copy exists.</remarks>
     public static async Task<CliFailure?> CheckAsync(ClusterSession session, bool waits, CancellationToken cancellation)
     {
-        if (waits && await Watch.UntilListeningAsync(session, cancellation) is { } unreached)
+        if (waits && await Watch.UntilJoinedAsync(session, cancellation) is { } unreached)
         {
             return unreached;
         }

@@ -13,18 +13,26 @@ internal static class Watch
     /// <summary>While bytes are copied, the text changes at every look. It is printed no more often than this.</summary>
     private static readonly TimeSpan BetweenProgress = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan ToListen = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ToListen = TimeSpan.FromSeconds(30);
 
-    /// <summary>Gives a node that was started a moment ago the time to open its port.</summary>
-    public static async Task<CliFailure?> UntilListeningAsync(ClusterSession session, CancellationToken cancellation)
+    /// <summary>Gives a node that was started a moment ago the time to open its port, and to join.</summary>
+    public static async Task<CliFailure?> UntilJoinedAsync(ClusterSession session, CancellationToken cancellation)
     {
-        var time = session.Calls.Time;
+        var (time, hasSaid) = (session.Calls.Time, false);
         for (var began = time.GetTimestamp(); ; await session.PauseAsync(cancellation))
         {
-            var (_, failure) = await session.LookAsync(cancellation);
-            if (failure?.ExitCode != ExitCodes.Unreachable || time.GetElapsedTime(began) > ToListen)
+            var (_, failure) = await session.LookWholeAsync(cancellation);
+            var isJoining = failure is { IsJoining: true };
+            var isStarting = isJoining || failure?.ExitCode == ExitCodes.Unreachable;
+            if (!isStarting || time.GetElapsedTime(began) > (isJoining ? ToProgress : ToListen))
             {
                 return failure;
+            }
+
+            if (isJoining && !hasSaid)
+            {
+                hasSaid = true;
+                await session.SayAsync($"waiting: {failure!.Message}");
             }
         }
     }
