@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# guest-image.sh FOLDER builds the virtual machine in which the soak runs the systemd units and Docker: a kernel, an initrd
+# Builds in artifacts/guest the virtual machine in which the soak runs the systemd units and Docker: a kernel, an initrd
 # and a disk with Debian 13. At boot it runs /payload/run from its second disk, prints the exit code and powers off.
 set -euo pipefail
-folder=$1
+folder=$(dirname "$(dirname "$(readlink -f "$0")")")/artifacts/guest
 root=$folder/root
 if cmp -s "$0" "$folder/built-by"; then exit; fi
 rm -rf --one-file-system "$folder"

@@ -62,7 +62,7 @@ soak_seeds() {
 soak_guest() {
     need_packages qemu-system-x86 mmdebstrap e2fsprogs
     use_archive
-    build/guest-image.sh "$PWD/artifacts/guest"
+    build/guest-image.sh
     count_as_test build/guest.sh artifacts/guest "$(dirname "$TREFOIL_PROGRAM")" "tests/Guest/$1.sh"
 }
 
