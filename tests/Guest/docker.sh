@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Builds the final stage of the image, and runs one node of the compose file under Docker. Emulation is too slow for
 # four servers with their health checks.
-source tests/Guest/checks.sh
+source tests/Guest/checks.sh || exit
 trap '(($? == 0)) || { compose logs --tail 25; inspect "json .State"; }' EXIT
 export REDISCLI_AUTH=s3cret
 

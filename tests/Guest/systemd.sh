@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Installs the units as deploying.md and backup.md say, and runs them under systemd.
-source tests/Guest/checks.sh
+source tests/Guest/checks.sh || exit
 trap '(($? == 0)) || journalctl --unit "trefoil*" | grep -v "event loop took" | tail -n 60' EXIT
 
 property() { systemctl show --value --property "$2" "$1"; }
