@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.Cli;
 using Trefoil.Cli.Processes;
+using Trefoil.Security;
 
 if (GcVariables.Apply(args) is { } problem)
 {

@@ -41,6 +41,7 @@ internal sealed class Tls
     /// <exception cref="IOException">A file is missing or wrong; the message names it.</exception>
     public Tls(string directory, TlsMode mode, Action<string> warn, TimeProvider time)
     {
+        HomeVariable.Ensure();
         (_directory, Mode, _warn, _time, _checkedAt) = (directory, mode, warn, time, time.GetTimestamp());
         var files = ReadFiles();
         (_material, _lastRead) = (Parse(files), string.Concat(files));

@@ -2,6 +2,7 @@ using System.Globalization;
 using Trefoil.Cluster.Docs;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
+using Trefoil.Cluster.Security;
 using Xunit;
 
 namespace Trefoil.Cluster.Toolkit;
@@ -31,6 +32,21 @@ public sealed class SampleTests(ToolkitSamples samples) : IClassFixture<ToolkitS
         Assert.Equal("passed\n", (await Tool.RunLongAsync("dotnet", assembly)).Ok().Output);
         Assert.DoesNotMatch("(?i)rocksdb|lua|aspnetcore", File.ReadAllText(Path.ChangeExtension(assembly, "deps.json"))
             .Split('\n').Where(line => !line.Contains("sha512", StringComparison.Ordinal)).Aggregate(string.Concat));
+    }
+
+    [Fact]
+    [Interop]
+    public async Task TLS_works_for_a_user_who_has_no_home_directory()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "user namespaces may need root");
+        using var certs = await PeerCerts.CreateAsync();
+        string[] asStranger = ["unshare", "--map-user=61999", "env", "-u", "HOME"];
+        _all = SampleProcess.Many(
+            2, [.. asStranger, "dotnet", samples.AssemblyOf("MemberList"), $"--Cluster:CertsDir={certs.Node}"], null);
+
+        _all.ForEach(process => process.Start());
+
+        await _all[0].PrintsAsync($"Joined 127.0.0.1:{_all[1].Port}");
     }
 
     [Fact]

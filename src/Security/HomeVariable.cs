@@ -1,4 +1,4 @@
-namespace Trefoil.Cli.Processes;
+namespace Trefoil.Security;
 
 /// <summary>.NET looks for certificates below the home directory, and TLS throws if the user has none.</summary>
 /// <remarks>That is so for systemd's dynamic users, and for any user id that is not in /etc/passwd.</remarks>
