@@ -11,7 +11,7 @@ namespace Trefoil.Cli.Bench;
 internal sealed class BenchCommand(TimeProvider time, Terminal terminal)
 {
     private const string Keys = "keys", Assertions = "assertions", TimeSeries = "timeseries";
-    private const string Permanent = "claims cannot be deleted, so those of the benchmark would stay under trefoil-bench/.";
+    private const string ClaimsStay = "the benchmark's claims would stay under trefoil-bench/ until you erase them.";
     private const long MostBytesInFlight = 256 << 20;
 
     private static readonly string[] Models = [Keys, Assertions, TimeSeries];
@@ -37,7 +37,7 @@ internal sealed class BenchCommand(TimeProvider time, Terminal terminal)
         "Requests per second. Latency then counts from when a request was due. Default: no limit.");
 
     private readonly Option<bool> _yes =
-        new("--yes") { Description = "Write claims without asking. They cannot be deleted." };
+        new("--yes") { Description = "Write claims without asking. They stay until erased." };
     private readonly Option<Uri> _url = HttpPort.Api.UrlOption(
         "Send HTTP requests to this gateway or port. Default: to all nodes, found through --node.");
 
@@ -118,7 +118,7 @@ internal sealed class BenchCommand(TimeProvider time, Terminal terminal)
         if (problem is not null || (named.Contains(Assertions) && !mayClaim))
         {
             return CliFailure.Usage(
-                problem is null ? $"bench assertions: {Permanent} Pass --yes to confirm." : $"bench: {problem}");
+                problem is null ? $"bench assertions: {ClaimsStay} Pass --yes to confirm." : $"bench: {problem}");
         }
 
         var (verb, targets) =
@@ -127,7 +127,7 @@ internal sealed class BenchCommand(TimeProvider time, Terminal terminal)
         {
             if (model == Assertions && !mayClaim)
             {
-                verb.Report.Skipped.Add((model, CliFailure.Usage($"{Permanent} Pass --yes to confirm.")));
+                verb.Report.Skipped.Add((model, CliFailure.Usage($"{ClaimsStay} Pass --yes to confirm.")));
                 continue;
             }
 
@@ -150,7 +150,7 @@ internal sealed class BenchCommand(TimeProvider time, Terminal terminal)
             return false;
         }
 
-        await parsed.InvocationConfiguration.Error.WriteAsync($"assertions: {Permanent}\nType yes to measure assertions: ");
+        await parsed.InvocationConfiguration.Error.WriteAsync($"assertions: {ClaimsStay}\nType yes to measure assertions: ");
         return (await Task.Run(terminal.Input.ReadLine, cancellation).WaitAsync(cancellation))?.Trim() == "yes";
     }
 }

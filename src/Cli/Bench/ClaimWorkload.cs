@@ -41,7 +41,7 @@ internal sealed class ClaimWorkload(BenchPlan plan, ServerAccess access, HttpTar
 
     public Task<string?> CleanUpAsync(CancellationToken cancellation) =>
         Task.FromResult(
-            _sent == 0 ? null : $"Up to {_sent} claims stay under {_prefix}, because claims cannot be deleted.");
+            _sent == 0 ? null : $"Up to {_sent} claims stay. 'trefoil assert erase --prefix {_prefix}' erases them.");
 
     public ValueTask DisposeAsync()
     {

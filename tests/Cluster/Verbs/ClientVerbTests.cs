@@ -90,8 +90,10 @@ public sealed class ClientVerbTests(TwoNodes nodes) : IClassFixture<TwoNodes>
 
         var claims = JsonElement.Parse((await RunAsync([.. bench, "assertions", "--yes", "--batch", "2"])).Ok().Output);
         Assert.Equal(["assertions write 30", "assertions read 5"], Rows(claims));
-        Assert.StartsWith(
-            "Up to 40 claims stay", claims.GetProperty("left_behind")[0].GetString(), StringComparison.Ordinal);
+        var advice = claims.GetProperty("left_behind")[0].GetString()!;
+        Assert.StartsWith("Up to 40 claims stay", advice, StringComparison.Ordinal);
+        var erased = await RunAsync([.. advice.Split('\'')[1].Split(' ')[1..], .. Node]);
+        Assert.StartsWith("40 claims erased", erased.Ok().Output, StringComparison.Ordinal);
     }
 
     [Fact]

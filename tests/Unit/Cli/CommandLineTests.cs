@@ -166,7 +166,7 @@ public sealed class CommandLineTests
     [InlineData("bench --duration 1 --requests 1", "bench: use --duration or --requests, not both.")]
     [InlineData("bench keys --url http://a:1", "bench: keys are reached through --node, not --url. Name the other models, or pass both options.")]
     [InlineData("bench keys --size 1000000 --pipeline 100", "bench: more than 256.0 MiB would be in flight. Lower --clients, --batch or --size.")]
-    [InlineData("bench assertions -o json", "bench assertions: claims cannot be deleted, so those of the benchmark would stay under trefoil-bench/. Pass --yes to confirm.")]
+    [InlineData("bench assertions -o json", "bench assertions: the benchmark's claims would stay under trefoil-bench/ until you erase them. Pass --yes to confirm.")]
     [InlineData("backup create", "Option '--to' is required. See `trefoil backup create --help`.")]
     [InlineData("backup create --to d --rate-limit fast", "--rate-limit must be a number of bytes per second, such as 50MB, not 'fast'. See `trefoil backup create --help`.")]
     [InlineData("backup check --from d --max-lag 5", "--max-lag must be a duration such as 90s, 5m, 12h or 7d, not '5'. See `trefoil backup check --help`.")]
