@@ -98,6 +98,7 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
         invalid ??= service.Signatures.Check(agent, signedAtMs, service.NowMs);
         var subject = (ConceptPath?)null;
         Record? repeated = null;
+        Record[] basis = [];
         if (invalid is null)
         {
             // An act lives where its claim is.
@@ -111,6 +112,7 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
             using var reader = service.Read();
             invalid ??= ClaimRights.OnClaim(exchange, idOf(posted!), reader) ?? check(reader, posted!)
                 ?? SignaturePolicy.CheckOrder(reader, recordOf(posted!, default), signedAtMs, out repeated);
+            basis = reader.BasisOf(recordOf(posted!, default));
         }
 
         if (invalid is not null)
@@ -121,7 +123,7 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
 
         var range = subject is { } about ? exchange.Map.RangeOf(about.Span) : null;
         Record Make(HybridTime at) => repeated ?? SignaturePolicy.NotBefore(recordOf(posted!, at), signedAtMs);
-        var write = new RangeWrite(range, (clock, records) => records.Add(Make(clock())))
+        var write = new RangeWrite(range, (clock, records) => records.AddRange([Make(clock()), .. basis]))
         {
             IsForAll = isForAll,
             IsRemoval = recordOf(posted!, default) is Record.Retraction or Record.Redaction,

@@ -92,7 +92,7 @@ public sealed class AssertionPump : IDisposable
             };
         }
 
-        var fits = records.All(record => record is Record.Retraction or Record.Redaction) || Room.TryCopy();
+        var fits = records.All(IsRemoval) || RetractsStoredClaims(records) || Room.TryCopy();
         return fits ? _writer.PostAsync(new Post(records, bytes), Full, Closed) : Task.FromResult(Full);
     }
 
@@ -101,6 +101,22 @@ public sealed class AssertionPump : IDisposable
 
     /// <summary>Takes no more posts, commits those that wait, ends the thread.</summary>
     public void Dispose() => _writer.Dispose();
+
+    private static bool IsRemoval(Record record) => record is Record.Retraction or Record.Redaction;
+
+    /// <summary>A retraction comes with its claim, which needs no room if it is here already.</summary>
+    private bool RetractsStoredClaims(IReadOnlyList<Record> records)
+    {
+        if (!IsRemoval(records[0]))
+        {
+            return false;
+        }
+
+        using var reader = _store.Read();
+        return records.All(record => IsRemoval(record) || IsStoredBasis(record));
+
+        bool IsStoredBasis(Record record) => record is Record.Claim or Record.Signature && reader.Contains(record.Id);
+    }
 
     private void Commit(List<Post> group)
     {

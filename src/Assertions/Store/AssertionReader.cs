@@ -43,6 +43,23 @@ public sealed partial class AssertionReader : IDisposable
             ? found.Bytes
             : default;
 
+    /// <summary>The claim that a vote, review or retraction is about, and its author's signature.</summary>
+    /// <remarks>
+    /// They are replicated with the act. The claim may have no other copy yet, and an act without its claim is in no
+    /// range, so no repair would pass it on.
+    /// </remarks>
+    internal Record[] BasisOf(Record act)
+    {
+        var needsClaim = act is Record.Vote or Record.LifecycleEvent or Record.Retraction;
+        if (!needsClaim || _lookup.Claim(act.Id).Claim is not { Body.IsEmpty: false } claim)
+        {
+            return [];
+        }
+
+        var author = Claim(act.Id)!.Agent;
+        return Find(new(act.Id, RecordKind.Signature, author)) is { } signature ? [claim, signature] : [claim];
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -30,11 +30,13 @@ internal sealed class SimulatedClaimWrite
     public static void Begin(SimulatedNode node, AckLevel level, IEnumerable<SentRecord> request)
     {
         var map = node.Claims.Map;
+        using var reader = node.Claims.Store.Read();
         var parts = (
             from sent in request
             group sent by map.RangeOf(sent.Subject) into inRange
             where inRange.Key?.IsOwnedBy(map.Self) == true
-            let write = new RangeWrite(inRange.Key, (_, made) => made.AddRange(inRange.Select(each => each.Record)))
+            let withBases = inRange.SelectMany(each => reader.BasisOf(each.Record).Prepend(each.Record))
+            let write = new RangeWrite(inRange.Key, (_, made) => made.AddRange(withBases))
             select new Part(write, [.. inRange])).ToList();
         if (parts.Count == 0 || !parts.TrueForAll(part => ReplicatedWriter.CanReach(map, level, part.Write)))
         {
