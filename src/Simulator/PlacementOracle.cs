@@ -46,8 +46,7 @@ internal static class PlacementOracle
         var copies = topology.Machines
             .Select(node => owners.Sum(shard => shard.ReplicaSet.Count(member => IsOn(member, node)))).ToList();
         var mustBeEven = topology.FixedShards() is null || topology.Machines.All(node => node.Zone.Length == 0);
-        var areCopiesEven = copies.Max() - copies.Min() <= 1 || MustSurviveZones(topology)
-            || IsUnevenOnlyForZones(topology, owners, copies);
+        var areCopiesEven = copies.Max() - copies.Min() <= 1 || MustSurviveZones(topology);
         return owners.Exists(shard => shard.ReplicaSet.DistinctBy(topology.MachineOf).Count() < shard.ReplicaSet.Count)
                 ? "a shard has two copies in one process"
             : topology.Nodes.Count(node => !node.IsPrimary) > copies.Sum() - owners.Count ? "a spare still replicates"
@@ -56,24 +55,6 @@ internal static class PlacementOracle
             : null;
 
         bool IsOn(NodeId member, NodeRecord node) => topology.MachineOf(member) == node.Id;
-    }
-
-    /// <summary>Members that zone survival has added outlast it, and must still be used to spread the copies.</summary>
-    /// <remarks>Then no copy can move to a machine that has two fewer, unless its shard gives up a zone.</remarks>
-    private static bool IsUnevenOnlyForZones(Topology topology, List<ShardRecord> owners, List<int> copies)
-    {
-        var hasAddedMembers = topology.Nodes.Count > topology.Machines.Count * topology.MembersPerMachine();
-        var loads = topology.Machines.Zip(copies, (machine, count) => (Machine: machine, Copies: count)).ToList();
-        var harmlessMoves =
-            from shard in owners
-            let holders = loads.FindAll(load => shard.ReplicaSet.Any(id => topology.MachineOf(id) == load.Machine.Id))
-            from heavy in holders
-            from light in loads.Except(holders)
-            where heavy.Copies - light.Copies > 1
-            let zones = holders.Except([heavy]).Append(light).Select(load => Zone(load.Machine)).Distinct()
-            where zones.Count() >= ZonesOf(topology, shard)
-            select shard;
-        return hasAddedMembers && !harmlessMoves.Any();
     }
 
     /// <summary>This outranks equal numbers of copies.</summary>

@@ -228,26 +228,6 @@ public sealed class MachinePlacementTests
         string ZoneOf(NodeId member) => _topology.MachineOf(_topology.Find(member)!).Zone;
     }
 
-    [Fact]
-    public void Copies_stay_spread_over_the_zones_when_zone_survival_ends()
-    {
-        Found("auto");
-        Apply(new TopologyCommand.UpdateNode(default, Member(1), _topology.Nodes[0].Endpoints, "a"));
-        Set(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.ZoneSurvival));
-        Set(KeyMembers.ZoneSurvivalKey, "yes");
-        Join(3, () => "abca"[_joined - 1].ToString());
-        Settle();
-
-        Set(KeyMembers.ZoneSurvivalKey, "no");
-
-        Assert.Empty(Settle());
-        Assert.Null(PlacementOracle.Problem(_topology, 4));
-
-        // With a zone for each machine, the same layout is needlessly uneven.
-        Apply(new TopologyCommand.UpdateNode(default, Member(1), _topology.Find(Member(1))!.Endpoints, "d"));
-        Assert.EndsWith("] copies", PlacementOracle.Problem(_topology, 4), StringComparison.Ordinal);
-    }
-
     private void Found(string shards)
     {
         (_topology, _joined) = (Of(1).Topology, 1);
