@@ -33,12 +33,6 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
 
     private RowTable Run(Expression.Call call, PointRead read, Group group, Windows over)
     {
-        if (Typing.Of(call.Arguments[0]) is not DataType.Tag and var type && !Functions.Takes(call.Name, type))
-        {
-            var name = call.Name.Replace("non_negative_", "", StringComparison.Ordinal).Replace('_', ' ');
-            throw new QueryFailure($"unsupported {name} iterator type: *query.{Expression.TypeText(type)}InterruptIterator");
-        }
-
         if (Functions.IsStream(call.Name))
         {
             over = call.Name == "cumulative_sum" ? over : Widen(over);

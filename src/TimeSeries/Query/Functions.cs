@@ -26,4 +26,17 @@ internal static class Functions
         DataType.Boolean when name is "min" or "max" => true,
         _ => name is "count" or "first" or "last" or "distinct" or "elapsed" or "mode" or "sample",
     };
+
+    /// <summary>InfluxDB's error if the call, or one within it, does not take its argument's type; else null.</summary>
+    public static string? TypeError(Expression.Call call)
+    {
+        var type = Typing.Of(call.Arguments[0]);
+        if (type is DataType.Tag || Takes(call.Name, type))
+        {
+            return call.Arguments[0] is Expression.Call inner ? TypeError(inner) : null;
+        }
+
+        var name = call.Name.Replace("non_negative_", "", StringComparison.Ordinal).Replace('_', ' ');
+        return $"unsupported {name} iterator type: *query.{Expression.TypeText(type)}InterruptIterator";
+    }
 }

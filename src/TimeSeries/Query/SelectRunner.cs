@@ -19,6 +19,17 @@ internal sealed class SelectRunner(SelectPlan plan, IPoints points, Budget budge
         using var memory = new Lease(budget);
         var columns = new Columns(plan, budget.Stop);
         IReadOnlyList<PointRead> reads = plan.Calls.Count > 0 ? calls.Reads : [ReadOfRows(windows)];
+        if (plan.Calls.Select(Functions.TypeError).FirstOrDefault(error => error is not null) is { } typeError)
+        {
+            // Points decide, not groups: whether a group without points is found depends on shards and blocks.
+            if (GroupsWithPoints(tags, windows, reads).Any())
+            {
+                throw new QueryFailure(typeError);
+            }
+
+            yield break;
+        }
+
         var (last, slots) = (default(Group), columns.NewSlots());
         foreach (var group in _grouping.Groups(plan, tags, windows, reads))
         {
@@ -57,16 +68,14 @@ internal sealed class SelectRunner(SelectPlan plan, IPoints points, Budget budge
             return;
         }
 
-        // Groups without a point in the range give no rows. One point of each series tells which have any.
-        var probes = plan.Calls.Zip(reads).Where(pair => Functions.IsFilled(pair.First.Name))
-            .Select((pair, i) => new PointRead(i, pair.Second.Request, windows) { End = "first" }).ToList();
-        bool HasPoint(Group group) => probes.Exists(probe =>
-            group.Sources.Exists(source => source.Pages(probe, new RowTable(probe.Request.Width)).Any()));
+        // Groups without a point in the range give no rows.
+        var filled = plan.Calls.Zip(reads).Where(pair => Functions.IsFilled(pair.First.Name))
+            .Select(pair => pair.Second).ToList();
         var names = new PointRead(0, new ReadRequest([], hasDriver: false, condition: null, budget), windows);
-        var groups = probes.Count == 0 ? 0 : budget.Aside(() => _grouping.Groups(plan, tags, windows, [names]).Count());
+        var groups = filled.Count == 0 ? 0 : budget.Aside(() => _grouping.Groups(plan, tags, windows, [names]).Count());
         if (groups * intervals > budget.MaxRows)
         {
-            groups = budget.Aside(() => _grouping.Groups(plan, tags, windows, probes).Count(HasPoint));
+            groups = budget.Aside(() => GroupsWithPoints(tags, windows, filled).Count());
         }
 
         if (groups * intervals > budget.MaxRows)
@@ -75,6 +84,14 @@ internal sealed class SelectRunner(SelectPlan plan, IPoints points, Budget budge
                 $"max-select-rows limit exceeded: ({groups * intervals}/{budget.MaxRows}): {groups} series times "
                 + $"{intervals} intervals; use a longer interval or fill(none), or raise max_select_rows");
         }
+    }
+
+    /// <summary>The groups in which any of the reads finds a point in the range. It reads one point of each series.</summary>
+    private IEnumerable<Group> GroupsWithPoints(IReadOnlyList<string> tags, Windows windows, IEnumerable<PointRead> reads)
+    {
+        var probes = reads.Select((read, i) => new PointRead(i, read.Request, windows) { End = "first" }).ToList();
+        return _grouping.Groups(plan, tags, windows, probes).Where(group => probes.Exists(probe =>
+            group.Sources.Exists(source => source.Pages(probe, new RowTable(probe.Request.Width)).Any())));
     }
 
     private PointRead ReadOfRows(Windows windows) =>

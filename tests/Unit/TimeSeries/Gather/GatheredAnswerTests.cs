@@ -78,6 +78,28 @@ public sealed partial class GatheredAnswerTests
         }
     }
 
+    [Theory]
+    [InlineData("SELECT spread(b) FROM m WHERE time > 5h AND time < 1h GROUP BY time(1h)", false)]
+    [InlineData("SELECT count(v), mean(s) FROM m WHERE time > 5h AND time < 301m", false)]
+    [InlineData("SELECT difference(first(s)) FROM m WHERE time > 305m AND time < 306m GROUP BY time(1m)", false)]
+    [InlineData("SELECT * FROM (SELECT sum(b) FROM m) WHERE time = 5h", false)]
+    [InlineData("SELECT sum(b) FROM m WHERE time < 1h", true)]
+    [InlineData("SELECT sum(b) FROM (SELECT b FROM m)", true)]
+    [InlineData("SELECT difference(mean(s)) FROM m WHERE time >= 0 AND time < 1h GROUP BY time(1m), host", true)]
+    [InlineData("SELECT count(v), mean(s) FROM m WHERE time > 5h", true)]
+    public void A_function_of_the_wrong_type_is_refused_if_the_query_finds_a_point(string query, bool isRefused)
+    {
+        foreach (var strategy in Strategies())
+        {
+            using var cluster = new AskedCluster(Placement(strategy), shard => [shard % 3]);
+            cluster.Write(["m v=1,s=\"x\",b=true 0", $"m v=2 {64 * TenMinutes}"]);
+
+            var answer = string.Concat(Compare(cluster, 1, query));
+
+            Assert.Equal(isRefused, answer.Contains("iterator type", StringComparison.Ordinal));
+        }
+    }
+
     internal static IReadOnlyList<string> Compare(AskedCluster cluster, int node, string query)
     {
         // A limit is met here or there, and the error says how much there was by then.
