@@ -69,21 +69,25 @@ internal static class KeyMembers
     public static int MembersPerMachine(this Topology topology) =>
         topology.PlacesByMachine() ? MembersFor(topology.SettingOf(ShardsKey)!, topology.StayingMachines()) : 1;
 
+    /// <summary>Whether <see cref="ZoneSurvivalKey"/> is on, and the staying machines name a zone for each copy.</summary>
+    public static bool MustSurviveZones(this Topology topology) =>
+        topology.PlacesByMachine() && topology.SettingOf(ZoneSurvivalKey) == "yes"
+        && FeatureLevel.Of(topology) >= FeatureLevel.ZoneSurvival
+        && topology.Machines.Where(machine => machine.Zone.Length > 0 && !topology.IsDraining(machine.Id))
+            .DistinctBy(machine => machine.Zone).Count() >= PlacementSettings.Copies;
+
     /// <summary>How many a machine needs. One in a small zone needs more, if the cluster is to survive any zone's loss.</summary>
     public static Func<NodeId, int> MembersNeeded(this Topology topology)
     {
         const int copies = PlacementSettings.Copies;
         var usual = topology.MembersPerMachine();
-        var staying = topology.PlacesByMachine() && topology.SettingOf(ZoneSurvivalKey) == "yes"
-            ? topology.Machines.Where(machine => !topology.IsDraining(machine.Id)).ToList()
-            : [];
-        var named = staying.Select(machine => machine.Zone).Where(zone => zone.Length > 0).Distinct().Count();
-        if (named < copies || FeatureLevel.Of(topology) < FeatureLevel.ZoneSurvival)
+        if (!topology.MustSurviveZones())
         {
             return _ => usual;
         }
 
         // A zone holds each shard once at most. The load is the least with which all zones hold all copies.
+        var staying = topology.Machines.Where(machine => !topology.IsDraining(machine.Id)).ToList();
         var zones = staying.ToLookup(ZoneOf);
         var shards = Math.Min(topology.FixedShards() ?? staying.Count, topology.MostShards());
         var load = Enumerable.Range(1, MaxPerMachine).FirstOrDefault(

@@ -33,8 +33,11 @@ internal static class PlacementOracle
             return "a zone has two copies of a shard";
         }
 
-        // A zone can give each shard one member; no layout does better than that.
-        var possible = topology.Nodes.GroupBy(Zone).Sum(zone => Math.Min(zone.Count(), shards));
+        // A zone can give each shard one member; no layout does better than that. Where every machine must hold
+        // three copies, it can give no more members than three.
+        var holdsEqualCopies = topology.PlacesByMachine() && topology.FixedShards() is null && !MustSurviveZones(topology);
+        var usable = topology.Nodes.Where(node => !holdsEqualCopies || node.Ordinal < 3);
+        var possible = usable.GroupBy(Zone).Sum(zone => Math.Min(zone.Count(), shards));
         var spread = owners.Sum(shard => ZonesOf(topology, shard));
         return spread < Math.Min(possible, copies * shards) ? "copies could be spread over more zones" : null;
     }

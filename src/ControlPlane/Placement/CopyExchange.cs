@@ -18,6 +18,7 @@ internal sealed class CopyExchange(PlacementLayout layout, SparePool spares)
     /// <summary>The member that a shard with too many should give up.</summary>
     public NodeRecord Surplus(List<NodeRecord> assigned) => assigned
         .OrderBy(node => layout.IsUp(node.Id))
+        .ThenByDescending(layout.IsAboveShare)
         .ThenBy(node => Lacking.Min(shard => (int?)Cost(node, assigned, shard)) ?? -Overlap(node, assigned))
         .ThenByDescending(layout.CopiesBeside).ThenBy(node => node.IsPrimary).ThenBy(layout.IsInSync)
         .ThenByDescending(node => node.MemberId).First();
@@ -48,7 +49,10 @@ internal sealed class CopyExchange(PlacementLayout layout, SparePool spares)
         return exchanges.Select(best => spares.Enlist(best.spare, best.other)).FirstOrDefault();
     }
 
-    /// <summary>Each step lowers the number of copies that share a zone, or else evens out the machines.</summary>
+    /// <summary>
+    /// Each step relieves a machine above its share, or else lowers the number of copies that share a zone, or else
+    /// evens out the machines.
+    /// </summary>
     public IEnumerable<PlacementStep?> Improvements()
     {
         var free = spares.Free(layout.Targets[0]).DistinctBy(node => node.MachineId).ToList();
@@ -68,8 +72,8 @@ internal sealed class CopyExchange(PlacementLayout layout, SparePool spares)
         where layout.MayJoin(spare, shard)
         let assigned = (List<NodeRecord>)[.. layout.Assigned(shard), spare]
         let burden = (Overlap(spare, assigned), layout.CopiesBeside(spare) + 1)
-        where layout.Assigned(shard).Exists(
-            node => (Overlap(node, assigned), layout.CopiesBeside(node)).CompareTo(burden) > 0)
+        where layout.Assigned(shard).Exists(node =>
+            layout.IsAboveShare(node) || (Overlap(node, assigned), layout.CopiesBeside(node)).CompareTo(burden) > 0)
         orderby burden
         select spares.Enlist(spare, shard)).FirstOrDefault();
 

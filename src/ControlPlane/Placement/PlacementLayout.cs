@@ -31,6 +31,9 @@ internal sealed class PlacementLayout
 {
     private readonly Func<NodeId, NodeCondition> _condition;
 
+    /// <summary>The most copies that a machine should hold, however many members it has.</summary>
+    private readonly int _share;
+
     // These are looked up, never walked.
     private readonly ILookup<NodeId, NodeRecord> _members;
     private readonly ILookup<NodeId, NodeRecord> _assigned;
@@ -60,6 +63,7 @@ internal sealed class PlacementLayout
         LacksEmptyPrimary = Targets.Count < count;
         _targets = [.. Targets.Select(shard => shard.Id)];
         _copies = Targets.SelectMany(Assigned).ToLookup(node => node.MachineId);
+        _share = NeedsEqualCopies() ? Copies : int.MaxValue;
     }
 
     public Topology Topology { get; }
@@ -110,6 +114,10 @@ internal sealed class PlacementLayout
     /// <summary>How many target shards have a copy on this member's machine.</summary>
     public int CopiesBeside(NodeRecord node) => _copies[node.MachineId].Count();
 
+    public bool IsBelowShare(NodeRecord node) => CopiesBeside(node) < _share;
+
+    public bool IsAboveShare(NodeRecord node) => CopiesBeside(node) > _share;
+
     /// <summary>False if the shard has another member in this one's process.</summary>
     public bool MayJoin(NodeRecord node, ShardRecord shard) =>
         !_members[shard.Id].Any(other => other.Id != node.Id && other.MachineId == node.MachineId);
@@ -119,6 +127,15 @@ internal sealed class PlacementLayout
 
     public string NameOf(NodeId node) =>
         Topology.Find(node) is { Endpoints: var at } ? new HostPort(at.Host, at.RespPort).ToString() : node.ToString();
+
+    /// <summary>
+    /// With one shard per machine, members left over from other settings stay empty, unless a machine cannot hold its
+    /// share. Older leaders use them to spread over zones, so this waits for the feature level.
+    /// </summary>
+    private bool NeedsEqualCopies() =>
+        IsByMachine && Topology.FixedShards() is null && !Topology.MustSurviveZones()
+        && FeatureLevel.Of(Topology) >= FeatureLevel.ZoneSurvival
+        && Topology.Machines.All(machine => IsUp(machine.Id)) && !Topology.LackingMembers().Any();
 
     private bool Stays(NodeRecord node) => !Topology.IsDraining(node.Id) && !Topology.IsStandby(node.Id);
 

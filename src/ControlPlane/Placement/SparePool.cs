@@ -31,7 +31,7 @@ internal sealed class SparePool(PlacementLayout layout)
     public IEnumerable<NodeRecord> Free(ShardRecord shard, bool isUrgent = false)
     {
         return _topology.Nodes.Where(node =>
-            IsFree(node) && (isUrgent ? layout.IsUp(node.Id) : layout.IsUsable(node.Id)));
+            IsFree(node) && (isUrgent ? layout.IsUp(node.Id) : layout.IsUsable(node.Id) && layout.IsBelowShare(node)));
 
         bool IsFree(NodeRecord node)
         {

@@ -23,7 +23,10 @@ public sealed class MachinePlacementTests
     [InlineData("2", 0)]
     [InlineData("7", 0)]
     [InlineData("5", 3)]
-    public void Random_joins_failures_and_drains_always_end_in_an_even_layout(string shards, int zones)
+    [InlineData("auto", 3, true)]
+    [InlineData("auto", 4, true)]
+    public void Random_joins_failures_and_drains_always_end_in_an_even_layout(
+        string shards, int zones, bool togglesZoneSurvival = false)
     {
         for (ulong seed = 1; seed <= (ulong)Soak.Times(3, 100); seed++)
         {
@@ -55,6 +58,12 @@ public sealed class MachinePlacementTests
 
             void Check()
             {
+                if (togglesZoneSurvival)
+                {
+                    Set(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.ZoneSurvival));
+                    Set(KeyMembers.ZoneSurvivalKey, random.Chance(0.5) ? "yes" : "no");
+                }
+
                 Settle();
                 var problem = PlacementOracle.Problem(_topology, _topology.FixedShards() ?? _topology.Machines.Count);
                 Assert.True(
@@ -212,6 +221,50 @@ public sealed class MachinePlacementTests
     [InlineData("abcda")]
     public void With_zone_survival_no_zone_has_two_copies_of_a_shard(string zones)
     {
+        GrowWithZoneSurvival(zones);
+
+        var shards = _topology.Shards.Where(shard => _topology.RangesOf(shard.Primary).Any()).ToList();
+        Assert.Equal(zones.Length, shards.Count);
+        Assert.All(shards, shard => Assert.Equal(3, shard.ReplicaSet.Select(ZoneOf).Distinct().Count()));
+
+        string ZoneOf(NodeId member) => _topology.MachineOf(_topology.Find(member)!).Zone;
+    }
+
+    [Theory]
+    [InlineData("abcab")]
+    [InlineData("aaabc")]
+    [InlineData("abcaaab")]
+    public void Turning_zone_survival_off_gives_every_machine_three_copies_again(string zones)
+    {
+        GrowWithZoneSurvival(zones);
+        Assert.Contains(_topology.Machines, machine => CopiesOn(machine) > 3);
+
+        Set(KeyMembers.ZoneSurvivalKey, "no");
+        Settle();
+
+        Assert.All(_topology.Machines, machine => Assert.Equal(3, CopiesOn(machine)));
+        Assert.Null(PlacementOracle.Problem(_topology, zones.Length));
+    }
+
+    [Fact]
+    public void Members_left_over_from_zone_survival_replace_the_copies_of_a_lost_machine()
+    {
+        GrowWithZoneSurvival("aaabc");
+        Set(KeyMembers.ZoneSurvivalKey, "no");
+        Settle();
+
+        Settle(lost: Member(1));
+        Assert.Contains(_topology.Machines, machine => CopiesOn(machine) > 3);
+
+        Settle();
+        Assert.All(_topology.Machines, machine => Assert.Equal(3, CopiesOn(machine)));
+    }
+
+    private int CopiesOn(NodeRecord machine) =>
+        _topology.MembersOn(machine.Id).Count(member => _topology.HoldsKeys(_topology.ShardOf(member.Id)!));
+
+    private void GrowWithZoneSurvival(string zones)
+    {
         Found("auto");
         Apply(new TopologyCommand.UpdateNode(default, Member(1), _topology.Nodes[0].Endpoints, zones[..1]));
         Set(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.ZoneSurvival));
@@ -220,12 +273,6 @@ public sealed class MachinePlacementTests
 
         Set(KeyMembers.ZoneSurvivalKey, "yes");
         Settle();
-
-        var shards = _topology.Shards.Where(shard => _topology.RangesOf(shard.Primary).Any()).ToList();
-        Assert.Equal(zones.Length, shards.Count);
-        Assert.All(shards, shard => Assert.Equal(3, shard.ReplicaSet.Select(ZoneOf).Distinct().Count()));
-
-        string ZoneOf(NodeId member) => _topology.MachineOf(_topology.Find(member)!).Zone;
     }
 
     private void Found(string shards)
