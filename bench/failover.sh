@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # How long writes pause when a primary is lost, beside Valkey with Sentinel, etcd and Redis Cluster; see docs/benchmarks.md.
 # Usage: bench/failover.sh [ROUNDS] [standalone|sharded|peers|clients|once|steady|cluster]...
+# TREFOIL_PROGRAM, an absolute path, selects another executable than that of ./trefoil.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
 table=bench/results/failover-$(date +%Y%m%d-%H%M%S).md
@@ -20,8 +21,10 @@ PATH=$PATH:$PWD/artifacts/peers/etcd/bin:$PWD/artifacts/deploy-tools/bin
 if [[ " $* " == *" peers "* ]] && ! command -v etcd >/dev/null; then
     micromamba create --yes --quiet --prefix "$PWD/artifacts/peers/etcd" --channel conda-forge etcd >&2
 fi
-./trefoil --version >/dev/null # builds it as it is shipped, if need be
-export TREFOIL_PROGRAM=$PWD/artifacts/launcher/current/trefoil
+if [[ -z ${TREFOIL_PROGRAM:-} ]]; then
+    ./trefoil --version >/dev/null # builds it as it is shipped, if need be
+    export TREFOIL_PROGRAM=$PWD/artifacts/launcher/current/trefoil
+fi
 dotnet build tests/Cluster --configuration Release --verbosity quiet --nologo -p:RunAnalyzers=false
 code=0
 artifacts/bin/Cluster/release/Trefoil.Cluster -noLogo -noColor -explicit only -parallel none "${filter[@]}" || code=$?
