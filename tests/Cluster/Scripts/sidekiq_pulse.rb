@@ -20,11 +20,11 @@ class Pulse
   end
 end
 
-Thread.new do
+producer = Thread.new do
   loop do
     begin
       Pulse.set(queue: mode).perform_async
-    rescue Redis::BaseError => error
+    rescue Redis::BaseError, Errno::ECONNRESET => error # redis-rb does not wrap a reset while it connects.
       $stdout.write("#{error.inspect}\n")
     end
     sleep 0.02
@@ -34,4 +34,4 @@ end
 require "sidekiq/launcher"
 Sidekiq.options.merge!(queues: [mode], concurrency: 2)
 Sidekiq::Launcher.new(Sidekiq.options).run
-sleep
+producer.join # Any other error ends the program, so that the test shows it.

@@ -89,10 +89,16 @@ public sealed class PauseBench
             var primary = await trefoil.SettleAsync();
             int[] ports = [.. trefoil.Nodes.All.Select(node => node.Port)];
             var clients = await StockClients.StartAsync(ports[(primary + 1) % 3], ports, sentinels, isFull: true);
-            var since = await InflictAsync(trefoil, primary, Loss.Kill, clients);
-            results.AddRange(
-                clients.Select(client => (client.Name, client.PauseSince(since), client.ErrorsSince(since).Count)));
-            await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
+            try
+            {
+                var since = await InflictAsync(trefoil, primary, Loss.Kill, clients);
+                results.AddRange(
+                    clients.Select(client => (client.Name, client.PauseSince(since), client.ErrorsSince(since).Count)));
+            }
+            finally
+            {
+                await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
+            }
         }
 
         foreach (var client in results.GroupBy(result => result.Name))
