@@ -14,8 +14,8 @@ namespace Trefoil.Assertions.Cluster;
 /// <summary>Connects this node's assertions to the cluster: range ownership and peer clients. Thread-safe.</summary>
 public sealed class AssertionCluster : IDisposable
 {
-    /// <summary>How long an owner may take to persist records before another member is sent a hint.</summary>
-    private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>How long a live member may take to persist records: the default timeout of a write.</summary>
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>How long to wait for a range update. Updates are pushed, so they take milliseconds.</summary>
     private static readonly TimeSpan NewsTimeout = TimeSpan.FromSeconds(1);
@@ -55,6 +55,9 @@ public sealed class AssertionCluster : IDisposable
             }
         }
     }
+
+    /// <summary>The clock for deadlines.</summary>
+    internal TimeProvider Time => _time;
 
     /// <summary>Writes to all owners.</summary>
     public ReplicatedWriter Writer { get; }
@@ -217,12 +220,19 @@ public sealed class AssertionCluster : IDisposable
     /// <inheritdoc/>
     public void Dispose() => Http.Dispose();
 
+    /// <summary>Sends records to a member in a call of their own; null if it is declared dead meanwhile.</summary>
+    internal Task<StoreOutcome?> StoreOnAsync(HostPort rpc, IReadOnlyList<Record> records, NodeId hintFor = default) =>
+        Polling.UnlessDeadAsync(
+            _access.Records.StoreAsync(rpc, records, StoreTimeout, CancellationToken.None, hintFor),
+            isDead: () => !Map.Peers.Any(peer => peer.Rpc == rpc && peer.IsAlive),
+            _time);
+
     private async Task<bool> SendAsync(ClusterPeer peer, NodeId keptFor, IReadOnlyList<Record> records)
     {
         var sender = _senders.GetOrAdd((peer.Rpc, keptFor), way => new RecordSender(async batch =>
         {
-            var outcome = await _access.Records.StoreAsync(way.Peer, batch, StoreTimeout, CancellationToken.None, way.KeptFor);
-            return outcome.Status.IsOk ? [.. outcome.Refused.Select(refused => refused.Index)] : null;
+            var outcome = await StoreOnAsync(way.Peer, batch, way.KeptFor);
+            return outcome is { Status.IsOk: true } ? [.. outcome.Refused.Select(refused => refused.Index)] : null;
         }));
         var sending = sender.SendAsync(records);
         var isStored = await (keptFor.IsNone ? Backlog.TrackAsync(peer.Id, sending, stored => !stored) : sending);

@@ -81,6 +81,17 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
         return Hints();
     }
 
+    /// <summary>No peer has answered for a while. Others get hints, and the slow peers' copies still count.</summary>
+    public List<ClaimCopy> Stalled()
+    {
+        foreach (var write in writes)
+        {
+            write.Counted!.Stalled();
+        }
+
+        return Hints();
+    }
+
     /// <summary>The client's deadline has passed.</summary>
     public void Expire() => _isExpired = true;
 

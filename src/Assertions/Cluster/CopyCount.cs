@@ -62,10 +62,19 @@ public sealed class CopyCount(AckLevel level, IReadOnlyList<NodeId> serving)
 
     internal void Answered(NodeId peer, bool isStored)
     {
-        _asked[_asked.IndexOf((peer, true))] = (peer, false);
+        _asked[_asked.FindIndex(each => each.Node == peer)] = (peer, false);
         if (isStored)
         {
             Add(peer);
+        }
+    }
+
+    /// <summary>Stops relying on the answers that are outstanding. They still count if they arrive.</summary>
+    internal void Stalled()
+    {
+        for (var i = 0; i < _asked.Count; i++)
+        {
+            _asked[i] = (_asked[i].Node, IsPending: false);
         }
     }
 

@@ -16,6 +16,9 @@ public sealed record WriteOutcome(PostResult Result, HybridTime At, bool IsEnoug
 /// once they are durable there. <paramref name="time"/> is used for deadlines.</remarks>
 public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer, NodeId, IReadOnlyList<Record>, Task<bool>> send, TimeProvider time)
 {
+    /// <summary>How long a write waits without any answer before other members are sent hints.</summary>
+    private static readonly TimeSpan HintDelay = TimeSpan.FromSeconds(2);
+
     /// <summary>Called for each owner that is not sent a write because it is dead.</summary>
     internal Action<NodeId>? Skipped { get; init; }
 
@@ -91,7 +94,12 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
         {
             try
             {
-                await Task.WhenAny(sent.Select(each => each.IsStored)).WaitAsync(ended.Token);
+                await Task.WhenAny(sent.Select(each => each.IsStored)).WaitAsync(HintDelay, time, ended.Token);
+            }
+            catch (TimeoutException)
+            {
+                Send(write.Stalled(), sent);
+                continue;
             }
             catch (OperationCanceledException)
             {

@@ -70,7 +70,9 @@ internal sealed class ContentRouting(AssertionCluster cluster)
             return (new Invalid(ProblemCodes.TooFewCopies, "?ack", $"ack={AckLevels.NameOf(level)} needs more nodes than are reachable: nothing was stored"), null);
         }
 
-        var outcome = await cluster.Writer.WriteAsync(exchange.Map, level, writes, exchange.TimeLeft, exchange.Aborted);
+        // A node that forwarded the write must hear that it is stored before it gives up on this one.
+        var within = exchange.IsPassedOn ? exchange.TimeLeft * 0.8 : exchange.TimeLeft;
+        var outcome = await cluster.Writer.WriteAsync(exchange.Map, level, writes, within, exchange.Aborted);
         return outcome.Result is PostResult.Stored ? (null, outcome) : (cluster.RefusalOf(outcome.Result), null);
     }
 

@@ -14,7 +14,9 @@ namespace Trefoil.Assertions.Learning;
 internal sealed class ModelWriter(AssertionService service, AssertionCluster cluster)
 {
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a write waits for members that its majority does not need.</summary>
+    private static readonly TimeSpan StragglerTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Fetches what other members have acknowledged; the refusal if no model can be written now.</summary>
     public async Task<Invalid?> PrepareAsync(TimeSpan within, CancellationToken ended) => Problem() ?? (
@@ -41,8 +43,7 @@ internal sealed class ModelWriter(AssertionService service, AssertionCluster clu
 
         // Not cancelled with the request: the model is stored, so the others should have it soon.
         var members = Members();
-        var sent = await Task.WhenAll(members.Where(peer => peer.IsAlive).Select(peer => CopyAsync(peer, model)));
-        List<NodeId> copies = [service.Self, .. sent.Where(node => !node.IsNone)];
+        var copies = await ReplicateAsync(members, model);
         return (model, copies, copies.Count >= Majority(members) ? null : new Invalid(
             ProblemCodes.CopiesMissing, "", $"version {version} is stored on only {copies.Count} of "
             + $"{members.Count + 1} nodes; replication continues, and retrying is safe"));
@@ -72,9 +73,29 @@ internal sealed class ModelWriter(AssertionService service, AssertionCluster clu
             : null);
     }
 
+    /// <summary>Returns the nodes that have the model, this one first.</summary>
+    private async Task<List<NodeId>> ReplicateAsync(List<ClusterPeer> members, Record.Learned model)
+    {
+        var sent = members.Where(peer => peer.IsAlive).Select(peer => CopyAsync(peer, model)).ToList();
+        Task all = Task.WhenAll(sent);
+        await all.WaitAsync(StragglerTimeout, cluster.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (true)
+        {
+            var pending = sent.FindAll(copy => !copy.IsCompleted);
+            var answered = await Task.WhenAll(sent.Except(pending));
+            List<NodeId> copies = [service.Self, .. answered.Where(node => !node.IsNone)];
+            if (copies.Count >= Majority(members) || pending.Count == 0)
+            {
+                return copies;
+            }
+
+            await Task.WhenAny(pending);
+        }
+    }
+
     private async Task<NodeId> CopyAsync(ClusterPeer peer, Record.Learned model)
     {
-        if ((await cluster.Records.StoreAsync(peer.Rpc, [model], CopyTimeout, CancellationToken.None)).IsCopy)
+        if (await cluster.StoreOnAsync(peer.Rpc, [model]) is { IsCopy: true })
         {
             return peer.Id;
         }

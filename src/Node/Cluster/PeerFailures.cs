@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Primitives;
+using Trefoil.Rpc;
 
 namespace Trefoil.Node.Cluster;
 
@@ -9,8 +10,6 @@ namespace Trefoil.Node.Cluster;
 /// </remarks>
 internal static class PeerFailures
 {
-    private static readonly TimeSpan Check = TimeSpan.FromMilliseconds(200);
-
     public static bool IsUp(this IClusterSource cluster, NodeId node) =>
         cluster.HealthOf(node).State is not (NodeLiveness.Suspect or NodeLiveness.Dead);
 
@@ -27,23 +26,11 @@ internal static class PeerFailures
     /// Abandons a call once its peer is declared dead, and returns null. A machine without power refuses nothing,
     /// and waiting for the timeout would hold up repair with the live peers.
     /// </summary>
-    public static async Task<T?> UnlessDeadAsync<T>(
+    public static Task<T?> UnlessDeadAsync<T>(
         this IClusterSource cluster, HostPort rpc, Task<T> call, TimeProvider time)
-        where T : class
-    {
-        while (true)
-        {
-            await ((Task)call).WaitAsync(Check, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (call.IsCompleted)
-            {
-                return await call;
-            }
+        where T : class => Polling.UnlessDeadAsync(call, () => cluster.IsDead(rpc), time);
 
-            if (cluster.Topology.Machines.Where(node => new HostPort(node.Endpoints.Host, node.Endpoints.RpcPort) == rpc)
-                .MaxBy(node => node.MemberId) is { } peer && cluster.HealthOf(peer.Id).State == NodeLiveness.Dead)
-            {
-                return null;
-            }
-        }
-    }
+    private static bool IsDead(this IClusterSource cluster, HostPort rpc) =>
+        cluster.Topology.Machines.Where(node => new HostPort(node.Endpoints.Host, node.Endpoints.RpcPort) == rpc)
+            .MaxBy(node => node.MemberId) is { } peer && cluster.HealthOf(peer.Id).State == NodeLiveness.Dead;
 }

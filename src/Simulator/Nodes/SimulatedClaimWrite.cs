@@ -11,6 +11,7 @@ internal sealed record SentRecord(Record Record, byte[] Subject);
 internal sealed class SimulatedClaimWrite
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan HintDelay = Deadline / 5;
 
     private readonly SimulatedNode _node;
     private readonly Simulation _world;
@@ -55,6 +56,7 @@ internal sealed class SimulatedClaimWrite
         {
             _parts.ForEach(part => part.Holders.Add(_node));
             Perform(_write.Stored());
+            _node.Claims.After(HintDelay, () => Perform(_write.Stalled()));
             _node.Claims.After(Deadline, () =>
             {
                 _write.Expire();

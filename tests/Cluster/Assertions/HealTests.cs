@@ -24,8 +24,7 @@ public sealed partial class HealTests
         var random = new Random(1);
         foreach (var batch in Enumerable.Range(0, Shared).Select(i => PostedClaim.Make(0, i, random)).Chunk(5000))
         {
-            // A quorum gives the other node 2 s for the batch, which a busy machine can miss.
-            await ClaimWriter.PostBatchAsync(judge.Client, batch, "?ack=local");
+            await ClaimWriter.PostBatchAsync(judge.Client, batch);
         }
 
         await Eventually.See("after the load", "equal roots", cluster.DifferencesAsync, differences => differences == 0, Within);

@@ -38,6 +38,15 @@ internal sealed class FakeClock(DateTimeOffset start) : TimeProvider
         return timer;
     }
 
+    /// <summary>Whether a timer is due exactly so long from now.</summary>
+    public bool HasTimerIn(TimeSpan delay)
+    {
+        lock (_lock)
+        {
+            return _timers.Exists(timer => timer.Due == _elapsed + delay);
+        }
+    }
+
     /// <summary>Moves time on, stopping at every timer on the way so that each sees its own moment.</summary>
     public void Advance(TimeSpan by)
     {

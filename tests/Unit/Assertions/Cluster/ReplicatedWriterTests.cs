@@ -4,6 +4,7 @@ using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Sharding.Ranges;
+using Trefoil.Unit.Testing;
 using Xunit;
 using static Trefoil.Unit.Assertions.Cluster.ClusterMapTests;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;
@@ -43,6 +44,36 @@ public sealed class ReplicatedWriterTests : IDisposable
         Assert.True(outcome.IsEnough);
         Assert.Equal([Member(1), Member(4)], write.Copies);
         Assert.Equal([Member(2), Member(3), Member(4)], _sent.Select(sent => sent.Node));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_slow_owner_causes_a_hint_and_whichever_copy_is_durable_first_counts(int first)
+    {
+        var write = WriteTo(new RangeCluster(3, [1, 2]), out var map);
+        var answers = map.Peers.ToDictionary(peer => peer.Id, _ => new TaskCompletionSource<bool>());
+        var hinted = new TaskCompletionSource<NodeId>();
+        var clock = new FakeClock();
+        var writer = new ReplicatedWriter(_service, (peer, hintFor, _) =>
+        {
+            if (peer.Id == Member(3))
+            {
+                hinted.SetResult(hintFor);
+            }
+
+            return answers[peer.Id].Task;
+        }, clock);
+
+        var writing = writer.WriteAsync(map, AckLevel.Quorum, [write], Long, TestContext.Current.CancellationToken);
+        await Eventually.True("the write waits", () => clock.HasTimerIn(TimeSpan.FromSeconds(2)), Long);
+        Assert.False(hinted.Task.IsCompleted);
+        clock.Advance(TimeSpan.FromSeconds(2));
+        Assert.Equal(Member(2), await hinted.Task.WaitAsync(Long, TestContext.Current.CancellationToken));
+        answers[Member(first)].SetResult(true);
+
+        Assert.True((await writing).IsEnough);
+        Assert.Equal([Member(1), Member(first)], write.Copies);
     }
 
     [Fact]

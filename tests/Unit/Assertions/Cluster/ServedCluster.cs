@@ -17,11 +17,17 @@ namespace Trefoil.Unit.Assertions.Cluster;
 /// <summary>Nodes that answer HTTP on loopback and ask each other. Each goes by the topology that a test has shown it last.</summary>
 internal sealed class ServedCluster : IAsyncDisposable
 {
-    private readonly RpcClient _calls = new(new CallProof(""), TimeProvider.System);
+    private readonly TimeProvider _time;
+    private readonly RpcClient _calls;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly SortedDictionary<int, Node> _nodes = [];
 
-    private ServedCluster(RangeCluster ranges) => Ranges = ranges;
+    private ServedCluster(RangeCluster ranges, TimeProvider time)
+    {
+        Ranges = ranges;
+        _time = time;
+        _calls = new(new CallProof(""), time);
+    }
 
     /// <summary>What the cluster has agreed on; nodes know of changes once they are shown.</summary>
     public RangeCluster Ranges { get; }
@@ -35,12 +41,20 @@ internal sealed class ServedCluster : IAsyncDisposable
     /// <summary>The feature level of all nodes.</summary>
     public int Level { get; set; } = FeatureLevel.Newest;
 
+    /// <summary>Called when a node is about to store another node's records. It may block.</summary>
+    public Action? Storing { get; set; }
+
+    /// <summary>Sent with each request; null for the server's default.</summary>
+    public TimeSpan? RequestTimeout { get; set; }
+
     private ApiLimits Limits { get; init; } = ApiLimits.Default;
 
     /// <summary>Starts every member, which knows what was agreed on so far.</summary>
-    public static async Task<ServedCluster> StartAsync(RangeCluster ranges, ApiLimits? limits = null)
+    /// <remarks>The deadlines of calls between nodes run on <paramref name="time"/>.</remarks>
+    public static async Task<ServedCluster> StartAsync(
+        RangeCluster ranges, ApiLimits? limits = null, TimeProvider? time = null)
     {
-        var cluster = new ServedCluster(ranges) { Limits = limits ?? ApiLimits.Default };
+        var cluster = new ServedCluster(ranges, time ?? TimeProvider.System) { Limits = limits ?? ApiLimits.Default };
         var members = ranges.Topology.Nodes.Count;
         for (var number = 1; number <= members; number++)
         {
@@ -71,7 +85,8 @@ internal sealed class ServedCluster : IAsyncDisposable
     {
         foreach (var (number, node) in _nodes)
         {
-            node.Rpc = await RpcWorld.StartAsync(SyncService.Handlers(node.Service, node.Cluster, _ => { }));
+            var handlers = SyncService.Handlers(node.Service, node.Cluster, _ => Storing?.Invoke());
+            node.Rpc = await RpcWorld.StartAsync(handlers, time: _time);
             node.Cluster.Compare = () => Task.FromResult(true);
             var endpoints = new NodeEndpoints("127.0.0.1", ApiPort: node.Port, RpcPort: node.Rpc.Peer.Port);
             Ranges.Cluster.Do(id => new TopologyCommand.UpdateNode(id, Member(number), endpoints, ""));
@@ -98,6 +113,11 @@ internal sealed class ServedCluster : IAsyncDisposable
         if (session is not null)
         {
             request.Headers.Add("X-Trefoil-Min-Hlc", session);
+        }
+
+        if (RequestTimeout is { } timeout)
+        {
+            request.Headers.Add(PeerHttp.TimeoutHeader, $"{timeout.TotalSeconds:0}");
         }
 
         using var answer = await _http.SendAsync(request);
@@ -130,7 +150,7 @@ internal sealed class ServedCluster : IAsyncDisposable
         node.Cluster = new AssertionCluster(
             service,
             new ClusterAccess(alone => new ClusterMap(self, node.Topology, other => other != Member(Dead), alone), (_, _) => throw new InvalidOperationException("nothing is agreed on here"), new SyncClient(_calls)),
-            TimeProvider.System);
+            _time);
         var api = new AssertionApi(() => new ClusterView("test", "", 1, [], []), Limits, (_, fault) => Faults.Add(fault));
         api.Open(service, node.Cluster);
         node.Port = Ranges.Topology.Find(self)!.Endpoints.ApiPort;

@@ -1,0 +1,42 @@
+using System.Net;
+using System.Text;
+using Trefoil.Cluster.Harness;
+using Xunit;
+
+namespace Trefoil.Cluster.Assertions;
+
+[Interop]
+public sealed class PausedOwnerTests
+{
+    private const string Route = "/v1/assertions?ack=all";
+
+    [Fact]
+    public async Task Each_write_waits_for_a_paused_owner_until_its_own_timeout()
+    {
+        await using var cluster = await ClaimCluster.UpAsync(3, "--set", "swim_suspicion_timeout_ms=60000");
+        await cluster.KeepOnAsync(3);
+        await Eventually.See(
+            "node 1", "ready", () => cluster.SendAsync(1, HttpMethod.Get, "/readyz"),
+            answer => answer.Status == HttpStatusCode.OK, TimeSpan.FromSeconds(60));
+        using var hasty = ClaimJudge.Connect(cluster.Api(1));
+        hasty.DefaultRequestHeaders.Add("X-Request-Timeout", "3");
+        using var content = new StringContent(Claim("hasty"), Encoding.UTF8, "application/json");
+
+        await Tool.SignalAsync(cluster.Nodes.Pid(3), "-STOP");
+        var patient = cluster.PostAsync(1, Claim("patient"), "?ack=all");
+        try
+        {
+            using var answer = await hasty.PostAsync(Route, content, TestContext.Current.CancellationToken);
+            Assert.Equal(HttpStatusCode.GatewayTimeout, answer.StatusCode);
+        }
+        finally
+        {
+            await Tool.SignalAsync(cluster.Nodes.Pid(3), "-CONT");
+        }
+
+        Assert.Equal(3, (await patient).GetProperty("copies").GetArrayLength());
+    }
+
+    private static string Claim(string subject) =>
+        $$"""{"subject":"{{subject}}","predicate":"p","object":{"Text":"v"},"confidence":1}""";
+}
