@@ -44,8 +44,8 @@ internal sealed class ServedCluster : IAsyncDisposable
     /// <summary>Called when a node is about to store another node's records. It may block.</summary>
     public Action? Storing { get; set; }
 
-    /// <summary>Sent with each request; null for the server's default.</summary>
-    public TimeSpan? RequestTimeout { get; set; }
+    /// <summary>Sent with each request. The first ones wait for the JIT, while other tests use the cores.</summary>
+    public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
     private ApiLimits Limits { get; init; } = ApiLimits.Default;
 
@@ -115,11 +115,7 @@ internal sealed class ServedCluster : IAsyncDisposable
             request.Headers.Add("X-Trefoil-Min-Hlc", session);
         }
 
-        if (RequestTimeout is { } timeout)
-        {
-            request.Headers.Add(PeerHttp.TimeoutHeader, $"{timeout.TotalSeconds:0}");
-        }
-
+        request.Headers.Add(PeerHttp.TimeoutHeader, $"{RequestTimeout.TotalSeconds:0}");
         using var answer = await _http.SendAsync(request);
         return (answer.StatusCode, await answer.Content.ReadAsStringAsync(), answer.Headers.GetValues("X-Trefoil-Hlc").Single());
     }

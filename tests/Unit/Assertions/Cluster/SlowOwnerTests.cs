@@ -21,7 +21,6 @@ public sealed class SlowOwnerTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _cluster = await ServedCluster.StartAsync(new RangeCluster(3, [1, 2]), time: _clock);
-        _cluster.RequestTimeout = Long;
         await _cluster.ReplicateAsync();
     }
 
