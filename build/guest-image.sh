@@ -11,7 +11,8 @@ mkdir -p "$folder"
 # The system is packed before it gets a kernel and services. That archive is the base image, since there is no registry.
 packages='linux-image-cloud-amd64 systemd-sysv dbus udev iproute2 docker.io docker-cli docker-compose apparmor redis-tools'
 # shellcheck disable=SC2016 # Each hook gets the root as its own $1.
-unshare --mount mmdebstrap --quiet --variant=apt --architectures=amd64 --include=ca-certificates,openssl,passwd \
+unshare --mount mmdebstrap --quiet --variant=apt --architectures=amd64 \
+    --include=ca-certificates,openssl,passwd,tzdata,tzdata-legacy \
     --dpkgopt=force-unsafe-io --dpkgopt='path-exclude=/usr/share/'{doc,locale}'/*' \
     --customize-hook='tar -cf "$1/srv/base.tar" -C "$1" --one-file-system --exclude=./srv/base.tar \
         --exclude="./var/cache/apt/*" --exclude="./var/lib/apt/lists/*" --exclude="./etc/apt/sources.list*" .' \

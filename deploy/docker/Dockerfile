@@ -17,7 +17,8 @@ RUN ./build.sh dist "linux-$(echo "$TARGETARCH" | sed s/amd64/x64/)" \
 
 FROM $BASE
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates openssl libstdc++6 \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
+        ca-certificates openssl libstdc++6 tzdata tzdata-legacy \
     && rm -rf /var/lib/apt/lists/* \
     && groupadd --gid 10001 trefoil \
     && useradd --uid 10001 --gid 10001 --home-dir /var/lib/trefoil --shell /usr/sbin/nologin trefoil \

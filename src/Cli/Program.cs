@@ -1,6 +1,7 @@
 using System.Text;
 using Trefoil.Cli;
 using Trefoil.Cli.Processes;
+using Trefoil.Http;
 using Trefoil.Security;
 
 if (GcVariables.Apply(args) is { } problem)
@@ -10,6 +11,7 @@ if (GcVariables.Apply(args) is { } problem)
 }
 
 HomeVariable.Ensure();
+Descriptors.RaiseLimit();
 if (OperatingSystem.IsWindows() && args is not [ChildNode.Flag, ..])
 {
     Console.OutputEncoding = new UTF8Encoding(); // The default code page would garble users' text.

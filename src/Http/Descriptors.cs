@@ -11,10 +11,10 @@ namespace Trefoil.Http;
 /// lower ones are in use, whoever opened them, and listeners need no shared counter: each refuses sockets whose number
 /// lies in the reserve. Windows has no such limit.
 /// </remarks>
-internal static unsafe partial class Descriptors
+internal static partial class Descriptors
 {
-    /// <summary>RLIMIT_NOFILE. The runtime raises the soft limit to the hard one at start-up.</summary>
-    public static int Limit { get; } = OpenFileLimit();
+    /// <summary>The limit of open files, after <see cref="RaiseLimit"/>.</summary>
+    public static int Limit { get; } = RaiseLimit();
 
     /// <summary>The highest descriptors, which accepted clients never get.</summary>
     public static int Reserve { get; } = Math.Min(Limit / 4, 4096);
@@ -39,19 +39,28 @@ internal static unsafe partial class Descriptors
     /// <summary>The warning for a client limit that does not fit.</summary>
     public static string Lowered(string setting, long asked, long allowed) =>
         $"{setting} is lowered from {asked} to {allowed}: the limit of open files is {Limit}, and {Reserve} are "
-        + "reserved for files and peers. Raise it with 'ulimit -n' or LimitNOFILE";
+        + "reserved for files and peers. Raise the hard limit with 'ulimit -Hn' or LimitNOFILE";
 
-    /// <summary>The soft RLIMIT_NOFILE on Linux and macOS; <see cref="int.MaxValue"/> where there is none.</summary>
-    private static int OpenFileLimit()
+    /// <summary>Raises the soft RLIMIT_NOFILE to the hard one, which .NET's native runtime does not do.</summary>
+    /// <returns>The limit that now applies; <see cref="int.MaxValue"/> where there is none.</returns>
+    public static int RaiseLimit()
     {
-        var limits = stackalloc nuint[2];
-        return OperatingSystem.IsWindows() || ResourceLimit(OperatingSystem.IsLinux() ? 7 : 8, limits) != 0
-            ? int.MaxValue
-            : (int)Math.Min(limits[0], int.MaxValue);
+        var openFiles = OperatingSystem.IsLinux() ? 7 : 8;
+        if (OperatingSystem.IsWindows() || GetLimit(openFiles, out var limit) != 0)
+        {
+            return int.MaxValue;
+        }
+
+        // macOS has no native build, and may accept a limit that it does not grant.
+        var isRaised = OperatingSystem.IsLinux() && SetLimit(openFiles, limit with { Soft = limit.Hard }) == 0;
+        return (int)Math.Min(isRaised ? limit.Hard : limit.Soft, int.MaxValue);
     }
 
     [LibraryImport("libc", EntryPoint = "getrlimit")]
-    private static partial int ResourceLimit(int resource, nuint* limits);
+    private static partial int GetLimit(int resource, out ResourceLimit limit);
+
+    [LibraryImport("libc", EntryPoint = "setrlimit")]
+    private static partial int SetLimit(int resource, in ResourceLimit limit);
 
     private static int LowestFree()
     {
@@ -70,4 +79,7 @@ internal static unsafe partial class Descriptors
             return Limit;
         }
     }
+
+    /// <summary><c>struct rlimit</c>.</summary>
+    private readonly record struct ResourceLimit(nuint Soft, nuint Hard);
 }

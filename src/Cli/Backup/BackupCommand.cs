@@ -4,6 +4,7 @@ using Trefoil.Backup.Runs;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Local;
 using Trefoil.Cli.Output;
+using Trefoil.Cli.Processes;
 
 namespace Trefoil.Cli.Backup;
 
@@ -49,7 +50,10 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
     private Command Archive() => WithCluster(
         new("archive", "Copy every change to the repository until stopped. Takes a backup first if it needs one."),
         To, async (session, cluster, stop) =>
-            RunOutcomes.Of(await ArchiveRun.RunAsync(session.Repository, cluster, new(), stop)));
+        {
+            using var hangUp = Signals.IgnoreHangUp();
+            return RunOutcomes.Of(await ArchiveRun.RunAsync(session.Repository, cluster, new(), stop));
+        });
 
     private Command List() => WithRepository(
         new("list", "List the backups, the times that can be restored, and gaps in the archive."),

@@ -1,6 +1,8 @@
+using System.Runtime.InteropServices;
+
 namespace Trefoil.Cli.Processes;
 
-/// <summary>SIGTERM and SIGKILL, or their equivalents on Windows.</summary>
+/// <summary>Signals, or their equivalents on Windows.</summary>
 internal static class Signals
 {
     private const int SigKill = 9;
@@ -13,4 +15,12 @@ internal static class Signals
     /// <summary>Ends the process at once. False if there is no such process.</summary>
     public static bool KillNow(int pid) =>
         OperatingSystem.IsWindows() ? WindowsProcess.Kill(pid) : UnixProcess.Signal(pid, SigKill);
+
+    /// <summary>Ignores SIGHUP until the result is disposed. Null on Windows, which has no such signal.</summary>
+    /// <remarks>
+    /// Hooks for logs and certificates send it to servers, and systemd does not restart a service that it has ended.
+    /// </remarks>
+    public static IDisposable? IgnoreHangUp() => OperatingSystem.IsWindows()
+        ? null
+        : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => signal.Cancel = true);
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Trefoil.Cli.Output;
+using Trefoil.Cli.Processes;
 using Trefoil.Node;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Lifetime;
@@ -11,9 +12,10 @@ namespace Trefoil.Cli.Serve;
 /// <summary>The lifecycle of a node's process: start, log to stdout, wait, shut down gracefully.</summary>
 internal static class ServeRun
 {
-    /// <summary>Runs a server. A signal stops it with exit code 0, during its start too.</summary>
+    /// <summary>Runs a server. SIGTERM or SIGINT stops it with exit code 0, during its start too.</summary>
     public static async Task<CliFailure?> UntilSignalAsync(Func<Task<CliFailure?>> run, CancellationToken cancellation)
     {
+        using var hangUp = Signals.IgnoreHangUp();
         try
         {
             // System.CommandLine installs its signal handlers only once this method has returned its task.

@@ -78,9 +78,14 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
     {
         foreach (var record in queries)
         {
-            if (record is not SchemaRecord.KeepQuery query || ContinuousQuery.TryParse(query.Text) is null)
+            if (record is not SchemaRecord.KeepQuery query)
             {
-                throw BackupRefusal.Malformed("a record is not a continuous query that this version can run");
+                throw BackupRefusal.Malformed("a record is not a continuous query");
+            }
+
+            if (StoredQuery.Parse(query.Text).Problem is { } reason)
+            {
+                throw BackupRefusal.Malformed($"continuous query {query.Name} on {query.Database}: {reason}");
             }
 
             await ChangeAsync(service.Queries.ContinuousProblem() is { } problem

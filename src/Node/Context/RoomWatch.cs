@@ -42,18 +42,7 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config)
         cluster is ConsensusClusterSource && FeatureLevel.Of(cluster.Topology) >= FeatureLevel.DiskMarks;
 
     /// <summary>The free and total bytes of the data directory's file system; null if unavailable.</summary>
-    public (long Free, long Size)? Read()
-    {
-        try
-        {
-            var drive = new DriveInfo(Path.GetFullPath(config.DataDir));
-            return (drive.AvailableFreeSpace, drive.TotalSize);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            return null;
-        }
-    }
+    public (long Free, long Size)? Read() => DiskSpace.Of(config.DataDir);
 
     /// <summary>Whether a node has no room for new claims and points. Without marks, all count as this one does.</summary>
     public bool LacksRoom(NodeId node)

@@ -62,21 +62,6 @@ internal sealed class ContinuousQuery
     /// <summary>What it reads, also through subqueries.</summary>
     public IEnumerable<Source.Measurement> Sources => SourcesOf(_select);
 
-    /// <summary>Null if the text is none that this version can run.</summary>
-    public static ContinuousQuery? TryParse(string text)
-    {
-        try
-        {
-            return ParsedQuery.Parse(text) is ParsedQuery.Parsed { Statements: [Statement.CreateContinuous create] }
-                ? new ContinuousQuery(create)
-                : null;
-        }
-        catch (QueryFailure)
-        {
-            return null;
-        }
-    }
-
     /// <summary>The first tick after a time.</summary>
     public long NextDue(long doneNs) => Math.Max(_ticks.At(doneNs).End, doneNs == long.MaxValue ? doneNs : doneNs + 1);
 

@@ -71,6 +71,24 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
         return null;
     }
 
+    /// <summary>Parses again the queries that this node cannot run, with backoff. Returns those that fail.</summary>
+    public List<(SchemaRecord.KeepQuery Record, StoredQuery Parsed)> RetryParsing(long nowNs)
+    {
+        List<(SchemaRecord.KeepQuery, StoredQuery)> failed = [];
+        foreach (var state in _states.Values.Where(each => each.Parsed.Problem is not null && !each.IsBackingOff(nowNs)))
+        {
+            state.Parsed = StoredQuery.Parse(state.Record.Text);
+            var hasFailed = state.Parsed.Problem is not null;
+            state.CountAttempt(hasFailed, nowNs);
+            if (hasFailed)
+            {
+                failed.Add((state.Record, state.Parsed));
+            }
+        }
+
+        return failed;
+    }
+
     /// <summary>
     /// Takes in whether a majority answered just before a run; false if the run must not be made. The failure detector
     /// may have missed a partition, so its end counts as a return.
@@ -87,8 +105,7 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
     public SchemaRecord.KeepQuery End(ScheduledRun run, QueryAttempt attempt, long nowNs)
     {
         var (state, hasFailed) = (_states[SchemaKey.Of(run.Record)], attempt.Error.Length > 0);
-        state.Failures = hasFailed ? state.Failures + 1 : 0;
-        state.RetryNs = hasFailed ? nowNs + Math.Min(MaxRetryNs, SecondNs << Math.Min(state.Failures - 1, 6)) : 0;
+        state.CountAttempt(hasFailed, nowNs);
         var isBehind = run.Query.LagNs(run.Run.DueNs, nowNs - DelayNs) > 0;
         state.CatchesUpFromNs = !hasFailed && isBehind ? run.Run.DueNs : null;
         state.OwnDoneNs = !hasFailed && state.OwnDoneNs is not null ? run.Run.DueNs : state.OwnDoneNs;
@@ -109,12 +126,13 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
             var state = states[key] = _states.GetValueOrDefault(key) is { } known
                 && (known.Record.At, known.Record.Text) == (record.At, record.Text)
                 ? known
-                : new State(record, ContinuousQuery.TryParse(record.Text));
+                : new State(record, StoredQuery.Parse(record.Text));
             var beforeNs = state.DoneNs;
             state.Take(record, nowNs);
-            var lagNs = state.Query?.LagNs(state.DoneNs, nowNs) ?? 0;
+            var lagNs = state.Parsed.LagNs(state.DoneNs, nowNs);
             var isStalled = lagNs >= DelayNs && state.DoneNs == beforeNs;
-            state.DueSinceNs = lagNs < DelayNs ? null : isStalled ? state.DueSinceNs ?? nowNs : nowNs;
+            var isDue = lagNs >= DelayNs && state.Parsed.Problem is null;
+            state.DueSinceNs = !isDue ? null : isStalled ? state.DueSinceNs ?? nowNs : nowNs;
             LagNs = Math.Max(LagNs, lagNs);
         }
 
@@ -142,8 +160,7 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
 
     private bool IsMine(State state, RunnerView view, long nowNs)
     {
-        // A retry further away than the longest pause means that the clock was set back.
-        if (state.DueSinceNs is not { } since || (nowNs < state.RetryNs && state.RetryNs - nowNs <= MaxRetryNs))
+        if (state.DueSinceNs is not { } since || state.IsBackingOff(nowNs))
         {
             return false;
         }
@@ -154,11 +171,12 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
         return rank == 0 || nowNs - since >= rank * takeoverNs || state.CatchesUpFromNs == state.DoneNs;
     }
 
-    private sealed class State(SchemaRecord.KeepQuery record, ContinuousQuery? query)
+    private sealed class State(SchemaRecord.KeepQuery record, StoredQuery parsed)
     {
         // Its progress as of DelayNs ago or earlier, whose points have reached the slower owners too; and a newer one.
         private long _settledNs;
         private (long DoneNs, long SeenNs)? _settling;
+        private long _retryNs;
 
         public SchemaRecord.KeepQuery Record { get; private set; } = record;
 
@@ -167,15 +185,16 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
 
         /// <summary>Later ticks wait for those.</summary>
         public long ReadyNs => Sources.Aggregate(
-            long.MaxValue, (least, source) => Math.Min(least, query!.ReadyUntil(source.Query!, source._settledNs)));
+            long.MaxValue, (least, source) => Math.Min(least, Query!.ReadyUntil(source.Query!, source._settledNs)));
 
         /// <summary>This node's progress, while it is behind one that came from a wrong clock.</summary>
         public long? OwnDoneNs { get; set; }
 
         public long DoneNs => OwnDoneNs ?? Record.DoneNs;
 
-        /// <summary>Null if this version cannot run it.</summary>
-        public ContinuousQuery? Query => query;
+        public StoredQuery Parsed { get; set; } = parsed;
+
+        public ContinuousQuery? Query => Parsed.Query;
 
         /// <summary>Since when this node has seen it due without any progress; null while it is not due.</summary>
         public long? DueSinceNs { get; set; }
@@ -183,11 +202,18 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
         /// <summary>The progress that this node made, if that left the query behind: it goes on at once.</summary>
         public long? CatchesUpFromNs { get; set; }
 
-        public int Failures { get; set; }
-
-        public long RetryNs { get; set; }
+        public int Failures { get; private set; }
 
         public long Turn { get; set; }
+
+        /// <summary>A retry further away than the longest pause means that the clock was set back.</summary>
+        public bool IsBackingOff(long nowNs) => nowNs < _retryNs && _retryNs - nowNs <= MaxRetryNs;
+
+        public void CountAttempt(bool hasFailed, long nowNs)
+        {
+            Failures = hasFailed ? Failures + 1 : 0;
+            _retryNs = hasFailed ? nowNs + Math.Min(MaxRetryNs, SecondNs << Math.Min(Failures - 1, 6)) : 0;
+        }
 
         /// <summary>A record's progress cannot go back, so this node computes what it claims too early.</summary>
         public void Take(SchemaRecord.KeepQuery newest, long nowNs)

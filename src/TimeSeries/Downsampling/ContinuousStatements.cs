@@ -25,7 +25,7 @@ internal static class ContinuousStatements
         var text = QueryText.Of(create with { Query = Qualified(create.Query) });
         var query = new ContinuousQuery(create);
         SelectInto.Plan(query.Over(query.Next(nowNs, query.NextDue(nowNs))!.Value), planner);
-        return text.Length > MaxLength || ContinuousQuery.TryParse(text) is null
+        return text.Length > MaxLength || StoredQuery.Parse(text).Problem is not null
             ? throw new QueryFailure(
                 $"the continuous query is longer than {MaxLength} characters or too deeply nested to be stored")
             : new StoreChange.CreateQuery(create.Database, create.Name, text, nowNs);
@@ -72,9 +72,9 @@ internal static class ContinuousStatements
     private static Cell[] Status(SchemaRecord.KeepQuery query, long nowNs)
     {
         const long SecondNs = 1_000_000_000;
-        var (parsed, last) = (ContinuousQuery.TryParse(query.Text), query.Last);
-        var lag = (parsed?.LagNs(query.DoneNs, nowNs) ?? 0) / SecondNs * SecondNs;
-        var error = parsed is null ? "this node cannot parse the query" : last.Error;
+        var (parsed, last) = (StoredQuery.Parse(query.Text), query.Last);
+        var lag = parsed.LagNs(query.DoneNs, nowNs) / SecondNs * SecondNs;
+        var error = parsed.Problem ?? last.Error;
         Cell[] run = last.AtMs == 0
             ? [default, default, default]
             : [Cell.Of(TimeText.Format(last.AtMs * 1_000_000)), Cell.Of(last.Node), Cell.Of(last.Written)];

@@ -56,6 +56,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
     /// <summary>Executes the next run; false if none is due on this node.</summary>
     public async Task<bool> StepAsync()
     {
+        ReportUnparsable(_service.NowNs);
         if (_scheduler.Next(_service.Store.ContinuousQueries, View(), _service.NowNs) is not { } run)
         {
             return false;
@@ -90,6 +91,17 @@ internal sealed class ContinuousRunner : IAsyncDisposable
         await _stopping.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopping.Dispose();
+    }
+
+    /// <summary>Counts them as failed runs. Nothing is stored, because another node may be able to run them.</summary>
+    private void ReportUnparsable(long nowNs)
+    {
+        foreach (var (record, parsed) in _scheduler.RetryParsing(nowNs))
+        {
+            Interlocked.Increment(ref _failures);
+            var attempt = new QueryAttempt(nowNs / 1_000_000, Name(), 0, parsed.Problem!);
+            Ran(record with { Last = attempt }, TimeSpan.Zero, parsed.LagNs(record.DoneNs, nowNs) / SecondNs);
+        }
     }
 
     private async Task LoopAsync()

@@ -18,6 +18,8 @@ internal sealed class BackgroundVerb(string[] arguments) : IDisposable
         Assert.Contains(text, Errors, StringComparison.Ordinal);
     }
 
+    public Task SignalAsync(string signal) => _process.SignalAsync(signal);
+
     public Task<ToolResult> TerminateAsync() => _process.TerminateAsync(2 * Site.Deadline);
 
     public Task<ToolResult> KillAsync()

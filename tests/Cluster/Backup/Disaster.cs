@@ -67,6 +67,7 @@ internal sealed class Disaster(TestRepository repository) : IAsyncDisposable
     {
         _archiver = repository.Start("archive", site, "-o", "json");
         await _archiver.SaysAsync("is complete");
+        await _archiver.SignalAsync("-HUP"); // It must go on archiving.
         BaseBackup = Regex.Match(_archiver.Errors, @"base backup (\S+) is complete").Groups[1].Value;
         BaseChunk = (await repository.Store.ListAsync("chunks/", default).ToListAsync()).MaxBy(chunk => chunk.Bytes).Name;
     }

@@ -18,6 +18,10 @@ public sealed class ComposeTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
+    public void The_image_installs_the_time_zone_files() =>
+        Assert.Superset(new HashSet<string> { "tzdata", "tzdata-legacy" }, Image.FinalStage.ToHashSet());
+
+    [Fact]
     public async Task The_example_environment_has_no_password_that_would_be_accepted()
     {
         var result = await ConfigAsync(DeployFiles.PathOf(".env.example"));

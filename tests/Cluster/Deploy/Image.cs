@@ -11,6 +11,10 @@ internal static class Image
 
     public static string WorkingDirectory => DeployFiles.Values(File, "WORKDIR ")[^1];
 
+    /// <summary>The words of the final stage, which include the packages that it installs.</summary>
+    public static string[] FinalStage =>
+        System.IO.File.ReadAllText(DeployFiles.PathOf(File)).Split("\nFROM ")[^1].Split(' ', '\n');
+
     public static string[] EntryPoint => ExecForm("ENTRYPOINT ");
 
     public static string[] Command => ExecForm("CMD ");

@@ -51,6 +51,8 @@ internal sealed class LimitedProcess() : TestCluster(1), IDisposable
 
     public Task LogsAsync(string text) => _process!.LogsAsync(text);
 
+    public Task SignalAsync(string signal) => _process!.SignalAsync(signal);
+
     public void Kill()
     {
         _process?.Dispose();

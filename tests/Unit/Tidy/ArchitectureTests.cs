@@ -56,7 +56,7 @@ public sealed class ArchitectureTests
         "Drivers: Node",
         "Gateway: Cli Node",
         "Hosting: Drivers Hosting.Testing Node",
-        "Http: Assertions Gateway KeyValue Node Rpc Sentinel TimeSeries",
+        "Http: Assertions Cli Gateway KeyValue Node Rpc Sentinel TimeSeries",
         "KeyValue: Cli Gateway Node Sentinel Simulator",
         "KeyValue.Engine: Backup Cli KeyValue Node Simulator",
         "Membership: Hosting Node Simulator",

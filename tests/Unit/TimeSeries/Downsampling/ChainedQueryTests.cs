@@ -45,6 +45,16 @@ public sealed class ChainedQueryTests
         Assert.All(computedTo, to => Assert.InRange(to / Second, 270, 300));
     }
 
+    [Fact]
+    public void A_query_with_an_unknown_time_zone_holds_back_only_those_that_read_it()
+    {
+        SortedSet<int> ran = [];
+
+        Run(1, ["raw>fine 2s TZ('Nowhere')", "fine>coarse 6s", "raw>other 6s"], 0, (query, _) => ran.Add(query));
+
+        Assert.Equal([2], ran);
+    }
+
     /// <summary>Creates the queries last first, and runs for 300 s after a downtime.</summary>
     private static void Run(ulong seed, string[] queries, int downSeconds, Action<int, QueryRun> ran)
     {
@@ -52,7 +62,7 @@ public sealed class ChainedQueryTests
         foreach (var (index, words) in queries.Select(query => query.Split('>', ' ')).Index())
         {
             var text = $"CREATE CONTINUOUS QUERY q ON d BEGIN SELECT sum(v) INTO {words[1]} FROM {words[0]} "
-                + $"GROUP BY time({words[2]}) END";
+                + $"GROUP BY time({words[2]}) {words.ElementAtOrDefault(3)} END";
             registers.Merge(new SchemaRecord.KeepQuery("d", $"{index}", text, 0, new(100 - index, 0, NodeId.None)));
         }
 

@@ -29,8 +29,8 @@ public sealed class ContinuousQueryTests
     [InlineData("", "1d) tz('Europe/Zurich')", "22:00 22:00-22:00, 23:00 22:00-23:00, 23:00 23:00-23:00")]
     public void Runs_cover_the_documented_intervals_and_leave_none_out(string resample, string grouping, string runs)
     {
-        var query = ContinuousQuery.TryParse($"CREATE CONTINUOUS QUERY q ON d {resample} "
-            + $"BEGIN SELECT sum(v) INTO o FROM m GROUP BY time({grouping} END")!;
+        var query = StoredQuery.Parse($"CREATE CONTINUOUS QUERY q ON d {resample} "
+            + $"BEGIN SELECT sum(v) INTO o FROM m GROUP BY time({grouping} END").Query!;
         var done = DateTimeOffset.Parse("2026-10-24T07:40:00Z", CultureInfo.InvariantCulture)
             .ToUnixTimeSeconds() * 1_000_000_000;
         static string Clock(long ns) => DateTime.UnixEpoch.AddTicks(ns / 100).ToString("HH:mm", null);
