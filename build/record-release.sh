@@ -28,6 +28,9 @@ api=(--url "http://$net.1:18180")
 
 keys() { redis-cli -c -e -h "$net.1" "$@" >/dev/null; }
 query() { curl -fsS --noproxy '*' "http://$net.1:8086/query?db=d" --data-urlencode "q=$1" | grep -v error; }
+points() { curl -fsS --noproxy '*' "http://$net.1:8086/write?db=d&consistency=all" --data-binary "$1"; }
+claim() { "$program" assert "$1" "${api[@]}" --key agent-1.key --subject "$2" --predicate is --value "$3" --confidence 1; }
+has_cold_series() { curl -fsS --noproxy '*' "http://$net.$1:8086/metrics" | grep '^trefoil_timeseries_cold_series [1-9]'; }
 is_well() { "$program" cluster check "${node[@]}" 2>&1 | grep 'all is well'; }
 
 start() {
@@ -46,8 +49,27 @@ start() {
     return 1
 }
 
+# In a standalone cluster two nodes relay these commands, so that their records have receipts and a script.
+write_through_every_node() {
+    local n
+    for n in 1 2 3; do
+        redis-cli -c -e -h "$net.$n" eval "return redis.call('incr', KEYS[1])" 1 "$1:count"
+        if [[ $kind == data ]]; then
+            printf 'incrby %s 10\r\n' "$1:count"{,,} | redis-cli -h "$net.$n" --pipe
+        else
+            keys incrby "$1:count" 30
+        fi
+    done
+}
+
 write() {
     local age=$1 time=$2 agent library
+    # The erasure is first, because it empties the WAL of claims.
+    "$program" assert erase "${api[@]}" --subject "erased/$age"
+    claim put "diary/$age" Rome
+    claim set "diary/$age" Paris
+    claim set "diary/$age" Berlin
+    write_through_every_node "$age"
     keys set "$age:string" text pxat 4102444800000
     keys hset "$age:hash" f 1 g two
     keys hpexpireat "$age:hash" 4102444800000 fields 1 g
@@ -72,14 +94,20 @@ write() {
             "$program" assert import "${api[@]}" --key "agent-$agent.key" -
     done
     "$program" assert learn "${api[@]}" --prefix "$age"
-    curl -fsS --noproxy '*' "http://$net.1:8086/write?db=d&consistency=all" \
-        --data-binary "room,age=$age f=1.5,i=2i,s=\"x\",b=true $time"
+    "$program" assert learn "${api[@]}" --prefix "diary/$age" --normalize
+    query "DELETE FROM autogen.pods WHERE pod = 'deleted-$age'"
+    points "room,age=$age f=1.5,i=2i,s=\"x\",b=true $time"
     query "CREATE CONTINUOUS QUERY $age ON d BEGIN SELECT mean(f) INTO $age FROM room GROUP BY time(1h) END"
 }
 
 for agent in 1 2 3; do "$program" assert keygen "agent-$agent.key"; done
 start
 query 'CREATE DATABASE d'
+for age in old new; do claim put "erased/$age" confidential; done
+
+# The last point is ten days newer than the others, whose series are enough to be made cold after the restart.
+points "$(printf 'pods,pod=%s v=1i 0\n' cold revived deleted-{old,new} {1..1000})"
+points 'pods,pod=live v=2i 864000000000000'
 
 # What is old is in snapshots, tables and the base backup; what is new only in the logs and the archive.
 write old 1000000000
@@ -89,6 +117,13 @@ done
 kill "${pids[@]}"
 wait
 start
+for n in 1 2 3; do
+    for ((tries = 0; tries < 60; tries++)); do
+        if has_cold_series "$n"; then break; fi
+        sleep 1
+    done
+    has_cold_series "$n"
+done
 "$program" backup archive "${node[@]}" --to backups >archive.log 2>&1 &
 archiver=$!
 pids+=("$archiver")
@@ -97,6 +132,7 @@ until "$program" backup check --from backups; do
     sleep 1
 done
 write new 2000000000
+points 'pods,pod=revived v=3i 864001000000000'
 sleep 15 # the archive lags behind the claims by their time to become final
 kill "$archiver"
 wait "$archiver"

@@ -20,6 +20,10 @@ internal sealed record Release(string Version, int Level)
     public static TheoryData<string> BuiltVersions =>
         [.. All.TakeLast(Soak.Times(1, All.Count)).Select(release => release.Version)];
 
+    /// <summary>Those of <see cref="BuiltVersions"/> that have the toolkit.</summary>
+    public static TheoryData<string> BuiltToolkits =>
+        [.. BuiltVersions.Select(row => row.Data).Where(version => Of(version).Level > 2)];
+
     /// <summary>Level 1 has no <c>trefoil start</c> and no backups. Its data is in the unit tests.</summary>
     public static TheoryData<string> ManagedVersions =>
         [.. All.Where(release => release.Level > 1).Select(release => release.Version)];

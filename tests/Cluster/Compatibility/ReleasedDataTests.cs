@@ -10,7 +10,6 @@ namespace Trefoil.Cluster.Compatibility;
 public sealed class ReleasedDataTests : IDisposable
 {
     private const string Expiry = "4102444800000";
-    private const int KeyCount = 14;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
 
@@ -40,7 +39,10 @@ public sealed class ReleasedDataTests : IDisposable
     private async Task ComeBackAsync(string version, bool isSharded)
     {
         Extract(version, isSharded);
-        using var nodes = new SeededNodes("start", 3, seeds: 3, isSharded ? ["--shards", "auto"] : []);
+
+        // A cluster keeps the lease that it was founded with, so another setting makes this one patient.
+        string[] flags = ["--lease-ms", "1500", "--cluster-node-timeout", "6000"];
+        using var nodes = new SeededNodes("start", 3, seeds: 3, isSharded ? [.. flags, "--shards", "auto"] : flags);
         foreach (var (index, node) in nodes.All.Index())
         {
             Directory.CreateDirectory(Path.GetDirectoryName(node.Data)!);
@@ -50,15 +52,15 @@ public sealed class ReleasedDataTests : IDisposable
         await StartAsync(nodes.All);
 
         await nodes.SettledAsync();
-        await Task.WhenAll(nodes.All.Select(node => AwaitWholeAsync(node, isSharded)));
+        await Task.WhenAll(nodes.All.Select(node => AwaitWholeAsync(node, version, isSharded)));
         var sizes = await Task.WhenAll(nodes.All.Select(CountKeysAsync));
-        Assert.All(sizes, size => Assert.Equal(KeyCount, size));
+        Assert.All(sizes, size => Assert.Equal(KeyCountOf(version), size));
         Assert.All(nodes.All, node => Assert.DoesNotContain("damaged", node.Log, StringComparison.Ordinal));
         Assert.Equal($"{Release.Of(version).Level}", await nodes[0].InfoAsync("cluster", "cluster_feature_level"));
         await Eventually.See(
             "upgrade", "success", () => nodes[0].ClusterAsync("upgrade"), result => result.ExitCode == 0, Deadline);
-        await AwaitWholeAsync(nodes[0], isSharded);
-        Assert.Equal(KeyCount, await CountKeysAsync(nodes[0]));
+        await AwaitWholeAsync(nodes[0], version, isSharded);
+        Assert.Equal(KeyCountOf(version), await CountKeysAsync(nodes[0]));
         await SeeAsync(() => NodeCalls.GetAsync($"{nodes[0].Api}/v1/contested"), "old/photo", "new/photo");
     }
 
@@ -73,12 +75,12 @@ public sealed class ReleasedDataTests : IDisposable
         (await Tool.TrefoilAsync("backup", "verify", "--from", repository)).Ok();
         (await Tool.TrefoilAsync("backup", "restore", "--from", repository, "--node", nodes[0].Address)).Ok();
 
-        await AwaitWholeAsync(nodes[0], isSharded);
-        Assert.Equal(KeyCount, await CountKeysAsync(nodes[0]));
+        await AwaitWholeAsync(nodes[0], version, isSharded);
+        Assert.Equal(KeyCountOf(version), await CountKeysAsync(nodes[0]));
     }
 
     /// <summary>Old data is in snapshots, tables and the base backup; new data only in logs and the archive.</summary>
-    private static async Task AwaitWholeAsync(SeededNode node, bool isSharded)
+    private static async Task AwaitWholeAsync(SeededNode node, string version, bool isSharded)
     {
         foreach (var (age, second) in new[] { ("old", 1), ("new", 2) })
         {
@@ -106,8 +108,32 @@ public sealed class ReleasedDataTests : IDisposable
                 () => node.QueryAsync($"SELECT f, i, s, b FROM room WHERE age = '{age}'"),
                 $"""[["1970-01-01T00:00:0{second}Z",1.5,2,"x",true]]""");
             await SeeAsync(() => node.QueryAsync("SHOW CONTINUOUS QUERIES"), $"CREATE CONTINUOUS QUERY {age} ON d");
+            if (Release.Of(version).Level >= 4)
+            {
+                await AwaitLevel4Async(node, age);
+            }
         }
     }
+
+    /// <summary>Keys whose records have receipts, updated and erased claims, and cold series.</summary>
+    private static async Task AwaitLevel4Async(SeededNode node, string age)
+    {
+        await Eventually.Equals("the relayed writes", "93", () => node.CallAsync("GET", $"{age}:count"), Deadline);
+
+        await SeeAsync(() => ClaimsAsync("diary", "lens=skeptic"), "Berlin", "\"candidates\":1");
+        await SeeAsync(() => ClaimsAsync("diary", "lens=all&history=on"), "Rome", "Paris", "Berlin");
+        await SeeAsync(() => ClaimsAsync("diary", "lens=reliability"), $"\"model\":{{\"prefix\":\"diary/{age}\"");
+        await SeeAsync(() => ClaimsAsync("erased", "lens=all&history=on"), "\"answers\":[]");
+
+        await SeeAsync(() => node.QueryAsync("SELECT count(v), sum(v) FROM pods"), "Z\",1004,1007]]");
+        await SeeAsync(() => node.QueryAsync("SELECT sum(v) FROM pods WHERE pod = 'cold'"), "Z\",1]]");
+        await SeeAsync(() => node.QueryAsync("SELECT sum(v) FROM pods WHERE pod = 'revived'"), "Z\",4]]");
+
+        Task<(int Status, string Body)> ClaimsAsync(string prefix, string options) =>
+            NodeCalls.GetAsync($"{node.Api}/v1/query?subject={prefix}/{age}&{options}");
+    }
+
+    private static int KeyCountOf(string version) => Release.Of(version).Level >= 4 ? 16 : 14;
 
     /// <summary>The keys of database 0, in all shards.</summary>
     private static async Task<int> CountKeysAsync(SeededNode node)

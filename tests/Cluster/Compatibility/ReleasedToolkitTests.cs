@@ -34,12 +34,13 @@ public sealed class ReleasedToolkitTests
         Assert.Equal(Large + Small + "z", await all[0].AppendAsync('z'));
     }
 
-    [Fact]
-    public async Task The_newest_directory_of_0_3_0_founds_a_new_group()
+    [Theory]
+    [MemberData(nameof(Release.VersionsFromLevel3), MemberType = typeof(Release))]
+    public async Task The_newest_directory_founds_a_new_group(string version)
     {
         await using var members = new Members();
         var folder = members.Folder;
-        Release.Extract("toolkit-0.3.0", folder);
+        Release.Extract($"toolkit-{version}", folder);
 
         var newest = Enumerable.Range(0, 3).MaxBy(
             index => ClusterBackup.Export($"{folder}/{index}", new Journal(), $"{folder}/{index}.export"));

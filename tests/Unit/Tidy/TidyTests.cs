@@ -33,7 +33,7 @@ public sealed class TidyTests
     [Fact]
     public void Namespaces_are_folders()
     {
-        var surface = Repository.PathOf("tests/Cluster/Compatibility/surface-0.3.0.txt.gz");
+        var surface = Repository.PathOf("tests/Cluster/Compatibility/surface-0.4.0.txt.gz");
         using var reader = new StreamReader(new GZipStream(File.OpenRead(surface), CompressionMode.Decompress));
         var released = reader.ReadToEnd();
 
