@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using Trefoil.Cluster.Harness;
@@ -15,8 +14,6 @@ internal sealed class ClaimLoad
     private readonly ClaimCluster _cluster;
     private readonly Task[] _work;
     private volatile bool _isOver;
-    private long _longestPost;
-    private long _longestRead;
 
     /// <summary>Starts.</summary>
     /// <param name="cluster">Whom to ask.</param>
@@ -30,13 +27,16 @@ internal sealed class ClaimLoad
     /// <summary>What was acknowledged.</summary>
     public IReadOnlyCollection<PostedClaim> Acknowledged => _acknowledged;
 
-    /// <summary>The longest that a client waited for a post to succeed, whatever it took.</summary>
-    public TimeSpan LongestPost => TimeSpan.FromTicks(Interlocked.Read(ref _longestPost));
+    /// <summary>Waits for further acknowledged claims.</summary>
+    public Task AwaitProgressAsync()
+    {
+        var wanted = _acknowledged.Count + (2 * Clients);
+        return Eventually.See(
+            "the load", $"{wanted} claims", () => Task.FromResult(_acknowledged.Count), count => count >= wanted,
+            TestCluster.DefaultDeadline);
+    }
 
-    /// <summary>As <see cref="LongestPost"/>, for a read of something that was acknowledged.</summary>
-    public TimeSpan LongestRead => TimeSpan.FromTicks(Interlocked.Read(ref _longestRead));
-
-    /// <summary>Ends it after what is under way.</summary>
+    /// <summary>Ends it, and fails unless every request that was begun has succeeded.</summary>
     public async Task StopAsync()
     {
         _isOver = true;
@@ -50,40 +50,16 @@ internal sealed class ClaimLoad
         for (var number = 0; !_isOver && await pace.WaitForNextTickAsync(); number++)
         {
             var claim = PostedClaim.Make(client, number, random);
-            var body = await UntilItWorksAsync(client + number, HttpMethod.Post, "/v1/assertions", claim, took => Longest(ref _longestPost, took));
-            if (body is null)
-            {
-                return;
-            }
-
+            var body = await UntilItWorksAsync(client + number, HttpMethod.Post, "/v1/assertions", claim);
             var posted = new PostedClaim(JsonDocument.Parse(body).RootElement.GetProperty("id").GetString()!, claim);
             _acknowledged.Enqueue(posted);
-            await UntilItWorksAsync(client + number + 1, HttpMethod.Get, $"/v1/assertions/{posted.Id}", null, took => Longest(ref _longestRead, took));
+            await UntilItWorksAsync(client + number + 1, HttpMethod.Get, $"/v1/assertions/{posted.Id}", null);
         }
     }
 
-    /// <summary>One node after the other until one answers as it should; null if it was stopped before.</summary>
-    private async Task<string?> UntilItWorksAsync(int first, HttpMethod method, string path, string? content, Action<long> took)
-    {
-        var began = Stopwatch.StartNew();
-        for (var turn = first; !_isOver; turn++)
-        {
-            var (status, body) = await _cluster.SendAsync(1 + (turn % 3), method, path, content);
-            if (status is HttpStatusCode.Created or HttpStatusCode.OK)
-            {
-                took(began.Elapsed.Ticks);
-                return body;
-            }
-        }
-
-        return null;
-    }
-
-    private static void Longest(ref long longest, long took)
-    {
-        for (var known = Interlocked.Read(ref longest); took > known; known = Interlocked.Read(ref longest))
-        {
-            Interlocked.CompareExchange(ref longest, took, known);
-        }
-    }
+    /// <summary>Asks one node after the other until one succeeds.</summary>
+    private async Task<string> UntilItWorksAsync(int turn, HttpMethod method, string path, string? content) =>
+        (await Eventually.See(
+            $"{method} {path}", "success", () => _cluster.SendAsync(1 + (turn++ % 3), method, path, content),
+            answer => answer.Status is HttpStatusCode.Created or HttpStatusCode.OK, TestCluster.DefaultDeadline)).Body;
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Text;
 using Trefoil.Cluster.Harness;
@@ -11,7 +12,7 @@ public sealed class PausedOwnerTests
     private const string Route = "/v1/assertions?ack=all";
 
     [Fact]
-    public async Task Each_write_waits_for_a_paused_owner_until_its_own_timeout()
+    public async Task Each_write_waits_for_a_paused_owner_until_its_own_timeout_or_the_default()
     {
         await using var cluster = await ClaimCluster.UpAsync(3, "--set", "swim_suspicion_timeout_ms=60000");
         await cluster.KeepOnAsync(3);
@@ -35,6 +36,20 @@ public sealed class PausedOwnerTests
         }
 
         Assert.Equal(3, (await patient).GetProperty("copies").GetArrayLength());
+        await TheDefaultTimeoutEndsTheWaitAsync(cluster);
+    }
+
+    /// <summary>The time has only a lower bound, which a busy machine cannot break.</summary>
+    private static async Task TheDefaultTimeoutEndsTheWaitAsync(ClaimCluster cluster)
+    {
+        await Tool.SignalAsync(cluster.Nodes.Pid(3), "-STOP");
+        var clock = Stopwatch.StartNew();
+
+        var (status, body) = await cluster.SendAsync(1, HttpMethod.Post, Route, Claim("default"));
+
+        Assert.Equal(HttpStatusCode.GatewayTimeout, status);
+        Assert.Contains("copies_missing", body, StringComparison.Ordinal);
+        Assert.True(clock.Elapsed > TimeSpan.FromSeconds(9), $"the default is 10 s, but it gave up after {clock.Elapsed}");
     }
 
     private static string Claim(string subject) =>

@@ -1,10 +1,11 @@
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Sharing;
 using Xunit;
 
 namespace Trefoil.Cluster.Assertions;
 
 [Interop]
-public sealed class StandardGrpcTests
+public sealed class StandardGrpcTests(SharedClusters clusters) : SharedClusterTest(clusters)
 {
     [Fact]
     public async Task A_python_client_finds_the_services_by_reflection_and_checks_their_health()
@@ -12,7 +13,6 @@ public sealed class StandardGrpcTests
         const string Services = "grpc.health.v1.Health grpc.reflection.v1.ServerReflection "
             + "grpc.reflection.v1alpha.ServerReflection stemedb.sync.v1.SyncService "
             + "trefoil.overview.v1.Overview trefoil.timeseries.v1.PointService trefoil.timeseries.v1.Questions";
-        await using var cluster = await LocalCluster.WithAllModelsAsync(3, "--set", "timeseries=true");
         var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "grpc_standard_client.py");
         var expected = $"""
             v1 {Services}
@@ -30,7 +30,7 @@ public sealed class StandardGrpcTests
 
         async Task<string> RunAsync()
         {
-            var result = await Tool.RunAsync("/usr/bin/python3", [script, $"{cluster.Rpc(1)}"]);
+            var result = await Tool.RunAsync("/usr/bin/python3", [script, $"{Clusters.Replica.Rpc.Port}"]);
             return result.ExitCode == 0 ? result.Output : result.Error;
         }
     }

@@ -37,7 +37,7 @@ public sealed class ClaimBackupTests
 
     private static async Task<ClaimCluster> UpAsync(int nodes, Task meanwhile)
     {
-        var cluster = await ClaimCluster.UpAsync(nodes, ["--set", "timeseries=false", .. LocalCluster.Steady]);
+        var cluster = await ClaimCluster.UpAsync(nodes, "--set", "timeseries=false");
         try
         {
             await Task.WhenAll(cluster.KeepOnAsync(3), meanwhile);

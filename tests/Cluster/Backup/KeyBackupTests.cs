@@ -20,7 +20,7 @@ public sealed class KeyBackupTests
     {
         using var target = StaticNode();
         var started = target.StartAsync();
-        await using var cluster = await TrefoilCluster.UpAsync("asynchronous", nodes: 4, more: LocalCluster.Steady);
+        await using var cluster = await TrefoilCluster.UpAsync("asynchronous", nodes: 4);
         await cluster.SettledAsync();
         using var link = ModelHarness.Link($"http://127.0.0.1:{cluster.Local.Resp(1) + 100}");
         using var backup = new ModelHarness();

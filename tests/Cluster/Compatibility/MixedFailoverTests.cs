@@ -9,6 +9,7 @@ namespace Trefoil.Cluster.Compatibility;
 /// <summary>Sentinel and priorities use ordinary cluster settings, so they need no feature level.</summary>
 [Interop]
 [Trait(Soak.Trait, Soak.Only)]
+[Collection(FaultLane.Name)]
 public sealed class MixedFailoverTests
 {
     [Fact]

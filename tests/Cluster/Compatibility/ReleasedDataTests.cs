@@ -41,7 +41,7 @@ public sealed class ReleasedDataTests : IDisposable
         Extract(version, isSharded);
 
         // A cluster keeps the lease that it was founded with, so another setting makes this one patient.
-        string[] flags = ["--lease-ms", "1500", "--cluster-node-timeout", "6000"];
+        string[] flags = ["--lease-ms", "1500", "--cluster-node-timeout", PatientTimings.LeaseMs];
         using var nodes = new SeededNodes("start", 3, seeds: 3, isSharded ? [.. flags, "--shards", "auto"] : flags);
         foreach (var (index, node) in nodes.All.Index())
         {

@@ -8,6 +8,7 @@ namespace Trefoil.Cluster.Compatibility;
 /// <summary>Runs against the build of a release. One node is rolled back, and in the soak all three.</summary>
 [Interop]
 [Trait(Soak.Trait, "yes")]
+[Collection(FaultLane.Name)]
 public sealed class RollingUpgradeTests
 {
     [Theory]

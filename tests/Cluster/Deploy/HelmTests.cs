@@ -1,6 +1,7 @@
 using Trefoil.Cli;
 using Trefoil.Cluster.Failover.Network;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
 using Trefoil.Sharding;
 using Xunit;
 
@@ -88,9 +89,18 @@ public sealed class HelmTests
         var job = (await Release.RenderAsync("replicas=3", "--is-upgrade")).Find("Job", "trefoil-upgrade-check");
 
         Assert.Equal("pre-upgrade", $"{job["metadata"]!["annotations"]!["helm.sh/hook"]}");
-        Assert.Equal(
-            "cluster check --wait --node=trefoil.shop.svc.cluster.local:6379",
-            string.Join(' ', job["spec"]!["template"]!["spec"]!["containers"]![0]!["args"]!.AsArray()));
+        var command = string.Join(' ', job["spec"]!["template"]!["spec"]!["containers"]![0]!["args"]!.AsArray());
+        Assert.Equal("cluster check --wait --node=trefoil.shop.svc.cluster.local:6379", command);
+
+        // Helm changes nothing until the hook has succeeded.
+        await using var cluster = await StandaloneCluster.StartAsync();
+        var (up, down) = (await cluster.PrimaryAsync(), await cluster.ReplicaAsync());
+        down.Dispose();
+        using var hook = ChildProcess.Start(Tool.Trefoil, [.. command.Split(' ')[..^1], $"--node={up.Address}"]);
+        await hook.LogsAsync($"waiting: {down.Address}");
+        Assert.False(hook.HasExited, hook.Log);
+        await SeededNodes.StartAsync(down);
+        (await hook.EndAsync()).Ok();
     }
 
     [Fact]

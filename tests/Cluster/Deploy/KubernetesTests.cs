@@ -6,6 +6,7 @@ namespace Trefoil.Cluster.Deploy;
 
 [Interop]
 [Trait(Soak.Trait, Soak.Only)]
+[Collection(FaultLane.Name)]
 public sealed class KubernetesTests
 {
     [Fact]

@@ -10,7 +10,7 @@ namespace Trefoil.Cluster.Deployment;
 /// <summary>The files in deploy/ for nginx, HAProxy, Prometheus and Grafana, against real nodes.</summary>
 /// <remarks>It runs alone: a node that is starved of CPU while another restarts is a second failure, and costs the quorum.</remarks>
 [Interop]
-[Collection(Exclusive.Name)]
+[Collection(FaultLane.Name)]
 public sealed class DeploymentTests
 {
     private static readonly TimeSpan Deadline = SeededNodes.Deadline;

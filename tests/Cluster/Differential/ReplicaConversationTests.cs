@@ -41,7 +41,7 @@ public sealed class ReplicaConversationTests
     public async Task Primaries_and_replicas_answer_as_those_of_valkey_do()
     {
         await using var redis = await RedisCluster.UpAsync(program: "valkey-server");
-        await using var ours = await TrefoilCluster.UpAsync("asynchronous", more: LocalCluster.Steady);
+        await using var ours = await TrefoilCluster.UpAsync("asynchronous");
         await ours.SettledAsync();
         await RoleAndInfoHaveTheShapeOfRedisAsync(redis, ours);
         var differences = new List<string>();

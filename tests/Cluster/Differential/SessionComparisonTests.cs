@@ -108,7 +108,7 @@ public sealed partial class SessionComparisonTests
     {
         // A conversation expects a write's reply by the next command, so no reply may wait for a sync.
         using var nodes = new SeededNodes(
-            "start", 1, seeds: 0, "--assertions", "false", "--timeseries", "false", "--lease-ms", "15000",
+            "start", 1, seeds: 0, "--assertions", "false", "--timeseries", "false",
             "--io-threads", "1", "--replication-ack", "received");
         await SeededNodes.StartAsync(nodes.All);
         await CompareAsync(nodes[0].Port, threads: 1, protocol: 3, Users);

@@ -25,7 +25,7 @@ internal sealed partial class ExampleShell : IDisposable
         var ending = "failed";
         try
         {
-            await Tool.RunAsync("bash", PathOf("examples.sh"));
+            await Tool.RunLongAsync("bash", PathOf("examples.sh"));
         }
         catch (TimeoutException)
         {
@@ -60,7 +60,8 @@ internal sealed partial class ExampleShell : IDisposable
         Wrap("trefoil", $"""
             case "$*" in
                 start*) set -- "$@" --resp-port {_ports["6379"]} --line-protocol-port {_ports["8086"]} \
-                    --api-port {_ports["18180"]} --rpc-port {_ports["18182"]} --swim-port {_ports["18183"]} ;;
+                    --api-port {_ports["18180"]} --rpc-port {_ports["18182"]} --swim-port {_ports["18183"]} \
+                    {string.Join(' ', PatientTimings.ForNode())} ;;
                 'assert keygen'*) ;;
                 assert*) set -- "$@" --url http://127.0.0.1:{_ports["18180"]} ;;
                 'ts query'* | 'ts write'*) set -- "$@" --url http://127.0.0.1:{_ports["8086"]} ;;

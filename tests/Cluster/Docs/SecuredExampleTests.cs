@@ -3,8 +3,6 @@ using Xunit;
 
 namespace Trefoil.Cluster.Docs;
 
-/// <summary>Runs alone: three TLS nodes and their password hashes need both cores to finish in time.</summary>
-[Collection(Exclusive.Name)]
 public sealed class SecuredExampleTests
 {
     [Fact]

@@ -7,7 +7,7 @@ using static Trefoil.Cluster.Failover.Judgement;
 namespace Trefoil.Cluster.Failover;
 
 /// <summary>kill -9 of primaries under load, in real processes at default settings.</summary>
-[Collection(Exclusive.Name)]
+[Collection(FaultLane.Name)]
 public sealed class KillTests
 {
     private static readonly TimeSpan Watch = TimeSpan.FromSeconds(5);

@@ -11,7 +11,7 @@ public sealed class LoadStartTests
     [Fact]
     public async Task A_load_finds_every_shard_when_the_first_slot_map_request_times_out()
     {
-        await using var cluster = await TrefoilCluster.UpAsync("quorum", nodes: 1, replicas: 0, LocalCluster.Steady);
+        await using var cluster = await TrefoilCluster.UpAsync("quorum", nodes: 1, replicas: 0);
         var askedAgain = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var sockets = 0;
         await cluster.PauseAsync(1);

@@ -8,6 +8,7 @@ using static Trefoil.Cluster.Failover.Judgement;
 namespace Trefoil.Cluster.Failover;
 
 /// <summary>CLUSTER FAILOVER, and the requests of an operator that make no sense.</summary>
+[Collection(FaultLane.Name)]
 public sealed class ManualFailoverTests
 {
     [Theory]
@@ -32,7 +33,7 @@ public sealed class ManualFailoverTests
     [Fact]
     public async Task What_makes_no_sense_is_refused_in_the_words_of_redis_and_changes_nothing()
     {
-        await using var cluster = await TrefoilCluster.UpAsync("quorum", more: LocalCluster.Steady);
+        await using var cluster = await TrefoilCluster.UpAsync("quorum");
         var view = cluster.View(1);
         var before = Picture(cluster);
         string Id(int node) => view.Single(n => n.Address == cluster.At(node)).Id;
@@ -52,7 +53,7 @@ public sealed class ManualFailoverTests
     }
 
     [Fact]
-    [Trait(Soak.Trait, Soak.Only)]
+    [Trait(Soak.Trait, "yes")]
     public async Task A_takeover_without_a_majority_is_refused_and_names_the_way_out()
     {
         await using var cluster = await TrefoilCluster.UpAsync("quorum");

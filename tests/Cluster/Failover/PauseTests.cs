@@ -7,7 +7,7 @@ using static Trefoil.Cluster.Failover.Judgement;
 namespace Trefoil.Cluster.Failover;
 
 /// <summary>SIGSTOP for five seconds: a process that holds its connections, misses its lease, and goes on as if nothing had been.</summary>
-[Collection(Exclusive.Name)]
+[Collection(FaultLane.Name)]
 public sealed class PauseTests
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);

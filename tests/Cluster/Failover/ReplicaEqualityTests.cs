@@ -9,6 +9,7 @@ using Xunit;
 namespace Trefoil.Cluster.Failover;
 
 /// <summary>After random commands of every kind that writes, with expiry and eviction, a client sees the same keys on the replica as on its primary.</summary>
+[Collection(FaultLane.Name)]
 public sealed class ReplicaEqualityTests
 {
     private const ulong Seed = 20261121;

@@ -12,7 +12,7 @@ public sealed class ShardedGatewayTests
     [Fact]
     public async Task Scripts_and_shard_channels_work_as_on_one_server_while_slots_and_primaries_change()
     {
-        await using var cluster = await LocalCluster.UpAsync(4, ["--replicas", "1", .. LocalCluster.Steady]);
+        await using var cluster = await LocalCluster.UpAsync(4, "--replicas", "1");
         using var gateway = await GatewayProcess.StartAsync(cluster);
         await using var client = await Listener.ConnectAsync(gateway.Port);
         await using var resp2 = await Listener.ConnectAsync(gateway.Port);

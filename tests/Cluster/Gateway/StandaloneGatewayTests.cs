@@ -6,6 +6,7 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 namespace Trefoil.Cluster.Gateway;
 
 /// <summary>A gateway in front of a standalone cluster passes each connection to the primary.</summary>
+[Collection(FaultLane.Name)]
 public sealed class StandaloneGatewayTests
 {
     private const string Password = "pass-4711";
@@ -14,7 +15,7 @@ public sealed class StandaloneGatewayTests
     public async Task A_client_that_has_logged_in_talks_to_the_primary_until_the_cluster_is_sharded()
     {
         using var nodes = new SeededNodes(
-            "start", 1, seeds: 0, ["--assertions", "false", "--timeseries", "false", "--requirepass", Password, "--lease-ms", "15000"]);
+            "start", 1, seeds: 0, ["--assertions", "false", "--timeseries", "false", "--requirepass", Password]);
         var starting = GatewayProcess.StartAsync([nodes[0].Port], "--password", Password);
         await StartAsync(nodes.All);
         using var gateway = await starting;

@@ -12,12 +12,8 @@ using Xunit;
 
 namespace Trefoil.Cluster.Harness;
 
-/// <summary>Classes that run with nothing beside them: they assert that no lease lapses, or take fixed ports.</summary>
-[CollectionDefinition(Name, DisableParallelization = true)]
-public sealed class Exclusive
+internal static class RunnerSetup
 {
-    public const string Name = "exclusive";
-
     /// <summary>Tests block on sockets, which must not delay the continuations of others.</summary>
     [ModuleInitializer]
     internal static void WidenThreadPool() => ThreadPool.SetMinThreads(32, 32);

@@ -18,9 +18,6 @@ internal sealed class LocalCluster : TestCluster, IAsyncDisposable
 
     public IEnumerable<int> Indexes => Enumerable.Range(1, _nodes);
 
-    /// <summary>For tests without failover: a busy machine must not cause elections or lapsed leases.</summary>
-    public static string[] Steady { get; } = ["--set", "lease_ms=15000", "--set", "election_timeout_ms=2000"];
-
     protected override IEnumerable<NodeProbe> Probes =>
         Indexes.Where(IsRunning).Select(node => new NodeProbe(new("127.0.0.1", Resp(node))));
 
@@ -118,7 +115,8 @@ internal sealed class LocalCluster : TestCluster, IAsyncDisposable
         var cluster = new LocalCluster(nodes);
         try
         {
-            (await cluster.LocalAsync("up", ["--nodes", $"{nodes}", "--base-port", $"{cluster.BasePort}", .. more])).Ok();
+            string[] flags = ["--nodes", $"{nodes}", "--base-port", $"{cluster.BasePort}", .. more];
+            (await cluster.LocalAsync("up", PatientTimings.ForLocalCluster(flags))).Ok();
             if (settles)
             {
                 await cluster.SettledAsync();

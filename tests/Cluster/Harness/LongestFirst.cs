@@ -8,17 +8,15 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] Long =
     [
-        typeof(Backup.S3DisasterTests), typeof(Backup.DisasterTests), typeof(Dashboard.BrowserTests),
-        typeof(Shards.ScalingTests), typeof(Shards.OperatingTests), typeof(Shards.LossTests),
-        typeof(Toolkit.SampleTests), typeof(Compatibility.MixedToolkitTests),
-        typeof(Backup.ObjectStoreTests), typeof(Assertions.SharedClaimsTests), typeof(Scenarios.RedisCliReplicaTests),
-        typeof(Lifecycle.RemovalTests), typeof(Lifecycle.RestartTests), typeof(Docs.ExampleTests),
-        typeof(Security.TlsClientTests), typeof(Managed.MachineLossTests), typeof(Observability.ClusterMetricsTests),
-        typeof(Managed.ManageTests), typeof(Security.RouteWalkTests), typeof(TimeSeries.ReplicationTests),
-        typeof(Scenarios.LocalCommandTests), typeof(Managed.StartTests), typeof(Limits.MemoryTests),
-        typeof(Migration.MigrationCrashTests), typeof(Assertions.DamageTests), typeof(Deploy.HelmTests),
-        typeof(Security.RollingSwitchTests), typeof(Scenarios.RecoverTests),
-        typeof(Failover.ManualFailoverTests), typeof(Failover.Network.PartitionTests),
+        typeof(Sharing.SharedClusterTest), typeof(Native.NativeApplicationTests), typeof(Dashboard.BrowserTests),
+        typeof(Docs.ExampleTests), typeof(Machines.ReplacementTests), typeof(Lifecycle.RestartTests),
+        typeof(Toolkit.SampleTests), typeof(Machines.FullDiskTests), typeof(Native.ArchiveTests),
+        typeof(Shards.ScalingTests), typeof(Security.TlsClientTests), typeof(Machines.MemoryLimitTests),
+        typeof(Backup.S3DisasterTests), typeof(Backup.DisasterTests), typeof(Lifecycle.ClusterSizeTests),
+        typeof(Shards.OperatingTests), typeof(Shards.RoomTests), typeof(Import.LiveImportTests),
+        typeof(Assertions.ErasureTests), typeof(Compatibility.MixedToolkitTests), typeof(Assertions.SharedClaimsTests),
+        typeof(Compatibility.ReleasedDataTests), typeof(Scenarios.RedisCliReplicaTests),
+        typeof(TimeSeries.ContinuousFailoverTests), typeof(Lifecycle.RemovalTests), typeof(Managed.StartTests),
     ];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)

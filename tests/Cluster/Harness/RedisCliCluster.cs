@@ -6,7 +6,7 @@ internal static class RedisCliCluster
     /// <summary>Four lone nodes, the first three made a cluster.</summary>
     public static async Task<LocalCluster> CreatedOverThreeAsync()
     {
-        var cluster = await LocalCluster.UpAsync(4, ["--alone", .. LocalCluster.Steady]);
+        var cluster = await LocalCluster.UpAsync(4, "--alone");
         (await ClusterAsync("create", At(cluster, 1), At(cluster, 2), At(cluster, 3), "--cluster-yes")).Ok();
         return cluster;
     }

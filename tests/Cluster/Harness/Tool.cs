@@ -20,7 +20,9 @@ internal sealed record ToolResult(string Command, int ExitCode, string Output, s
 internal static class Tool
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan LongDeadline = TimeSpan.FromMinutes(5);
+
+    /// <summary>It only ends what hangs. A compiler may get a small share of a core beside other tests.</summary>
+    private static readonly TimeSpan LongDeadline = TimeSpan.FromMinutes(20);
 
     /// <summary>What a test may run without being an interop test.</summary>
     private static readonly string[] Basics = ["trefoil", "dotnet", "bash", "cat", "env"];
@@ -152,6 +154,11 @@ internal static class Tool
 
         // Nodes in tests live for seconds, too short for profile-guided compilation to repay its cost.
         start.Environment.TryAdd("DOTNET_TieredPGO", "0");
+        if (program == "dotnet" && arguments is ["build" or "pack" or "publish", ..])
+        {
+            start.Environment.TryAdd("DOTNET_TieredCompilation", "0"); // The SDK's precompiled code is fast enough.
+        }
+
         start.Environment.TryAdd("DOTNET_TrefoilHeapChecks", "1");
         return start;
     }

@@ -1,24 +1,23 @@
 using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Sharing;
 using Xunit;
 
 namespace Trefoil.Cluster.Import;
 
 /// <summary><c>trefoil kv export</c>, with the servers that are to load its file as the judges.</summary>
 [Interop]
-public sealed class ExportTests : IDisposable
+public sealed class ExportTests(SharedClusters clusters) : SharedClusterTest(clusters)
 {
     private const string Library = "#!lua name=lib\nredis.register_function('answer', function() return 42 end)";
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("trefoil-export-");
-
-    private string Rdb => Path.Combine(_folder.FullName, "dump.rdb");
+    private string Rdb => Path.Combine(Scratch, "dump.rdb");
 
     [Fact]
     public async Task Valkey_loads_every_type_from_all_shards_and_each_library_once()
     {
         using var source = await ImportSource.StartAsync("valkey-9.1");
-        await using var cluster = await LocalCluster.UpAsync(2, LocalCluster.Steady);
+        var cluster = Clusters.Sharded;
         source.Write(1000);
         source.WriteLarge();
         source.Client.Call("FUNCTION", "LOAD", Library);
@@ -49,7 +48,7 @@ public sealed class ExportTests : IDisposable
         Assert.Equal((2, "mine"), (refused.ExitCode, File.ReadAllText(Rdb)));
         (await ExportAsync(server.Port, "--force")).Ok();
 
-        Assert.Equal([Rdb], Directory.GetFiles(_folder.FullName));
+        Assert.Equal([Rdb], Directory.GetFiles(Scratch));
         using var redis = await LoadAsync("redis-server");
         using var loadedFirst = new KeyClient(redis.Port);
         using var loadedOther = new KeyClient(redis.Port, 3);
@@ -65,17 +64,15 @@ public sealed class ExportTests : IDisposable
         var refused = await ExportAsync(server.Port);
 
         Assert.Contains("requires a password", refused.Error, StringComparison.Ordinal);
-        Assert.Empty(_folder.GetFiles());
+        Assert.Empty(Directory.GetFiles(Scratch));
     }
-
-    public void Dispose() => _folder.Delete(recursive: true);
 
     private Task<ToolResult> ExportAsync(int port, params string[] flags) =>
         Tool.TrefoilAsync(["kv", "export", Rdb, "--node", $"127.0.0.1:{port}", .. flags]);
 
     private async Task<RedisServer> LoadAsync(string program)
     {
-        var server = await RedisServer.StartPlainAsync(program, "--dir", _folder.FullName);
+        var server = await RedisServer.StartPlainAsync(program, "--dir", Scratch);
         await Eventually.See(
             "loading", "PONG", () => Task.FromResult(ImportSource.Call(server.Port, "PING")), reply => reply == "PONG",
             TimeSpan.FromSeconds(20));

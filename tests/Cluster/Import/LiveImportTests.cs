@@ -15,13 +15,13 @@ public sealed class LiveImportTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
 
     public static MatrixTheoryData<string, bool> Sources =>
-        new(["redis-7.0", "valkey-9.1", "redis-8.8"], [false, true]);
+        Soak.IsOn ? new(["redis-7.0", "valkey-9.1", "redis-8.8"], [false, true]) : new(["valkey-9.1"], [false]);
 
     [Fact]
     public async Task A_followed_Valkey_ends_equal_although_links_break_and_keys_expire_on_the_way()
     {
         using var source = await ImportSource.StartAsync("valkey-9.1");
-        await using var target = await LocalCluster.UpAsync(2, LocalCluster.Steady);
+        await using var target = await LocalCluster.UpAsync(2);
 
         await FollowAsync(source, target.Resp(1), target.Resp(1), databases: 1, () =>
         {
@@ -66,7 +66,7 @@ public sealed class LiveImportTests
 
     [Theory]
     [MemberData(nameof(Sources))]
-    [Trait(Soak.Trait, Soak.Only)]
+    [Trait(Soak.Trait, "yes")]
     public async Task A_standalone_target_ends_equal_through_a_failover(string peer, bool isCluster)
     {
         var databases = isCluster ? 1 : 2;
@@ -83,7 +83,7 @@ public sealed class LiveImportTests
     public async Task A_target_behind_a_gateway_ends_equal()
     {
         using var source = await ImportSource.StartAsync("valkey-9.1", isCluster: true);
-        await using var target = await LocalCluster.UpAsync(2, LocalCluster.Steady);
+        await using var target = await LocalCluster.UpAsync(2);
         using var gateway = await GatewayProcess.StartAsync(target);
 
         await FollowAsync(source, gateway.Port, target.Resp(1), databases: 1, () => Task.CompletedTask);

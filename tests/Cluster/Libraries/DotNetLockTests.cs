@@ -4,6 +4,7 @@ using RedLockNet.SERedis;
 using RedLockNet.SERedis.Configuration;
 using StackExchange.Redis;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Sharing;
 using Xunit;
 using static Trefoil.Cluster.Libraries.DotNetClient;
 
@@ -11,8 +12,7 @@ namespace Trefoil.Cluster.Libraries;
 
 /// <summary>The locks outlast the test, so one that is free again was released by its script.</summary>
 [Interop]
-[Collection(LibraryServers.Name)]
-public sealed class DotNetLockTests(LibraryServers.Running servers)
+public sealed class DotNetLockTests(SharedClusters clusters) : SharedClusterTest(clusters)
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromMinutes(10);
 
@@ -24,7 +24,7 @@ public sealed class DotNetLockTests(LibraryServers.Running servers)
     [MemberData(nameof(Entries))]
     public async Task RedLock_net_refuses_a_second_client_releases_and_extends(Entry entry)
     {
-        await using ConnectionMultiplexer one = await servers.ConnectAsync(entry), other = await servers.ConnectAsync(entry);
+        await using ConnectionMultiplexer one = await Clusters.ConnectAsync(entry), other = await Clusters.ConnectAsync(entry);
         using RedLockFactory first = RedLocks(one), second = RedLocks(other);
         var name = $"order-{entry}";
 
@@ -56,7 +56,7 @@ public sealed class DotNetLockTests(LibraryServers.Running servers)
     [MemberData(nameof(Entries))]
     public async Task DistributedLock_keeps_the_rules_of_locks_semaphores_and_readers(Entry entry)
     {
-        await using ConnectionMultiplexer one = await servers.ConnectAsync(entry), other = await servers.ConnectAsync(entry);
+        await using ConnectionMultiplexer one = await Clusters.ConnectAsync(entry), other = await Clusters.ConnectAsync(entry);
         var (first, second) = (DistributedLocks(one), DistributedLocks(other));
 
         await using (await first.CreateLock($"mutex-{entry}").AcquireAsync(Deadline, Token))

@@ -9,13 +9,13 @@ using Orleans.Storage;
 using RedisRateLimiting;
 using StackExchange.Redis;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Sharing;
 using Xunit;
 
 namespace Trefoil.Cluster.Libraries;
 
 [Interop]
-[Collection(LibraryServers.Name)]
-public sealed class DotNetServiceTests(LibraryServers.Running servers)
+public sealed class DotNetServiceTests(SharedClusters clusters) : SharedClusterTest(clusters)
 {
     private const int Limit = 3;
 
@@ -29,7 +29,7 @@ public sealed class DotNetServiceTests(LibraryServers.Running servers)
     [MemberData(nameof(Entries))]
     public async Task RedisRateLimiting_shares_each_kind_of_limit_between_two_clients(Entry entry)
     {
-        await using ConnectionMultiplexer one = await servers.ConnectAsync(entry), other = await servers.ConnectAsync(entry);
+        await using ConnectionMultiplexer one = await Clusters.ConnectAsync(entry), other = await Clusters.ConnectAsync(entry);
         foreach (var (first, second) in Limiters(one, $"{entry}").Zip(Limiters(other, $"{entry}")))
         {
             await using RateLimiter mine = first, theirs = second;
@@ -52,7 +52,7 @@ public sealed class DotNetServiceTests(LibraryServers.Running servers)
     public async Task The_health_check_of_ASP_NET_reports_healthy(Entry entry)
     {
         // On any Redis Cluster the check sends CLUSTER INFO, which the client allows only in admin mode.
-        var options = servers.Options(entry);
+        var options = Clusters.Options(entry);
         options.AllowAdmin = entry == Entry.Sharded;
         await using var redis = await ConnectionMultiplexer.ConnectAsync(options);
         await using var services = new ServiceCollection().AddLogging().AddHealthChecks().AddRedis(redis)
@@ -63,7 +63,7 @@ public sealed class DotNetServiceTests(LibraryServers.Running servers)
         Assert.True(check.Value.Status == HealthStatus.Healthy, $"{check.Value.Description} {check.Value.Exception}");
         Assert.Equal(
             entry == Entry.Sharded ? ServerType.Cluster : ServerType.Standalone,
-            redis.GetServer("127.0.0.1", servers.Port(entry)).ServerType);
+            redis.GetServer("127.0.0.1", Clusters.Port(entry)).ServerType);
     }
 
     /// <summary>One silo has a provider for each entry, since it takes long to start.</summary>
@@ -76,7 +76,7 @@ public sealed class DotNetServiceTests(LibraryServers.Running servers)
             silo.UseLocalhostClustering(Ports.Take(), gatewayPort: 0);
             foreach (var entry in Enum.GetValues<Entry>())
             {
-                silo.AddRedisGrainStorage($"{entry}", options => options.ConfigurationOptions = servers.Options(entry));
+                silo.AddRedisGrainStorage($"{entry}", options => options.ConfigurationOptions = Clusters.Options(entry));
             }
         });
         using var host = builder.Build();

@@ -1,13 +1,13 @@
 using StackExchange.Redis;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Sharing;
 using Xunit;
 
 namespace Trefoil.Cluster.Libraries;
 
 /// <summary>The stream methods of StackExchange.Redis.</summary>
 [Interop]
-[Collection(LibraryServers.Name)]
-public sealed class DotNetStreamTests(LibraryServers.Running servers)
+public sealed class DotNetStreamTests(SharedClusters clusters) : SharedClusterTest(clusters)
 {
     public static TheoryData<Entry> Entries { get; } = [.. Enum.GetValues<Entry>()];
 
@@ -15,7 +15,7 @@ public sealed class DotNetStreamTests(LibraryServers.Running servers)
     [MemberData(nameof(Entries))]
     public async Task A_group_reads_acknowledges_and_takes_over_entries(Entry entry)
     {
-        await using var client = await servers.ConnectAsync(entry);
+        await using var client = await Clusters.ConnectAsync(entry);
         var (redis, key) = (client.GetDatabase(), $"orders-{entry}");
         Assert.True(await redis.StreamCreateConsumerGroupAsync(key, "billing", StreamPosition.NewMessages));
         var ids = await Task.WhenAll(Enumerable.Range(0, 6).Select(n => redis.StreamAddAsync(key, "n", n)));

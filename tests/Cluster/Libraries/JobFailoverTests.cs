@@ -7,6 +7,7 @@ namespace Trefoil.Cluster.Libraries;
 /// <summary>BullMQ on three nodes of <c>trefoil start</c>, at their defaults.</summary>
 [Interop]
 [Trait(Soak.Trait, Soak.Only)]
+[Collection(FaultLane.Name)]
 public sealed class JobFailoverTests(ITestOutputHelper output)
 {
     [Fact]

@@ -1,12 +1,12 @@
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Sharing;
 using Xunit;
 
 namespace Trefoil.Cluster.Libraries;
 
 /// <summary>Libraries of Node.js and Python. The assertions are in <c>Scripts</c>, and hold on Valkey too.</summary>
 [Interop]
-[Collection(LibraryServers.Name)]
-public sealed class ScriptedLibraryTests(LibraryServers.Running servers)
+public sealed class ScriptedLibraryTests(SharedClusters clusters) : SharedClusterTest(clusters)
 {
     public static TheoryData<Entry> Entries { get; } = [.. Enum.GetValues<Entry>()];
 
@@ -33,7 +33,7 @@ public sealed class ScriptedLibraryTests(LibraryServers.Running servers)
     /// <summary>RQ has no cluster client, and its transactions span slots.</summary>
     [Fact]
     public Task An_RQ_worker_runs_jobs_and_keeps_their_results() =>
-        PythonAsync("rq_jobs.py", $"{servers.Port(Entry.Standalone)}");
+        PythonAsync("rq_jobs.py", $"{Clusters.Port(Entry.Standalone)}");
 
     [Theory]
     [MemberData(nameof(Entries))]
@@ -43,7 +43,7 @@ public sealed class ScriptedLibraryTests(LibraryServers.Running servers)
     [Fact]
     public Task A_Celery_worker_runs_tasks_chains_chords_and_retries()
     {
-        var server = $"redis://127.0.0.1:{servers.Port(Entry.Standalone)}";
+        var server = $"redis://127.0.0.1:{Clusters.Port(Entry.Standalone)}";
         return PythonAsync("celery_tasks.py", $"{server}/0", $"{server}/2");
     }
 
@@ -52,7 +52,7 @@ public sealed class ScriptedLibraryTests(LibraryServers.Running servers)
     [InlineData(Entry.Standalone, 1, "django")]
     [InlineData(Entry.Gateway, 0, "{django}")]
     public Task Django_redis_caches_counts_and_locks(Entry entry, int database, string prefix) =>
-        PythonAsync("django_cache.py", $"{servers.Port(entry)}", $"{database}", prefix);
+        PythonAsync("django_cache.py", $"{Clusters.Port(entry)}", $"{database}", prefix);
 
     /// <summary>Debian's packages belong to the system's Python.</summary>
     private static Task PythonAsync(string script, params string[] arguments) =>
@@ -65,6 +65,6 @@ public sealed class ScriptedLibraryTests(LibraryServers.Running servers)
         "node",
         [
             Path.Combine(await Tool.NpmScripts.Value, script), .. arguments,
-            entry == Entry.Sharded ? "cluster" : "plain", $"{servers.Port(entry)}",
+            entry == Entry.Sharded ? "cluster" : "plain", $"{Clusters.Port(entry)}",
         ]);
 }

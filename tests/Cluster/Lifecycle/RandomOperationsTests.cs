@@ -11,6 +11,7 @@ namespace Trefoil.Cluster.Lifecycle;
 /// <summary>An operator does one thing after another to four managed nodes while clients write all models.</summary>
 /// <remarks><c>TREFOIL_OPERATIONS_SEED</c> repeats a run's choices; <c>_MINUTES</c> sets its length.</remarks>
 [Trait(Soak.Trait, Soak.Only)]
+[Collection(FaultLane.Name)]
 public sealed class RandomOperationsTests(ITestOutputHelper output)
 {
     private static readonly string[] Operations = ["restart", "kill", "move", "wipe", "damage", "remove"];

@@ -1,12 +1,11 @@
 using Trefoil.Cluster.Harness;
-using Trefoil.Cluster.Managed;
+using Trefoil.Cluster.Sharing;
 using Xunit;
-using static Trefoil.Cluster.Managed.SeededNodes;
 
 namespace Trefoil.Cluster.Lifecycle;
 
 /// <summary>Paths and addresses as people type them.</summary>
-public sealed class TypedInputTests
+public sealed class TypedInputTests(SharedClusters clusters) : SharedClusterTest(clusters)
 {
     [Theory]
     [InlineData("data/", "", "data")]
@@ -36,9 +35,7 @@ public sealed class TypedInputTests
     [Fact]
     public async Task Verbs_take_urls_and_bare_addresses_and_recognize_an_http_port()
     {
-        using var nodes = new SeededNodes("start", 1, seeds: 0);
-        await StartAsync(nodes.All);
-        var node = nodes[0];
+        var node = Clusters.Replica;
 
         (await Tool.TrefoilAsync("kv", "--node", $"redis://{node.Address}/2", "set", "a", "two")).Ok();
         var databases = await Tool.TrefoilAsync("ts", "query", "--url", new Uri(node.Influx).Authority, "SHOW DATABASES");

@@ -41,7 +41,7 @@ internal sealed class LimitedProcess() : TestCluster(1), IDisposable
         limits,
         [
             "start", "--data-dir", Directory, "--api-port", $"{ApiPort}", "--line-protocol-port", $"{PointPort}",
-            "--rpc-port", $"{RpcPort}", "--swim-port", $"{SwimPort}", "--lease-ms", "15000", .. options,
+            "--rpc-port", $"{RpcPort}", "--swim-port", $"{SwimPort}", .. PatientTimings.ForNode(options),
         ]);
 
     public Task<int?> StartGatewayAsync(string limits, LimitedProcess node, params string[] options) =>

@@ -24,6 +24,23 @@ public abstract class FlippedByteTests(string ack, ITestOutputHelper output)
         ("wal/raft/", "new, empty data_dir", ""),
     ];
 
+    /// <summary>The short form of the next test: one file to delete, and one that costs the whole directory.</summary>
+    [Fact]
+    public async Task The_remedy_that_a_refused_start_names_works()
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3, AckModes.Flags(ack));
+        var ledger = await FoundAsync(nodes, nodes.All);
+        foreach (var file in (string[])["hlc", "identity"])
+        {
+            await nodes[0].StopAsync();
+            RestartTests.Damage(nodes[0], "", file);
+
+            Assert.StartsWith("refused", await RepairAsync(nodes[0], file, ledger), StringComparison.Ordinal);
+
+            await AwaitWellAsync(nodes, ledger);
+        }
+    }
+
     [Fact]
     [Trait(Soak.Trait, Soak.Only)]
     public async Task A_node_repairs_itself_or_says_what_to_do_and_nothing_is_lost()
@@ -155,5 +172,6 @@ public abstract class FlippedByteTests(string ack, ITestOutputHelper output)
 
     public sealed class Durable(ITestOutputHelper output) : FlippedByteTests(AckModes.Default, output);
 
+    [Trait(Soak.Trait, Soak.Only)]
     public sealed class Received(ITestOutputHelper output) : FlippedByteTests(AckModes.Received, output);
 }

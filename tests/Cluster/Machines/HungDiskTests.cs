@@ -6,6 +6,7 @@ namespace Trefoil.Cluster.Machines;
 
 /// <summary>A disk stops answering while its node's network and processor work.</summary>
 [Interop]
+[Collection(FaultLane.Name)]
 public sealed class HungDiskTests(ITestOutputHelper output)
 {
     [Theory]

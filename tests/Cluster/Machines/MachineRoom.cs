@@ -66,6 +66,15 @@ internal sealed class MachineRoom : IAsyncDisposable
         await Task.WhenAll(victims.Select(node => _disks[node].RemountAsync()));
     }
 
+    /// <summary>Kills the node, and gives it an empty disk. It stays down.</summary>
+    public async Task LoseDiskAsync(SeededNode node)
+    {
+        node.Dispose();
+        _disks.Remove(node, out var lost);
+        await lost!.DisposeAsync();
+        _disks[node] = await LoopDisk.CreateAsync(node.Data, LoopDisk.UsualBytes);
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var (node, disk) in _disks)

@@ -8,7 +8,7 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 namespace Trefoil.Cluster.Machines;
 
 /// <summary>Three nodes under a heap limit, which is how .NET applies a container's memory limit.</summary>
-[Trait(Soak.Trait, Soak.Only)]
+[Trait(Soak.Trait, "yes")]
 public sealed class MemoryLimitTests
 {
     private const int MostValues = 4000;

@@ -12,6 +12,7 @@ namespace Trefoil.Cluster.Machines;
 /// <summary>The default cluster under overlapping faults. Each machine has clients, which enter through its node.</summary>
 [Interop]
 [Trait(Soak.Trait, "yes")]
+[Collection(FaultLane.Name)]
 public sealed class RandomFaultTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan LongestGap = TimeSpan.FromSeconds(2);

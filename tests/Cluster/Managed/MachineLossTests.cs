@@ -8,6 +8,7 @@ namespace Trefoil.Cluster.Managed;
 
 /// <summary>Start it three times, lose a machine, lose nothing.</summary>
 [Interop]
+[Collection(FaultLane.Name)]
 public sealed class MachineLossTests(ITestOutputHelper output)
 {
     [Fact]

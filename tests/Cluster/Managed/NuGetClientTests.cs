@@ -6,6 +6,7 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 namespace Trefoil.Cluster.Managed;
 
 /// <summary>The README's promise, with nothing but the SDK. <see cref="MachineLossTests"/> covers all models.</summary>
+[Collection(FaultLane.Name)]
 public sealed class NuGetClientTests
 {
     [Fact]

@@ -55,7 +55,8 @@ internal sealed class SeededNode(string directory, int port, string[] arguments)
     {
         _process = new(Tool.StartNode(Variables, Program,
         [
-            .. arguments, .. Flags, "--data-dir", Data, "--resp-port", $"{port}", "--api-port", $"{_ports[0]}",
+            .. PatientTimings.ForNode([.. arguments, .. Flags]),
+            "--data-dir", Data, "--resp-port", $"{port}", "--api-port", $"{_ports[0]}",
             "--line-protocol-port", $"{_ports[1]}", "--rpc-port", $"{_ports[2]}", "--swim-port", $"{_ports[3]}",
             .. MemberPorts.Length == 0 ? [] : new[] { "--member-ports", string.Join(',', MemberPorts) },
         ]));

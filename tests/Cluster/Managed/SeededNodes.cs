@@ -3,7 +3,7 @@ using Trefoil.Cluster.Harness;
 
 namespace Trefoil.Cluster.Managed;
 
-/// <summary>Processes that share one seed list and otherwise run at their defaults.</summary>
+/// <summary>Processes that share one seed list and otherwise have the defaults of the test's lane.</summary>
 internal sealed class SeededNodes : TestCluster, IDisposable
 {
     public static readonly TimeSpan Deadline = DefaultDeadline;

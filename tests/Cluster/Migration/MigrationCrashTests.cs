@@ -8,6 +8,7 @@ using static Trefoil.Cluster.Failover.Judgement;
 namespace Trefoil.Cluster.Migration;
 
 /// <summary>kill -9 while slots move, with replicas and under load: the migration completes or is aborted, and nothing is lost or there twice.</summary>
+[Collection(FaultLane.Name)]
 public sealed class MigrationCrashTests
 {
     private const int First = 0;

@@ -13,7 +13,7 @@ public sealed class SharedCluster : IAsyncLifetime
     /// <inheritdoc/>
     public async ValueTask InitializeAsync()
     {
-        Cluster = await TrefoilCluster.UpAsync("quorum", more: [.. LocalCluster.Steady, .. IoThreadSwitch.Four]);
+        Cluster = await TrefoilCluster.UpAsync("quorum", more: IoThreadSwitch.Four);
         await Cluster.SettledAsync();
     }
 

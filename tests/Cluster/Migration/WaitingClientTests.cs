@@ -16,7 +16,7 @@ public sealed class WaitingClientTests
     [Fact]
     public async Task Who_waits_watches_or_listens_in_a_slot_that_moves_is_told_where_it_went()
     {
-        await using var cluster = await TrefoilCluster.UpAsync("quorum", nodes: 2, replicas: 0, [.. LocalCluster.Steady, .. IoThreadSwitch.Four]);
+        await using var cluster = await TrefoilCluster.UpAsync("quorum", nodes: 2, replicas: 0, IoThreadSwitch.Four);
         var (key, list, channel) = (SlotKeys.Of(Slot, "key"), SlotKeys.Of(Slot, "list"), SlotKeys.Of(Slot, "channel"));
         var source = cluster.OwnersAt(1)(Slot);
         var target = 3 - source;

@@ -6,36 +6,10 @@ using Xunit;
 
 namespace Trefoil.Cluster.Native;
 
-/// <summary>The unpacked archive works in a mount namespace where .NET and the checkout are empty folders.</summary>
+/// <summary>The unpacked archive works without .NET and the checkout.</summary>
 [Interop]
-public sealed class ArchiveTests : IAsyncLifetime
+public sealed class ArchiveTests : IsolatedArchiveTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
-
-    private string Isolated => Path.Combine(_folder, "trefoil");
-
-    public async ValueTask InitializeAsync()
-    {
-        Assert.SkipUnless(Tool.IsNative, "TREFOIL_PROGRAM does not name the native executable");
-        var probe = await Tool.RunAsync("unshare", "--map-root-user", "--mount", "true");
-        Assert.SkipWhen(probe.ExitCode != 0, "mount namespaces are not permitted here: " + probe.Error.Trim());
-        var dotnet = Path.GetFullPath("../../../..", typeof(object).Assembly.Location);
-        await File.WriteAllTextAsync(Isolated, $"""
-            #!/bin/sh
-            cd "{_folder}" && exec unshare --map-root-user --mount sh -ec '
-                mount -t tmpfs none "{dotnet}"
-                mount -t tmpfs none "{PackedSamples.Root}"
-                exec "$0" "$@"' "{Tool.Trefoil}" "$@"
-            """);
-        File.SetUnixFileMode(Isolated, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-    }
-
-    public ValueTask DisposeAsync()
-    {
-        Directory.Delete(_folder, recursive: true);
-        return ValueTask.CompletedTask;
-    }
-
     [Fact]
     public async Task A_script_a_csv_file_a_backup_and_the_export_of_metrics_work_over_tls()
     {
@@ -51,7 +25,7 @@ public sealed class ArchiveTests : IAsyncLifetime
 
         await SeededNodes.StartAsync(nodes[0]);
         await nodes.SettledAsync();
-        File.WriteAllText($"{_folder}/climate.csv", "time;room;t\n2024-02-01T12:00:00Z;\"a;b\";21,5\n");
+        File.WriteAllText($"{Folder}/climate.csv", "time;room;t\n2024-02-01T12:00:00Z;\"a;b\";21,5\n");
         await RunAsync(0, "ts", "write", "climate.csv", "--db", "house");
         await RunAsync(0, "kv", "eval", "return redis.call('set', KEYS[1], cjson.encode({6 * 7}))", "1", "k");
         await RunAsync(0, "backup", "create", "--to", "backups");
@@ -72,16 +46,6 @@ public sealed class ArchiveTests : IAsyncLifetime
 
     [Fact]
     public Task Every_mcp_tool_works() => ClaimClients.McpTests.CallEveryToolAsync(Isolated);
-
-    [Fact]
-    public async Task The_demo_passes_its_check()
-    {
-        using var nodes = NodeLimitAttribute.Take(3);
-
-        // It takes the default ports, so it gets a network of its own.
-        (await Tool.RunAsync(
-            "unshare", "--map-root-user", "--net", "sh", "-c", "ip link set lo up && exec \"$0\" demo --check", Isolated)).Ok();
-    }
 
     /// <summary>The simulator runs most of the server, so equal traces show that both compilers agree on it.</summary>
     [Fact]

@@ -9,7 +9,6 @@ namespace Trefoil.Cluster.Native;
 
 /// <summary>docs/samples/Native is compiled from the packages without a trim or AOT warning, and works.</summary>
 [Interop]
-[Collection(Exclusive.Name)] // Its tool needs a core for itself, or it misses its deadline.
 public sealed class NativeApplicationTests(NativeSample sample) : IClassFixture<NativeSample>, IDisposable
 {
     private List<SampleProcess> _all = [];
@@ -65,5 +64,5 @@ public sealed class NativeSample() : PackedSamples(
 {
     public string Program => $"{Folder}/NativeService/out/NativeService";
 
-    protected override string[] BuildVerb => ["publish", "-p:PublishDir=out", "-p:UseAppHost=true"];
+    protected override string[] BuildVerb => ["publish", "-p:PublishDir=out", "-p:UseAppHost=true", "-p:DebugType=none"];
 }

@@ -8,7 +8,7 @@ namespace Trefoil.Cluster.Relay;
 /// <summary>
 /// Planned changes of the primary, as plain clients and Sentinel's clients see them, with TLS and a password.
 /// </summary>
-public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<HandOverTests.Steady>
+public sealed class HandOverTests(HandOverTests.Zoned cluster) : IClassFixture<HandOverTests.Zoned>
 {
     private const string Discover = "SENTINEL GET-MASTER-ADDR-BY-NAME shop";
 
@@ -175,12 +175,8 @@ public sealed class HandOverTests(HandOverTests.Steady cluster) : IClassFixture<
         return client;
     }
 
-    /// <summary>Long leases, since a busy machine must not cause a failover.</summary>
-    public sealed class Steady : SecuredCluster
+    public sealed class Zoned : SecuredCluster
     {
-        protected override string[] FlagsOf(int node) =>
-        [
-            "--lease-ms", "15000", "--election-timeout-ms", "2000", "--sentinel-name", "shop", "--zone", $"zone-{node}",
-        ];
+        protected override string[] FlagsOf(int node) => ["--sentinel-name", "shop", "--zone", $"zone-{node}"];
     }
 }

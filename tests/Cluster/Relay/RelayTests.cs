@@ -6,6 +6,7 @@ using Xunit;
 namespace Trefoil.Cluster.Relay;
 
 /// <summary>Plain Redis clients on any node of a standalone cluster, with TLS and users.</summary>
+[Collection(FaultLane.Name)]
 public sealed class RelayTests(SecuredCluster cluster, ITestOutputHelper output) : IClassFixture<SecuredCluster>
 {
     /// <summary>On a machine that is slow enough, the bounded wait ends first.</summary>

@@ -19,7 +19,7 @@ public sealed class ClusterCommandTests
     [Trait(Soak.Trait, Soak.Only)]
     public async Task A_cluster_is_made_grown_levelled_and_shrunk_while_clients_write()
     {
-        await using var cluster = await LocalCluster.UpAsync(4, ["--alone", .. LocalCluster.Steady]);
+        await using var cluster = await LocalCluster.UpAsync(4, "--alone");
         (await ClusterCommandAsync(cluster, "create", At(cluster, 1), At(cluster, 2), At(cluster, 3))).Ok();
         await using var client = new ClusterClient([new HostPort("127.0.0.1", cluster.Resp(1))], new ClusterClientOptions(), TimeProvider.System);
         var data = new EveryType(client, 2_000);

@@ -5,6 +5,7 @@ using Xunit;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary>kill -9, of one node, of all, and for good.</summary>
+[Collection(FaultLane.Name)]
 public sealed class CrashTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

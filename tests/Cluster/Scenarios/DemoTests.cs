@@ -8,7 +8,7 @@ using Xunit;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary><c>trefoil demo</c>: what somebody new runs first.</summary>
-[Collection(Exclusive.Name)]
+[Collection(FaultLane.Name)]
 public sealed class DemoTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);

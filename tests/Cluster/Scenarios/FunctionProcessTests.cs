@@ -55,7 +55,7 @@ public sealed class FunctionProcessTests
     [Fact]
     public async Task A_library_goes_with_migrating_slots_and_survives_the_targets_failover()
     {
-        await using var cluster = await TrefoilCluster.UpAsync("quorum", nodes: 4, more: LocalCluster.Steady);
+        await using var cluster = await TrefoilCluster.UpAsync("quorum", nodes: 4);
         await cluster.SettledAsync();
         var (source, target) = (cluster.OwnersAt(1)(0), cluster.OwnersAt(1)(16383));
         string[] add = ["FCALL", "add", "1", "{06S}in slot 0"];

@@ -8,6 +8,7 @@ using Xunit;
 namespace Trefoil.Cluster.Scenarios;
 
 /// <summary>What strangers send, and what a busy node does, must not disturb the cluster.</summary>
+[Collection(FaultLane.Name)]
 public sealed class HostileInputTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
 {
     private const long MostGrowth = 200L << 20;

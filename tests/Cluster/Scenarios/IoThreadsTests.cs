@@ -19,7 +19,7 @@ public sealed class IoThreadsTests
     public async Task Four_loops_lose_nothing_and_the_replica_and_a_restart_agree()
     {
         await using var cluster = await TrefoilCluster.UpAsync(
-            "quorum", nodes: 2, more: [.. LocalCluster.Steady, .. IoThreadSwitch.Four]);
+            "quorum", nodes: 2, more: IoThreadSwitch.Four);
         var (local, port) = (cluster.Local, cluster.At(1).Port);
         Assert.Equal("io-threads\n4", await local.CallAsync(1, "CONFIG", "GET", "io-threads"));
         Assert.Equal("1", await local.FieldAsync(1, "io_threads_active", "INFO", "server"));

@@ -12,7 +12,7 @@ public sealed class MovingInTests
     [Fact]
     public async Task A_dump_reaches_the_whole_shard_and_its_keys_of_other_slots_are_reported()
     {
-        await using var cluster = await LocalCluster.UpAsync(4, ["--replicas", "1", .. LocalCluster.Steady]);
+        await using var cluster = await LocalCluster.UpAsync(4, "--replicas", "1");
 
         // The worst order of a restart: the empty replica leads before the node with the file is back.
         await Eventually.Equals("the hand-over", "OK", () => cluster.CallAsync(3, "CLUSTER", "FAILOVER"), Deadline);

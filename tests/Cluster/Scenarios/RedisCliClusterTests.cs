@@ -12,7 +12,7 @@ public sealed class RedisCliClusterTests
     [Fact]
     public async Task Redis_cli_creates_checks_grows_and_shrinks_a_cluster()
     {
-        await using var cluster = await LocalCluster.UpAsync(4, ["--alone", .. LocalCluster.Steady]);
+        await using var cluster = await LocalCluster.UpAsync(4, "--alone");
         var first = $"127.0.0.1:{cluster.Resp(1)}";
 
         var create = await ClusterAsync("create", first, $"127.0.0.1:{cluster.Resp(2)}", $"127.0.0.1:{cluster.Resp(3)}", "--cluster-yes");

@@ -15,7 +15,7 @@ public sealed class RedisCliReplicaTests
     [Trait(Soak.Trait, Soak.Only)]
     public async Task Redis_cli_creates_a_cluster_with_replicas_and_adds_and_removes_some()
     {
-        await using var cluster = await LocalCluster.UpAsync(7, ["--alone", .. LocalCluster.Steady]);
+        await using var cluster = await LocalCluster.UpAsync(7, "--alone");
         var create = await ClusterAsync("create", [.. Enumerable.Range(1, 6).Select(n => At(cluster, n)), "--cluster-replicas", "1", "--cluster-yes"]);
         Assert.Contains("[OK] All 16384 slots covered.", create.Ok().Output, StringComparison.Ordinal);
         await CheckSeesAsync(cluster, masters: 3, replicas: 3);
@@ -52,7 +52,7 @@ public sealed class RedisCliReplicaTests
     [Trait(Soak.Trait, Soak.Only)]
     public async Task An_emptied_primary_leaves_and_its_replica_follows_another()
     {
-        await using var cluster = await LocalCluster.UpAsync(6, ["--replicas", "1", .. LocalCluster.Steady]);
+        await using var cluster = await LocalCluster.UpAsync(6, "--replicas", "1");
         await LoadAsync(cluster, keys: 200);
         var shards = await ShardsAsync(cluster, 1);
         var (gone, orphans) = shards.Last();
@@ -73,7 +73,7 @@ public sealed class RedisCliReplicaTests
     [Fact]
     public async Task Fix_gives_slots_to_primaries_and_not_to_replicas()
     {
-        await using var cluster = await LocalCluster.UpAsync(4, ["--replicas", "1", .. LocalCluster.Steady]);
+        await using var cluster = await LocalCluster.UpAsync(4, "--replicas", "1");
         await LoadAsync(cluster, keys: 50);
         var primary = (await ShardsAsync(cluster, 1)).Keys.First();
         Assert.Equal("OK", await cluster.CallAsync(primary, "cluster", "delslotsrange", "100", "120"));

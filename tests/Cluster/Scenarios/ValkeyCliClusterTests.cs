@@ -19,7 +19,7 @@ public sealed class ValkeyCliClusterTests
     [Trait(Soak.Trait, "yes")]
     public async Task Valkey_cli_manages_a_cluster_and_every_key_stays()
     {
-        await using var cluster = await LocalCluster.UpAsync(Soak.Times(3, 5), ["--alone", .. LocalCluster.Steady]);
+        await using var cluster = await LocalCluster.UpAsync(Soak.Times(3, 5), "--alone");
         var first = At(cluster, 1);
         await RunAsync("create", first, At(cluster, 2), At(cluster, 3), "--cluster-yes");
         var input = string.Concat(Enumerable.Range(0, Keys).Select(i => $"set key:{i} {i}\n"));

@@ -7,6 +7,7 @@ using Xunit;
 namespace Trefoil.Cluster.Security;
 
 [Interop]
+[Collection(FaultLane.Name)]
 public sealed class GrpcOverTlsTests
 {
     private const string Password = "grpc-password";

@@ -5,6 +5,7 @@ using Xunit;
 namespace Trefoil.Cluster.Security;
 
 /// <summary>A cluster with a password and no secret changes its security one node at a time, under writes.</summary>
+[Collection(FaultLane.Name)]
 public sealed class RollingSwitchTests
 {
     private const string Password = "rolling password";

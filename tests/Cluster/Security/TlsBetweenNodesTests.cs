@@ -24,7 +24,7 @@ public sealed class TlsBetweenNodesTests : IDisposable
         (await Tool.TrefoilAsync("cert", "init", "127.0.0.1", "--dir", _root)).Ok();
         using var nodes = new SeededNodes(
             "serve", 2, seeds: 2, "--requirepass", Password, "--certs-dir", Path.Combine(_root, "127.0.0.1"),
-            "--assertion-replicas", "1", "--timeseries", "false", "--lease-ms", "15000");
+            "--assertion-replicas", "1", "--timeseries", "false");
         var (from, to, gateway) = (nodes[0], nodes[1], Ports.Take());
         to.Flags = ["--gateway", "--gateway-port", $"{gateway}"];
         await StartAsync(nodes.All);

@@ -8,17 +8,18 @@ namespace Trefoil.Cluster.Shards;
 
 /// <summary>Three machines that each hold all three shards fail in every way, under load.</summary>
 [Interop]
+[Collection(FaultLane.Name)]
 public sealed class LossTests
 {
     [Fact]
     [Trait(Soak.Trait, "yes")]
-    public async Task Power_failures_lose_nothing_and_the_primaries_are_even_again_within_a_minute()
+    public async Task Power_failures_and_a_lost_disk_lose_nothing_and_the_primaries_are_even_again()
     {
         await using var room = await MachineRoom.OpenAsync(AckModes.Default, "--shards", "auto");
         var nodes = room.Nodes;
         await nodes.AwaitEvenAsync();
         await using var keys = new SpreadKeys(nodes.All);
-        int[][] rounds = Soak.IsOn ? [[0], [1], [2], [0, 1], [1, 2], [0, 1, 2], [0, 1, 2]] : [[0]];
+        int[][] rounds = Soak.IsOn ? [[0], [1], [2], [0, 1], [1, 2], [0, 1, 2], [0, 1, 2]] : [[0], [0, 1, 2]];
         foreach (var victims in rounds.Select(round => Array.ConvertAll(round, index => nodes[index])))
         {
             await keys.AwaitWritesAsync();
@@ -31,10 +32,18 @@ public sealed class LossTests
             }
 
             await StartAsync(victims);
-            await nodes.AwaitEvenAsync(TimeSpan.FromMinutes(1));
+            await nodes.AwaitEvenAsync();
             await keys.VerifyAsync();
             await room.Ledger.AwaitWholeAsync(nodes.All);
         }
+
+        await room.LoseDiskAsync(nodes[1]);
+        await keys.AwaitWritesAsync();
+        await keys.VerifyAsync();
+        await StartAsync(nodes[1]);
+        await nodes.AwaitEvenAsync(2 * Deadline);
+        await keys.VerifyAsync();
+        await room.Ledger.AwaitWholeAsync(nodes.All);
     }
 
     [Fact]

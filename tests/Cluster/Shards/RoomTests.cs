@@ -84,7 +84,7 @@ public sealed class RoomTests
     }
 
     [Fact]
-    [Trait(Soak.Trait, Soak.Only)]
+    [Trait(Soak.Trait, "yes")]
     public async Task Five_nodes_in_three_zones_serve_all_keys_without_a_zone()
     {
         using var nodes = new SeededNodes("start", 5, seeds: 3, Layout.KeysOnly);

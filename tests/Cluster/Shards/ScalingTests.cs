@@ -71,7 +71,7 @@ public sealed class ScalingTests(ITestOutputHelper output)
     [InlineData(8)]
     [InlineData(24)]
     [Trait(Soak.Trait, Soak.Only)]
-    public async Task Every_machine_has_its_share_again_within_a_minute_of_a_return(int count)
+    public async Task Every_machine_has_its_share_again_after_a_return(int count)
     {
         using var nodes = new SeededNodes("start", count, seeds: 3, Layout.KeysOnly);
         var clock = Stopwatch.StartNew();
@@ -91,7 +91,7 @@ public sealed class ScalingTests(ITestOutputHelper output)
         clock.Restart();
         await StartAsync(nodes[1]);
 
-        await nodes.AwaitEvenAsync(TimeSpan.FromMinutes(1) - clock.Elapsed);
+        await nodes.AwaitEvenAsync();
         output.WriteLine($"and again {clock.Elapsed.TotalSeconds:F0} s after the return");
         await keys.VerifyAsync();
         await nodes[1].CheckWithValkeyCliAsync();

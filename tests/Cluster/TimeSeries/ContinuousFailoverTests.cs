@@ -5,7 +5,7 @@ using Xunit;
 namespace Trefoil.Cluster.TimeSeries;
 
 /// <summary>A continuous query on three real nodes.</summary>
-[Trait(Soak.Trait, Soak.Only)]
+[Trait(Soak.Trait, "yes")]
 public sealed class ContinuousFailoverTests
 {
     private const long SecondNs = 1_000_000_000;

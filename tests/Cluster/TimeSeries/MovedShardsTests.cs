@@ -12,6 +12,7 @@ using Xunit;
 namespace Trefoil.Cluster.TimeSeries;
 
 /// <summary>Three nodes without a cluster file keep all points, which are written through two of them. The third is killed, and a fourth joins.</summary>
+[Collection(FaultLane.Name)]
 public sealed class MovedShardsTests
 {
     private const int Copies = 3;

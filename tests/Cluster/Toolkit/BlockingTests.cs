@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Trefoil.Cluster.Toolkit;
 
+[Collection(FaultLane.Name)]
 public sealed class BlockingTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

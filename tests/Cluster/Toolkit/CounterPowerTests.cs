@@ -5,6 +5,7 @@ using Xunit;
 namespace Trefoil.Cluster.Toolkit;
 
 [Interop]
+[Collection(FaultLane.Name)]
 public sealed class CounterPowerTests
 {
     private static readonly string Sample =

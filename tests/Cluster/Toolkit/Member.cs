@@ -27,6 +27,7 @@ internal sealed class Members : IAsyncDisposable
         [
             $"Port={Ports[index]}", $"Seeds={string.Join(',', Ports.Take(3).Select(port => $"localhost:{port}"))}",
             .. raft is null ? [] : new[] { $"DataDir={Folder}/{index}", "RequestTimeout=00:02:00" },
+            .. raft is null ? [] : PatientTimings.ForToolkit(),
         ];
         var member = new Member([.. usual, .. settings], raft);
         _all.Add(member);

@@ -26,8 +26,9 @@ internal sealed class SampleProcess(string[] command, int port, string[] argumen
     {
         int[] ports = [.. Enumerable.Range(0, count).Select(_ => Ports.Take(3))];
         var seeds = $"--Cluster:Seeds={string.Join(',', ports.Select(port => $"127.0.0.1:{port}"))}";
+        var timings = PatientTimings.ForToolkit("--Cluster:");
         return [.. ports.Select(port => new SampleProcess(
-            command, port, folder is null ? [seeds] : [seeds, $"--Cluster:DataDir={folder}/{port}"]))];
+            command, port, folder is null ? [seeds] : [seeds, $"--Cluster:DataDir={folder}/{port}", .. timings]))];
     }
 
     public void Start() => _runs.Enqueue(new(Tool.StartServer(

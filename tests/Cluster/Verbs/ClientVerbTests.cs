@@ -1,16 +1,19 @@
 using System.Text.Json;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
+using Trefoil.Cluster.Sharing;
 using Xunit;
 
 namespace Trefoil.Cluster.Verbs;
 
 /// <summary>kv, bench, completion and the shared options, against real nodes.</summary>
-public sealed class ClientVerbTests(TwoNodes nodes) : IClassFixture<TwoNodes>
+public sealed class ClientVerbTests(SharedClusters clusters) : SharedClusterTest(clusters)
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
-    private string[] Node => ["--node", nodes.Address(1)];
+    private LocalCluster Cluster => Clusters.Sharded;
+
+    private string[] Node => ["--node", Address(1)];
 
     [Fact]
     public async Task Kv_runs_one_command_or_those_on_stdin()
@@ -45,10 +48,10 @@ public sealed class ClientVerbTests(TwoNodes nodes) : IClassFixture<TwoNodes>
     [Interop]
     public async Task The_repl_completes_follows_redirects_and_survives_ctrl_c()
     {
-        var history = Path.Combine(nodes.Scratch, "history");
-        var (first, second) = ($"{nodes.Address(1)}> ", $"{nodes.Address(2)}> ");
+        var history = Path.Combine(Scratch, "history");
+        var (first, second) = ($"{Address(1)}> ", $"{Address(2)}> ");
         using var terminal =
-            new PseudoTerminal($"TREFOILCLI_HISTFILE='{history}' '{Tool.Trefoil}' kv --node {nodes.Address(1)}");
+            new PseudoTerminal($"TREFOILCLI_HISTFILE='{history}' '{Tool.Trefoil}' kv --node {Address(1)}");
         await terminal.TypeAsync("", first);
         await terminal.TypeAsync("set k v ex ", "seconds [NX|XX|IFEQ comparison-value] [GET]");
         await terminal.TypeAsync("\u0015appe\t", "append ", "key value");
@@ -57,7 +60,7 @@ public sealed class ClientVerbTests(TwoNodes nodes) : IClassFixture<TwoNodes>
         await terminal.TypeAsync("auth nobody secret\r", "(error) WRONGPASS", second);
         await terminal.TypeAsync("help client setn\t\r", "CLIENT SETNAME connection-name", second);
         await terminal.TypeAsync("subscribe news\r", "Ctrl-C stops");
-        await nodes.Cluster.CallAsync(2, "publish", "news", "hello");
+        await Cluster.CallAsync(2, "publish", "news", "hello");
         await terminal.TypeAsync("", "3) \"hello\"");
         await terminal.TypeAsync("\x03", second);
         await terminal.TypeAsync("blpop {a}never 0\r", "blpop {a}never 0\r\n");
@@ -74,7 +77,7 @@ public sealed class ClientVerbTests(TwoNodes nodes) : IClassFixture<TwoNodes>
     [Fact]
     public async Task Bench_deletes_its_data_and_writes_claims_only_if_told_to()
     {
-        await Task.WhenAll(nodes.Cluster.Indexes.Select(node => ReadyAsync("--node", nodes.Address(node))));
+        await Task.WhenAll(Cluster.Indexes.Select(node => ReadyAsync("--node", Address(node))));
         string[] bench =
             ["bench", .. Node, "--requests", "20", "--clients", "2", "--keyspace", "10", "--reads", "25", "-o", "json"];
 
@@ -114,7 +117,7 @@ public sealed class ClientVerbTests(TwoNodes nodes) : IClassFixture<TwoNodes>
     [Fact]
     public async Task Http_verbs_find_their_port_over_tls_and_print_json()
     {
-        var root = nodes.Scratch;
+        var root = Scratch;
         string Write(string name, string text)
         {
             File.WriteAllText(Path.Combine(root, name), text);
@@ -157,10 +160,10 @@ public sealed class ClientVerbTests(TwoNodes nodes) : IClassFixture<TwoNodes>
     [Fact]
     public async Task Local_status_prints_json()
     {
-        var second = (await JsonAsync("local", "status", "--dir", nodes.Cluster.Directory)).GetProperty("nodes")[1];
+        var second = (await JsonAsync("local", "status", "--dir", Cluster.Directory)).GetProperty("nodes")[1];
 
         Assert.Equal(
-            (nodes.Address(2), 8192), (second.GetProperty("resp").GetString(), second.GetProperty("slots").GetInt32()));
+            (Address(2), 8192), (second.GetProperty("resp").GetString(), second.GetProperty("slots").GetInt32()));
     }
 
     [Fact]
@@ -198,5 +201,7 @@ public sealed class ClientVerbTests(TwoNodes nodes) : IClassFixture<TwoNodes>
         Tool.RunWithInputAsync(input, Tool.Trefoil, ["kv", .. Node, .. arguments]);
 
     private async Task<string> BenchKeysAsync() =>
-        await nodes.Cluster.CallAsync(1, "keys", "trefoil-*") + await nodes.Cluster.CallAsync(2, "keys", "trefoil-*");
+        await Cluster.CallAsync(1, "keys", "trefoil-*") + await Cluster.CallAsync(2, "keys", "trefoil-*");
+
+    private string Address(int node) => $"127.0.0.1:{Cluster.Resp(node)}";
 }

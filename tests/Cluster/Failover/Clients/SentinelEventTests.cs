@@ -7,6 +7,7 @@ namespace Trefoil.Cluster.Failover.Clients;
 
 /// <summary>A frozen primary closes no connection, so only Sentinel's events make node-redis leave it.</summary>
 [Interop]
+[Collection(FaultLane.Name)]
 public sealed class SentinelEventTests(ITestOutputHelper output)
 {
     [Fact]

@@ -6,6 +6,7 @@ namespace Trefoil.Cluster.Failover.Network;
 
 /// <summary>A primary is cut off for a moment, and returns with writes that were never acknowledged.</summary>
 [Interop]
+[Collection(FaultLane.Name)]
 public sealed class BlipTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);

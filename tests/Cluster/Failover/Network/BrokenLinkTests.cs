@@ -9,6 +9,7 @@ namespace Trefoil.Cluster.Failover.Network;
 
 /// <summary>Three nodes of a standalone cluster lose links to each other, while clients reach all of them.</summary>
 [Interop]
+[Collection(FaultLane.Name)]
 public sealed class BrokenLinkTests(ITestOutputHelper output)
 {
     private static readonly int[] Nodes = [1, 2, 3];

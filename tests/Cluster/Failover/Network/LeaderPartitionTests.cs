@@ -6,6 +6,7 @@ namespace Trefoil.Cluster.Failover.Network;
 
 /// <summary>The control plane under cuts, without replicas.</summary>
 [Interop]
+[Collection(FaultLane.Name)]
 public sealed class LeaderPartitionTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

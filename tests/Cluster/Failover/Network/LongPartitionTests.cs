@@ -7,6 +7,7 @@ namespace Trefoil.Cluster.Failover.Network;
 /// <summary>Three managed nodes, bound to 0.0.0.0, are cut off from each other for a minute.</summary>
 [Interop]
 [Trait(Soak.Trait, Soak.Only)]
+[Collection(FaultLane.Name)]
 public sealed class LongPartitionTests(ITestOutputHelper output)
 {
     private static readonly int[] Nodes = [1, 2, 3];

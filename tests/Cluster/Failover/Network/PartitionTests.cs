@@ -8,6 +8,7 @@ namespace Trefoil.Cluster.Failover.Network;
 
 /// <summary>Packets that do not arrive, in quorum mode, with clients on either side: nothing acknowledged is lost, and registers stay registers.</summary>
 [Interop]
+[Collection(FaultLane.Name)]
 public sealed class PartitionTests
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(8);

@@ -9,9 +9,8 @@ using Xunit;
 namespace Trefoil.Cluster.Failover.Unbroken;
 
 /// <summary>Clients of the surviving nodes and of a gateway notice nothing of a failover but its pause.</summary>
-/// <remarks>Alone, because an election on starved cores could hit the node that a client is on.</remarks>
 [Interop]
-[Collection(Exclusive.Name)]
+[Collection(FaultLane.Name)]
 public sealed class ExactlyOnceTests(ITestOutputHelper output)
 {
     [Fact]

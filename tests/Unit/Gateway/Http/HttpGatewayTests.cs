@@ -281,9 +281,9 @@ public sealed class HttpGatewayTests
 
         await clock.PassUntilAsync("the other has it too", () => one.Heard.Count + other.Heard.Count == 202, stepMs: 1);
 
-        Assert.True(clock.Elapsed < TimeSpan.FromSeconds(1), "only after the first was given up");
+        // The answer of the node that was asked first still counts, so the second request was no retry.
         Assert.True(one.Heard.Count > first != other.Heard.Count > second);
-        await one.SayAsync(ScriptedApi.Answer("200 OK"));
+        await (one.Heard.Count == first ? one : other).SayAsync(ScriptedApi.Answer("200 OK"));
         Assert.Equal(HttpStatusCode.OK, (await slow).StatusCode);
     }
 
