@@ -5,6 +5,7 @@ cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 export -n TREFOIL_PROGRAM TREFOIL_TEST_SEED # Nodes refuse unknown TREFOIL_ variables, so only test runners get them.
 
+source build/times.sh
 source build/tools.sh
 source build/results.sh
 source build/compile.sh
@@ -22,9 +23,11 @@ usage: ./build.sh COMMAND
   test                  the fast unit tests, a seed of each simulator scenario and 'demo --check'; needs only the SDK
   test PROJECT...       Unit: those unit tests alone; Cluster: the process tests that need only the SDK
   rest [PROJECT]...     what 'test' leaves out: slow unit tests, and all process tests on the native executable
+  rest Functional|Fault one lane of the process tests
   interop [PROJECT]...  the part of 'rest' that needs outside programs, public test data, namespaces or loop mounts
   all [PROJECT]...      'test' and 'rest' in one run
-  tools                 installs now what 'check' and 'rest' would install, and builds the last release
+  times                 the slowest tests and the time of each step, from the results in artifacts/tests
+  tools                 installs now what 'check' and 'rest' would install
   format                puts the formatting right
   sim [OPTION]...       500 seeds of the simulator; options as 'trefoil sim --help' says
   model                 checks the fence and promise rules with spin; part of 'soak'
@@ -62,7 +65,8 @@ if (($# > 0)); then shift; fi
 case $command in
     check) need_sdk && check ;;
     test | rest | interop | all) need_sdk && run_tier "$command" "$@" ;;
-    tools) need_sdk && need_interop_tools && build_releases 1 ;;
+    times) print_times ;;
+    tools) need_sdk && need_interop_tools ;;
     format) need_sdk && dotnet format Trefoil.slnx ;;
     sim) need_sdk && ./trefoil sim "$@" ;;
     model) need_packages spin gcc && build/model.sh ;;

@@ -24,7 +24,7 @@ publish() {
     if [[ $1 == linux-* && $1 == "$(host_platform)" ]]; then
         need_packages gcc libc6-dev
         dotnet_release publish src/Cli --output "$2" -p:RunAnalyzers=false -p:TrefoilForm=Native
-        rm -f "$2"/*.{dbg,pdb,xml}
+        rm -f "$2"/*.{pdb,xml}
     else
         say "$1 gets ReadyToRun: only a Linux machine's own platform is compiled to a native executable."
         release publish src/Cli --runtime "$1" --self-contained --output "$2" \

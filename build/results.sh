@@ -10,7 +10,7 @@ count_failure() {
 }
 
 count_as_test() {
-    if "$@"; then passed=$((passed + 1)); else count_failure "$@"; fi
+    if timed "$*" "$@"; then passed=$((passed + 1)); else count_failure "$@"; fi
 }
 
 # run_tests TIER PROJECT FILTER... reads the runner's XML. A project that leaves none crashed or was killed, and one
@@ -19,8 +19,8 @@ run_tests() {
     local name=$2 results=artifacts/tests/$1-$2.xml code=0 summary
     mkdir -p artifacts/tests
     rm -f "$results"
-    say "tests/$name ..."
-    timeout --kill-after=30s "$test_limit" \
+    say "tests/$name, $1 ..."
+    timed "tests/$name, $1" timeout --kill-after=30s "$test_limit" \
         "artifacts/bin/$name/release/Trefoil.$name" -noLogo -noColor -longRunning 300 "${@:3}" -xml "$results" || code=$?
     summary=$(grep -m1 -o '<assembly [^>]*>' "$results" 2>/dev/null) || summary=
     if [[ -z $summary || $(count total "$summary") == 0 ]]; then

@@ -4,7 +4,7 @@
 readonly interop_packages=(
     redis-server redis-tools influxdb influxdb-client prometheus nginx libnginx-mod-stream haproxy
     python3-{redis,grpcio,grpc-tools,influxdb,celery,django-redis,rq,cryptography,pip,wheel,setuptools}
-    nodejs npm chromium iproute2 nftables systemd curl e2fsprogs mount libfaketime shellcheck flake8 mypy
+    nodejs npm chromium iproute2 nftables systemd curl e2fsprogs mount libfaketime gcc libc6-dev shellcheck flake8 mypy
 )
 # PROGRAM:PACKAGE, from conda-forge.
 readonly deploy_tools=(
@@ -78,7 +78,7 @@ need_packages() (
         exit 2
     fi
     say "installing the Debian packages: ${missing[*]}"
-    install_packages "${missing[@]}" 9>&-
+    timed "Debian packages" install_packages "${missing[@]}" 9>&-
     mapfile -t missing < <(missing_packages "$@")
     if ((${#missing[@]} > 0)); then
         say "could not install: ${missing[*]}"
@@ -154,7 +154,8 @@ build_releases() {
         say "building release $version ..."
         mkdir -p "$folder"
         git archive "$commit" -- . ':!ui' | tar -x -C "$folder"
-        SourceRevisionId=$commit "$folder/trefoil" --version </dev/null >&2
+        SourceRevisionId=$commit timed "build of release $version" \
+            nice -n 19 "$folder/trefoil" --version </dev/null >&2
     done < <(grep -v '^#' tests/Cluster/Compatibility/releases.txt | tail -n "$1")
 }
 

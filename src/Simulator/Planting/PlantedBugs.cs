@@ -164,13 +164,13 @@ public static class PlantedBugs
             Scenario = "relay",
         },
         new("run-twice", "a new primary has lost its receipts, and runs an unanswered command again",
-            "log of a replica, in scenario `relay`", "`PipelineWorkload`, `Collection`", 60, 1)
+            "log of a replica, in scenario `relay`", "`PipelineWorkload`, `Collection`", 60, 2)
         {
             Plant = _ => new RelayBugs.RunsTwice(),
             Scenario = "relay",
         },
         new("read-after-later-write", "a new primary repeats a read of a pipeline whose later write has survived",
-            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 1)
+            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 5)
         {
             Plant = _ => new RelayBugs.RepeatsReads(),
             Scenario = "relay",
@@ -190,7 +190,7 @@ public static class PlantedBugs
         },
         new("reads-unacknowledged", "a primary without a second copy serves records that were never acknowledged",
             "messages of replication, in scenario `standalone`",
-            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 43)
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 10)
         {
             Plant = _ => new RecoveryBugs.AllIsAcknowledged(),
             Scenario = "standalone",

@@ -111,26 +111,50 @@ public sealed class BuildScriptTests : IDisposable
     }
 
     [Theory]
-    [InlineData("10", 1, 0, "3 passed, 0 failed, 0 skipped")]
-    [InlineData("14", 5, 1, "2 passed, 1 failed, 0 skipped")]
-    public async Task CI_runs_and_counts_the_soak_part_of_its_commit(string commit, int part, int exitCode, string sum)
+    [InlineData("none", 0, "3 passed, 0 failed, 0 skipped")]
+    [InlineData("test", 1, "2 passed, 1 failed, 0 skipped")]
+    public async Task CI_runs_every_step_but_the_soak_and_prints_the_times(string failing, int exitCode, string sum)
     {
         Script(".ci/run", File.ReadAllText(Repository.PathOf(".ci/run")));
-        Script("bin/git", $"echo {commit}");
         Script("build/ui.sh", "exit 0");
-        Script("trefoil", "exit 0");
-        Script("build.sh", """
-            case $* in
-                'soak --list') seq 5 ;;
-                'soak --part 5') echo '0 passed, 1 failed, 0 skipped' && exit 1 ;;
-                test | rest | 'soak --part 1') echo '1 passed, 0 failed, 0 skipped' ;;
+        Script("build.sh", $"""
+            case $1 in
+                {failing} | soak) echo '0 passed, 1 failed, 0 skipped' && exit 1 ;;
+                check | test | rest) echo '1 passed, 0 failed, 0 skipped' ;;
+                times) echo 'the times' ;;
             esac
             """);
 
         var run = await RunScript(".ci/run");
 
-        Assert.Contains($"commit number {commit} runs soak part {part} of 5: ./build.sh soak --part {part}", run.Lines);
+        Assert.Contains("the times", run.Lines);
         Assert.Equal((exitCode, sum), (run.ExitCode, run.Lines[^1]));
+    }
+
+    [Fact]
+    public async Task The_times_name_the_slowest_tests_first_and_then_each_step()
+    {
+        Program("Unit", Good + """
+            <test id="1" name="Trefoil.A.Quick" result="Pass" time="9.5" start-rtf="0" />
+            <test id="2" name="Trefoil.A.Slow(n: 1)" result="Pass" time="61.25" start-rtf="0" />
+            """, 0);
+        await Run("test", "Unit");
+
+        var (_, lines) = await RunForLines("times");
+
+        Assert.Equal(["    61 s  A.Slow(n: 1)", "     9 s  A.Quick"], lines[1..3]);
+        Assert.EndsWith(" s  tests/Unit, test", lines[^1], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Cluster", "-trait- Lane=fault", "-trait Lane=fault")]
+    [InlineData("Functional", "-trait- Lane=fault")]
+    [InlineData("Fault", "-trait Lane=fault")]
+    public async Task The_two_lanes_divide_the_process_tests(string project, params string[] filters)
+    {
+        Script("artifacts/bin/Cluster/release/Trefoil.Cluster", "echo \"${*: -4:2}\"");
+
+        Assert.Equal(filters, (await RunForLines("test", project)).Lines[..^1]);
     }
 
     [Theory]
@@ -235,6 +259,7 @@ public sealed class BuildScriptTests : IDisposable
     [InlineData("soak", "--part", "1,2")]
     [InlineData("soak", "long")]
     [InlineData("test", "NoSuchProject")]
+    [InlineData("interop", "Fault")]
     [InlineData("dist", "no-such-platform")]
     [InlineData("bench", "no-such-benchmark")]
     public async Task What_it_does_not_know_is_a_usage_error(params string[] arguments) =>
