@@ -51,7 +51,9 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         new("archive", "Copy every change to the repository until stopped. Takes a backup first if it needs one."),
         To, async (session, cluster, stop) =>
         {
-            using var hangUp = Signals.IgnoreHangUp();
+            // It cannot write to a terminal that has closed, so there it ends as other commands do.
+            var isService = Console.IsOutputRedirected && Console.IsErrorRedirected;
+            using var hangUp = isService ? Signals.IgnoreHangUp() : null;
             return RunOutcomes.Of(await ArchiveRun.RunAsync(session.Repository, cluster, new(), stop));
         });
 
