@@ -48,22 +48,21 @@ internal sealed class LatencyHistogram
     public IEnumerable<(long Micros, long Calls)> Doubling()
     {
         var (seen, told, total) = (0L, 0L, Total);
-        var level = 1024UL;
-        for (var i = 0; i < _counts.Length && told < total; i++)
+        var next = 0;
+        for (var level = 1024UL; told < total; level *= 2)
         {
-            seen += _counts[i];
-            if (i < IndexOf(level))
+            // The last step ends beyond the last counter.
+            var last = IndexOf(level);
+            while (next <= last && next < _counts.Length)
             {
-                continue;
+                seen += _counts[next++];
             }
 
             if (seen > told)
             {
-                yield return (UpperEnd(i) / 1000, seen);
+                yield return (UpperEnd(last) / 1000, seen);
                 told = seen;
             }
-
-            level *= 2;
         }
     }
 

@@ -119,8 +119,13 @@ public sealed class OperatingTests
         await nodes[2].LogsAsync($"a key member cannot start: port {nodes[2].MemberPorts[1]}");
         await Eventually.See("check", "a warning", nodes[0].PollCheckAsync,
             check => check.Output.Contains($"members-missing: {nodes[2].Address}", StringComparison.Ordinal), Deadline);
+        (await busy.AcceptSocketAsync()).Dispose(); // The probe of the refused command.
+
+        // The next command finds the port open too, and then finds the node's own member there.
+        var managing = ClusterAsync(nodes, "manage", "--shards", "auto");
+        (await busy.AcceptSocketAsync().WaitAsync(Deadline)).Dispose();
         busy.Stop();
-        Assert.EndsWith("the cluster is managed\n", (await ClusterAsync(nodes, "manage", "--shards", "auto")).Ok().Output);
+        Assert.EndsWith("the cluster is managed\n", (await managing).Ok().Output);
     }
 
     private static async Task SeeMachinesAsync(SeededNodes nodes)

@@ -150,7 +150,7 @@ internal static class ManagedVerbs
             return CliFailure.Failed("a cluster with a cluster file cannot be managed. Nothing was changed.");
         }
 
-        var ports = new PortCheck(view);
+        var ports = new PortCheck(session, view);
         var plan = PlacementPreview.Of(topology, Health(view), ports.PortOf, goal.Settings);
         if (!goal.IsRetreat
             && (await ports.OfAsync(topology, plan.Result, cancellation) ?? new RoomCheck(view).Of(topology, plan)) is { } unfit)

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Trefoil.Admin.Snapshots;
+using Trefoil.Cli.Cluster.Sessions;
 using Trefoil.Cli.Output;
 using Trefoil.ControlPlane.Placement;
 using Trefoil.Primitives;
@@ -8,10 +9,13 @@ using Trefoil.Sharding;
 namespace Trefoil.Cli.Cluster.Verbs;
 
 /// <summary>Refuses a change that needs further key members at ports which their nodes do not have, or cannot open.</summary>
-internal sealed class PortCheck(ClusterView view)
+internal sealed class PortCheck(ClusterSession session, ClusterView view)
 {
     /// <summary>A port that does not answer by then is behind a firewall, and counts as free.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a member that has opened its port may take to appear in the topology.</summary>
+    private static readonly TimeSpan Registration = TimeSpan.FromSeconds(10);
 
     /// <summary>The port of a machine's further member; the default one if its list is too short.</summary>
     public int PortOf(NodeRecord machine, int ordinal) =>
@@ -67,6 +71,24 @@ internal sealed class PortCheck(ClusterView view)
 
         var isShared = planned.Nodes.Any(
             other => other != member && other.Endpoints.Host == address.Host && other.Endpoints.RespPort == address.Port);
-        return isShared || await IsOpenAsync(address, cancellation) ? $"{name} needs port {address.Port}, which is taken" : null;
+        var isTaken = isShared
+            || (await IsOpenAsync(address, cancellation) && !await BecomesMemberAsync(member, cancellation));
+        return isTaken ? $"{name} needs port {address.Port}, which is taken" : null;
+    }
+
+    /// <summary>In a cluster that is adding members already, the planned one may have just opened the port.</summary>
+    private async Task<bool> BecomesMemberAsync(NodeRecord planned, CancellationToken cancellation)
+    {
+        if (!view.Topology!.PlacesByMachine())
+        {
+            return false;
+        }
+
+        var (_, failure) = await session.UntilAsync(
+            "a new member", Registration, seen => IsIn(seen.Topology) ? null : "it has not joined", cancellation);
+        return failure is null;
+
+        bool IsIn(Topology? topology) => topology is not null && topology.Nodes.Any(member =>
+            member.MachineId == planned.MachineId && member.Endpoints.RespPort == planned.Endpoints.RespPort);
     }
 }

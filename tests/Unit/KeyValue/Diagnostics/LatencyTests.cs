@@ -12,7 +12,7 @@ public sealed class LatencyTests
     public void A_histogram_doubles_at_the_limits_that_redis_prints()
     {
         var histogram = new LatencyHistogram();
-        long[] limits = [1, 2, 4, 8, 16, 33, 66, 132, 264, 528, 1056, 2113, 4227, 8454, 16908, 33816, 67633, 135266, 270532, 541065];
+        long[] limits = [1, 2, 4, 8, 16, 33, 66, 132, 264, 528, 1056, 2113, 4227, 8454, 16908, 33816, 67633, 135266, 270532, 541065, 1082130];
         for (var i = 0; i < limits.Length; i++)
         {
             histogram.Record(1000L << i);
