@@ -7,7 +7,6 @@ using Xunit;
 namespace Trefoil.Cluster.Failover.Clients;
 
 /// <summary>Client libraries through a rolling restart and a kill. The soak adds Sidekiq.</summary>
-/// <remarks>Alone, because an election on starved cores would close connections that a hand-over keeps.</remarks>
 [Interop]
 [Collection(FaultLane.Name)]
 [Trait(Soak.Trait, "yes")]
