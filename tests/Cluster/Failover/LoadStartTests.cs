@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Trefoil.Cluster.Failover.Clusters;
 using Trefoil.Cluster.Failover.Load;
-using Trefoil.Cluster.Harness;
 using Xunit;
 
 namespace Trefoil.Cluster.Failover;
