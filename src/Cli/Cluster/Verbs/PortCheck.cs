@@ -15,7 +15,7 @@ internal sealed class PortCheck(ClusterSession session, ClusterView view)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a member that has opened its port may take to appear in the topology.</summary>
-    private static readonly TimeSpan Registration = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Registration = TimeSpan.FromSeconds(15);
 
     /// <summary>The port of a machine's further member; the default one if its list is too short.</summary>
     public int PortOf(NodeRecord machine, int ordinal) =>
@@ -72,12 +72,12 @@ internal sealed class PortCheck(ClusterSession session, ClusterView view)
         var isShared = planned.Nodes.Any(
             other => other != member && other.Endpoints.Host == address.Host && other.Endpoints.RespPort == address.Port);
         var isTaken = isShared
-            || (await IsOpenAsync(address, cancellation) && !await BecomesMemberAsync(member, cancellation));
+            || (await IsOpenAsync(address, cancellation) && !await BecomesMemberAsync(address, cancellation));
         return isTaken ? $"{name} needs port {address.Port}, which is taken" : null;
     }
 
     /// <summary>In a cluster that is adding members already, the planned one may have just opened the port.</summary>
-    private async Task<bool> BecomesMemberAsync(NodeRecord planned, CancellationToken cancellation)
+    private async Task<bool> BecomesMemberAsync(HostPort address, CancellationToken cancellation)
     {
         if (!view.Topology!.PlacesByMachine())
         {
@@ -85,10 +85,9 @@ internal sealed class PortCheck(ClusterSession session, ClusterView view)
         }
 
         var (_, failure) = await session.UntilAsync(
-            "a new member", Registration, seen => IsIn(seen.Topology) ? null : "it has not joined", cancellation);
+            "a new member", Registration, seen => IsIn(seen) ? null : "it has not joined", cancellation);
         return failure is null;
 
-        bool IsIn(Topology? topology) => topology is not null && topology.Nodes.Any(member =>
-            member.MachineId == planned.MachineId && member.Endpoints.RespPort == planned.Endpoints.RespPort);
+        bool IsIn(ClusterView seen) => seen.Members.Any(member => member.Address == address);
     }
 }
