@@ -8,18 +8,33 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 namespace Trefoil.Cluster.Machines;
 
 /// <summary>Three nodes under a heap limit, which is how .NET applies a container's memory limit.</summary>
-[Trait(Soak.Trait, "yes")]
 public sealed class MemoryLimitTests
 {
     private const int MostValues = 4000;
     private static readonly string Value = new('x', 100_000);
 
+    /// <summary>The short form of the next test, in which no node returns.</summary>
+    [Fact]
+    public async Task A_full_cluster_refuses_keys_and_fails_over()
+    {
+        using var nodes = LimitedNodes(AckModes.Default);
+        await FoundAsync(nodes, nodes.All);
+        var stored = await FillAsync(nodes[1]);
+        var shard = (await nodes.ShardsAsync(1))[0];
+
+        shard[0].Dispose();
+
+        await Eventually.Equals(
+            "the failover", $"{stored.Length}", () => shard[1].CallAsync(["EXISTS", .. stored]), Deadline);
+        await Eventually.Equals("a deletion", "1", () => shard[1].CallAsync("DEL", stored[0]), Deadline);
+    }
+
     [Theory]
     [MemberData(nameof(AckModes.Sample), MemberType = typeof(AckModes))]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_full_cluster_refuses_keys_and_survives_the_loss_of_its_primary(string ack)
     {
-        using var nodes = new SeededNodes("start", 3, seeds: 3, AckModes.Flags(ack));
-        nodes.All.ForEach(node => node.Variables["DOTNET_GCHeapHardLimit"] = "0x10000000"); // 256 MiB
+        using var nodes = LimitedNodes(ack);
         var ledger = await FoundAsync(nodes, nodes.All);
         var shard = (await nodes.ShardsAsync(1))[0];
         var stored = await FillAsync(shard[1]);
@@ -46,6 +61,13 @@ public sealed class MemoryLimitTests
         await AwaitWellAsync(nodes, ledger);
 
         static bool IsCount(string reply) => int.TryParse(reply, out _);
+    }
+
+    private static SeededNodes LimitedNodes(string ack)
+    {
+        var nodes = new SeededNodes("start", 3, seeds: 3, AckModes.Flags(ack));
+        nodes.All.ForEach(node => node.Variables["DOTNET_GCHeapHardLimit"] = "0x10000000"); // 256 MiB
+        return nodes;
     }
 
     /// <summary>Writes large values until one is refused for lack of memory, and returns their keys.</summary>
