@@ -25,7 +25,8 @@ public sealed class KeyStorage : IDisposable
         Disk = disk;
         Mark = new AckMarkFile(disk, options.AppendOnly ? options.PageCache : "");
         RunsInPlace = options.Background is not null;
-        BufferBytes = (int)Math.Clamp(options.SegmentBytes / 16, 512, 4 << 20);
+        var affordable = options.MemoryRoom > 0 ? Math.Clamp(options.MemoryRoom / 256, 256 << 10, 4 << 20) : 4 << 20;
+        BufferBytes = (int)Math.Clamp(options.SegmentBytes / 16, 512, affordable);
         Snapshots = new Snapshots(disk, keys, log, time, recovery.SnapshotBytes, options.Background ?? OnThread)
         {
             Room = options.Room,

@@ -74,7 +74,8 @@ internal sealed class ShardReplication(
             Note = (what, detail) => ProtocolLog.Write(log, source.Topology, what, KeyNotices.About(server, detail)),
             Fatal = fatal,
         };
-        var config = new ReplicationConfig().ForNode(control.AtStart.Boot) with { FirstNumber = start.FirstNumber };
+        var usual = new ReplicationConfig().ForNode(control.AtStart.Boot);
+        var config = usual with { FirstNumber = start.FirstNumber, WindowBytes = HeapLimit.ScaleWindow(usual.WindowBytes) };
         var core = new ReplicaNode(hosted.IsNone ? control.AtStart.Self : hosted, config, replica, TimeSpan.Zero);
         driver = new ReplicaDriver(core, transport, clusterName, control.Address, start.First, callbacks, new BootTime());
         var replication = new ShardReplication(replica, keys, driver, source, () => server.Member.View, log)

@@ -5,6 +5,7 @@ using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.Migration;
 using Trefoil.Node.Cluster;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 
@@ -40,7 +41,7 @@ internal sealed class SlotMigrations : IDisposable
             (id, now) =>
             {
                 slots.Forget();
-                return new MigrationNode(id, new MigrationConfig(), slots, now);
+                return new MigrationNode(id, WithinHeapLimit(new MigrationConfig()), slots, now);
             },
             transport, clusterName, self, source.Topology, source.Self, callbacks,
             server.Time);
@@ -73,4 +74,10 @@ internal sealed class SlotMigrations : IDisposable
             _driver.Follow(_source.Topology, _source.Self);
         }
     }
+
+    private static MigrationConfig WithinHeapLimit(MigrationConfig usual) => usual with
+    {
+        WindowBytes = HeapLimit.ScaleWindow(usual.WindowBytes),
+        TotalWindowBytes = HeapLimit.ScaleWindow(usual.TotalWindowBytes),
+    };
 }

@@ -18,6 +18,11 @@ internal sealed class HeapLimit(ILogger log)
     /// <summary>The most of <see cref="Given"/> that keys may use; 0: no limit.</summary>
     public static long KeyRoom => Math.Max(Given / 4, Given - Math.Clamp(Given / 4, 64L << 20, 256L << 20));
 
+    /// <summary>Lowers a send window of 8 MiB to 1/128 of <see cref="KeyRoom"/>, and others in proportion.</summary>
+    /// <remarks>A window takes several times its size while its buffer grows and its frames are queued.</remarks>
+    public static int ScaleWindow(int bytes) =>
+        KeyRoom == 0 ? bytes : (int)(bytes * Math.Clamp(KeyRoom / (double)(1 << 30), 1.0 / 16, 1));
+
     /// <summary>Tracks the keys' size until the timer is disposed. Call only if there is a limit.</summary>
     public static ITimer Share(TimeProvider time, ILogger log)
     {

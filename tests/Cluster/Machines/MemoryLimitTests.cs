@@ -13,25 +13,8 @@ public sealed class MemoryLimitTests
     private const int MostValues = 4000;
     private static readonly string Value = new('x', 100_000);
 
-    /// <summary>The short form of the next test, in which no node returns.</summary>
-    [Fact]
-    public async Task A_full_cluster_refuses_keys_and_fails_over()
-    {
-        using var nodes = LimitedNodes(AckModes.Default);
-        await FoundAsync(nodes, nodes.All);
-        var stored = await FillAsync(nodes[1]);
-        var shard = (await nodes.ShardsAsync(1))[0];
-
-        shard[0].Dispose();
-
-        await Eventually.Equals(
-            "the failover", $"{stored.Length}", () => shard[1].CallAsync(["EXISTS", .. stored]), Deadline);
-        await Eventually.Equals("a deletion", "1", () => shard[1].CallAsync("DEL", stored[0]), Deadline);
-    }
-
     [Theory]
     [MemberData(nameof(AckModes.Sample), MemberType = typeof(AckModes))]
-    [Trait(Soak.Trait, Soak.Only)]
     public async Task A_full_cluster_refuses_keys_and_survives_the_loss_of_its_primary(string ack)
     {
         using var nodes = LimitedNodes(ack);
