@@ -94,6 +94,14 @@ groups:
           summary: "{{ $labels.peer }} is more than 10 s behind on {{ $labels.model }}"
           runbook: docs/operating/runbook.md#trefoilreplicationlag
 
+      - alert: TrefoilOwnerBehind
+        expr: max by (cluster, instance, model) (trefoil_owner_lag_seconds) > 10
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} may be missing acknowledged writes of {{ $labels.model }}"
+          runbook: docs/operating/runbook.md#trefoilownerbehind
+
       - alert: TrefoilHintsGrowing
         expr: delta(trefoil_hint_bytes[5m]) > 0 and trefoil_hint_bytes > 1024 * 1024
         for: 15m

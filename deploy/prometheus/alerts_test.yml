@@ -159,6 +159,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'trefoil_owner_lag_seconds{cluster="c", instance="a", job="trefoil", model="timeseries"}'
+        values: 0.2x60 45x90
+    alert_rule_test:
+      - { eval_time: 60m, alertname: TrefoilOwnerBehind, exp_alerts: [] }
+      - eval_time: 120m
+        alertname: TrefoilOwnerBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: c, instance: a, model: timeseries }
+            exp_annotations:
+              summary: a may be missing acknowledged writes of timeseries
+              runbook: docs/operating/runbook.md#trefoilownerbehind
+
+  - interval: 1m
+    input_series:
       - series: 'trefoil_hint_bytes{cluster="c", instance="a", job="trefoil", model="timeseries"}'
         values: 60000000-1000000x60 1000000+1000000x90
     alert_rule_test:

@@ -38,6 +38,8 @@ public sealed class ClaimClient : IDisposable
         {
             AttemptTimeout = _options.Timeout / 3,
             Retries = NodeLink.Within(_options.Timeout, urls.Count),
+            NeedsQuorum = _options.Quorum,
+            Warned = _options.OnWarning ?? (static warning => Console.Error.WriteLine($"Trefoil.Claims: {warning}")),
             Login = _options.Password is not { } password ? null
                 : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{_options.User}:{password}"))),
         };

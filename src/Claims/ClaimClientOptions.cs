@@ -15,6 +15,14 @@ public sealed record ClaimClientOptions
     /// <summary>The copies that a claim needs: local, one, quorum (the default) or all.</summary>
     public string? Ack { get; init; }
 
+    /// <summary>Whether a read fails if no majority of the owners confirms that its answer is complete.</summary>
+    public bool Quorum { get; init; }
+
+    /// <summary>
+    /// Told when an answer may miss recent claims. By default the warning goes to the standard error.
+    /// </summary>
+    public Action<string>? OnWarning { get; init; }
+
     /// <summary>For how long a request is retried. One attempt may take a third of it.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 

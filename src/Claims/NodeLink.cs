@@ -25,6 +25,12 @@ internal sealed class NodeLink(HttpClient http, IReadOnlyList<Uri> addresses, Ti
 
     public AuthenticationHeaderValue? Login { get; init; }
 
+    /// <summary>Reads fail instead of giving an answer that may miss acknowledged claims.</summary>
+    public bool NeedsQuorum { get; set; }
+
+    /// <summary>Told the warning of each such answer.</summary>
+    public Action<string>? Warned { get; set; }
+
     /// <summary>Tries the addresses in turn. After each round it waits longer, up to a second.</summary>
     public static RetryRule Within(TimeSpan timeout, int addresses) => (failure, attempt, elapsed) =>
         !failure.IsTransient || elapsed >= timeout ? null
@@ -83,6 +89,11 @@ internal sealed class NodeLink(HttpClient http, IReadOnlyList<Uri> addresses, Ti
         using var timeout = new CancellationTokenSource(AttemptTimeout, time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         var (root, sent) = (address.AbsoluteUri.TrimEnd('/'), Session.Token);
+        if (NeedsQuorum && body is null)
+        {
+            target += target.Contains('?', StringComparison.Ordinal) ? "&quorum=true" : "?quorum=true";
+        }
+
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, root + target);
         request.Content = body is null ? null : new ByteArrayContent(body.Bytes);
         request.Content?.Headers.Add("Content-Type", body!.Type);
@@ -97,6 +108,11 @@ internal sealed class NodeLink(HttpClient http, IReadOnlyList<Uri> addresses, Ti
             var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ended.Token)
                 .ConfigureAwait(false);
             var status = (int)response.StatusCode;
+            if (status < 500 && response.Headers.TryGetValues("X-Trefoil-Warning", out var warnings))
+            {
+                Warned?.Invoke(warnings.First());
+            }
+
             if (response.IsSuccessStatusCode)
             {
                 if (KeepsSession && response.Headers.TryGetValues("X-Trefoil-Hlc", out var tokens))

@@ -113,6 +113,8 @@ public static class ControlCodec
             17 => ReadPosition(ref reader, isIncomplete: false),
             18 => ReadPosition(ref reader, isIncomplete: true),
             19 => new ControlMessage.PrimaryMissed(reader.Varint()),
+            20 => new ControlMessage.AskSynced(new(reader.Varint(), reader.Varint())),
+            21 => new ControlMessage.Synced(new(reader.Varint(), reader.Varint())),
             _ => null,
         };
         return reader.Ended ? message : null;
@@ -166,8 +168,22 @@ public static class ControlCodec
                 writer.Text(refused.Reason);
                 break;
             default:
-                throw new ArgumentException($"No wire form for {message}.", nameof(message));
+                WriteFence(writer, message);
+                break;
         }
+    }
+
+    private static void WriteFence(ByteWriter writer, ControlMessage message)
+    {
+        var (tag, range) = message switch
+        {
+            ControlMessage.AskSynced ask => ((byte)20, ask.Range),
+            ControlMessage.Synced synced => ((byte)21, synced.Range),
+            _ => throw new ArgumentException($"No wire form for {message}.", nameof(message)),
+        };
+        writer.Byte(tag);
+        writer.Varint(range.Id);
+        writer.Varint(range.Generation);
     }
 
     private static void WriteDeltas(ByteWriter writer, ControlMessage.Deltas deltas)

@@ -1,10 +1,16 @@
 using Trefoil.Consensus;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.ControlPlane;
 
 /// <summary>The timing and limits of the control plane. Immutable; the defaults suit a LAN.</summary>
 public sealed record ControlConfig
 {
+    /// <summary>
+    /// The kinds for which members report <see cref="ControlInput.RangesSynced"/>, so that the leader can wait.
+    /// </summary>
+    internal IReadOnlyList<RangeKind> FencedKinds { get; init; } = [];
+
     /// <summary>Raft's own settings; its id is set by the control node for each join.</summary>
     public RaftConfig Raft { get; init; } = new() { Id = 1 };
 

@@ -55,6 +55,9 @@ public abstract record ControlInput
     /// <summary>The announced RESP ports on which this process can host key members, by ordinal from 1.</summary>
     internal sealed record CanHost(IReadOnlyList<int> Ports) : ControlInput;
 
+    /// <summary>All ranges of a kind for which this node has passed a read barrier in their generation.</summary>
+    internal sealed record RangesSynced(RangeKind Kind, IReadOnlyList<RangeVersion> Ranges) : ControlInput;
+
     /// <summary>This node keeps ranges of a kind, and its store is open; or it does not.</summary>
     public sealed record KeepsRanges(RangeKind Kind, bool Keeps) : ControlInput
     {

@@ -1,6 +1,7 @@
 using Trefoil.Consensus;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.ControlPlane;
 
@@ -63,6 +64,12 @@ public abstract record ControlMessage
 
     /// <summary>A replica misses its shard's primary, which has asked it for promises in this epoch.</summary>
     internal sealed record PrimaryMissed(ulong Epoch) : ControlMessage;
+
+    /// <summary>The leader asks an owner whether it has passed a read barrier in this generation of a range.</summary>
+    internal sealed record AskSynced(RangeVersion Range) : ControlMessage;
+
+    /// <summary>It has. An owner that has not gives no answer.</summary>
+    internal sealed record Synced(RangeVersion Range) : ControlMessage;
 
     /// <summary>The invitation failed, and why.</summary>
     public sealed record InviteRefused(RequestId Invitation, string Reason) : ControlMessage;

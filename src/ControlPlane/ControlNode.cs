@@ -126,6 +126,7 @@ public sealed class ControlNode
             case ControlInput.RenewLease: _shards.Of(input)?.RenewLease(); break;
             case ControlInput.CanHost host: _announcer.MemberPorts = host.Ports; break;
             case ControlInput.KeepsRanges told: _ranges[(int)told.Kind].Configure(told); break;
+            case ControlInput.RangesSynced synced: _ranges[(int)synced.Kind].Fence.TakeOwn(synced.Ranges); break;
             case ControlInput.StepDown: _group.TransferLeadership(); break;
             case ControlInput.DiskStalled disk: _local.IsDiskStalled = disk.IsStalled; break;
             case ControlInput.Unreachable gone: _group.ReportUnreachable(gone.Address); break;
@@ -211,6 +212,8 @@ public sealed class ControlNode
             case ControlMessage.LeaseGrant grant: _shards.TakeLease(grant); break;
             case ControlMessage.ShardPosition told: _elections.TakePosition(from.Node, told); break;
             case ControlMessage.PrimaryMissed missed: _elections.TakeMissed(from.Node, missed); break;
+            case ControlMessage.AskSynced ask: Array.ForEach(_ranges, kind => kind.Fence.Answer(from.Address, ask.Range)); break;
+            case ControlMessage.Synced synced: Array.ForEach(_ranges, kind => kind.Fence.Confirm(from.Node, synced.Range)); break;
         }
     }
 

@@ -52,12 +52,18 @@ public sealed class RangeController
 
     /// <summary>The ranges whose owners should change now, and to whom.</summary>
     public static IReadOnlyList<(RangeDescriptor Range, IReadOnlyList<NodeId> Owners)> Next(
-        MetaRange map, IReadOnlyList<RangeCandidate> members, RangeSettings settings)
+        MetaRange map, IReadOnlyList<RangeCandidate> members, RangeSettings settings) =>
+        Next(map, members, settings, static (_, _) => true);
+
+    /// <summary>The same, but a range stays as it is while the owner that should go may not be dropped.</summary>
+    internal static IReadOnlyList<(RangeDescriptor Range, IReadOnlyList<NodeId> Owners)> Next(
+        MetaRange map, IReadOnlyList<RangeCandidate> members, RangeSettings settings,
+        Func<RangeDescriptor, NodeId, bool> mayDrop)
     {
         ArgumentNullException.ThrowIfNull(map);
         ArgumentNullException.ThrowIfNull(members);
         ArgumentNullException.ThrowIfNull(settings);
-        return new RangeController(map, members, settings).Steps();
+        return new RangeController(map, members, settings).Steps(mayDrop);
     }
 
     private List<NodeId> Fill()
@@ -72,7 +78,8 @@ public sealed class RangeController
         return owners;
     }
 
-    private List<(RangeDescriptor Range, IReadOnlyList<NodeId> Owners)> Steps()
+    private List<(RangeDescriptor Range, IReadOnlyList<NodeId> Owners)> Steps(
+        Func<RangeDescriptor, NodeId, bool> mayDrop)
     {
         var steps = new List<(RangeDescriptor, IReadOnlyList<NodeId>)>();
         // Who has nobody left to catch up with may wait for ever: that takes nothing from others.
@@ -84,9 +91,12 @@ public sealed class RangeController
                 break;
             }
 
-            if (Fewer(range) is { } fewer)
+            if (Unneeded(range) is { } goes)
             {
-                steps.Add((range, fewer));
+                if (mayDrop(range, goes))
+                {
+                    steps.Add((range, [.. NodesOf(range).Where(node => node != goes)]));
+                }
             }
             else if (free > 0 && Newcomer(range) is { } next)
             {
@@ -99,14 +109,14 @@ public sealed class RangeController
         return steps;
     }
 
-    /// <summary>The owners without one who is not needed; null: all are, or nobody else could serve.</summary>
-    private NodeId[]? Fewer(RangeDescriptor range)
+    /// <summary>An owner who is not needed; null: all are, or nobody else could serve.</summary>
+    private NodeId? Unneeded(RangeDescriptor range)
     {
         // Who keeps no assertions any more, or went while it was catching up, has nothing that anybody waits for.
         var useless = range.Owners.Where(owner => !_loads.Has(owner.Node) || (!owner.IsServing && _loads.IsGone(owner.Node))).Select(owner => owner.Node).FirstOrDefault();
         var goes = !useless.IsNone ? useless : !IsComing(range) ? _leaving.GetValueOrDefault(range.Id) : NodeId.None;
         return !goes.IsNone && range.Owners.Any(owner => owner.Node != goes && owner.IsServing && _loads.IsAlive(owner.Node))
-            ? [.. NodesOf(range).Where(node => node != goes)]
+            ? goes
             : null;
     }
 

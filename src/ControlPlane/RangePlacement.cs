@@ -15,6 +15,9 @@ internal sealed class RangePlacement(
     /// <summary>How often health is checked while the topology stays as it is.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>The same while the <see cref="Fence"/> holds a change back.</summary>
+    private static readonly TimeSpan FenceInterval = TimeSpan.FromMilliseconds(100);
+
     /// <summary>A node that is dead for this long is no longer the first to be asked for its time series.</summary>
     private static readonly TimeSpan AwayAfter = TimeSpan.FromSeconds(5);
 
@@ -27,6 +30,8 @@ internal sealed class RangePlacement(
     // What was checked last: slots may change a thousand times a second, these do not.
     private (MetaRange Map, IReadOnlyList<NodeRecord> Nodes, IReadOnlyList<Setting> Settings) _checked;
     private TimeSpan _nextCheck;
+
+    public OwnerFence Fence { get; } = new(kind, local, members);
 
     public void Configure(ControlInput.KeepsRanges told) =>
         (_keeps, _placed) = (told.Keeps, told.Placement is { ShardCount: <= MetaRange.MaxShards } at ? at : null);
@@ -76,7 +81,10 @@ internal sealed class RangePlacement(
         var nodes = Candidates(topology, settings.ReplaceAfter);
         if (map.ShardCount > 0)
         {
-            foreach (var (range, owners) in RangeController.Next(map, nodes, settings))
+            Fence.BeginCheck();
+            var moves = RangeController.Next(map, nodes, settings, Fence.MayDrop);
+            _nextCheck = Fence.IsWaiting ? local.Now + FenceInterval : _nextCheck;
+            foreach (var (range, owners) in moves)
             {
                 proposals.Propose(
                     new TopologyCommand.MoveRange(local.NextRequest(), range.Id, range.Generation, owners));

@@ -1,4 +1,5 @@
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.ControlPlane;
 
@@ -12,7 +13,19 @@ internal sealed class TopologyPublisher(LocalMember local)
 
     public bool IsBehind => !ReferenceEquals(_published, local.Topology);
 
-    public void Publish() => local.Emit(new ControlEffect.Publish(_published = local.Topology));
+    /// <summary>Read barriers rely on a node never returning to owners older than those that it has reported.</summary>
+    public void Publish()
+    {
+        var topology = local.Topology;
+        var hasSameOwners =
+            IsSame(topology.Ranges, _published?.Ranges) && IsSame(topology.TimeSeries, _published?.TimeSeries);
+        if (!hasSameOwners && !local.IsLone && FeatureLevel.Of(topology) >= FeatureLevel.ReadBarriers)
+        {
+            local.SaveTopology(durable: true);
+        }
+
+        local.Emit(new ControlEffect.Publish(_published = topology));
+    }
 
     public void Tick()
     {
@@ -39,4 +52,6 @@ internal sealed class TopologyPublisher(LocalMember local)
 
     /// <summary>SWIM starts anew too, and the new cluster may happen to be at the same version.</summary>
     public void ForgetCluster() => _gossiped = 0;
+
+    private static bool IsSame(MetaRange map, MetaRange? before) => map.Count == 0 || ReferenceEquals(map, before);
 }

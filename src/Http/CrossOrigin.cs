@@ -51,7 +51,7 @@ internal sealed class CrossOrigin(IReadOnlyList<string> allowed)
 
         headers.AccessControlAllowOrigin = _isAny ? "*" : origin;
         headers.AccessControlExposeHeaders =
-            "X-Trefoil-Hlc, X-Request-Id, RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset, Retry-After, "
+            "X-Trefoil-Hlc, X-Trefoil-Warning, X-Request-Id, RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset, Retry-After, "
             + "X-Influxdb-Version, X-Influxdb-Build, X-Influxdb-Error";
         return true;
     }

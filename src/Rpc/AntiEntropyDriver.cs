@@ -1,22 +1,18 @@
 namespace Trefoil.Rpc;
 
-/// <summary>Runs the anti-entropy sessions that a data model's plan schedules, a bounded number at a time.</summary>
+/// <summary>Runs the anti-entropy sessions that a plan schedules. The plan bounds how many run at once.</summary>
 /// <remarks>
 /// It skips the ticks at which nothing is urgent and nothing has changed. Ticks fall on multiples of the clock, so the
 /// drivers of a process wake together.
 /// </remarks>
-/// <param name="maxSessions">Sessions that may run at once.</param>
 /// <param name="time">The clock.</param>
 /// <param name="faulted">Receives unexpected exceptions. They end neither the driver nor other sessions.</param>
-internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Action<Exception> faulted) : IAsyncDisposable
+internal sealed class AntiEntropyDriver(TimeProvider time, Action<Exception> faulted) : IAsyncDisposable
 {
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The longest time without a tick. Well below <see cref="LongestStall"/>, which is measured by ticks.</summary>
+    /// <summary>The longest time without a tick. The repair round takes a much longer gap for a stall.</summary>
     public static readonly TimeSpan IdleTick = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>After a longer stall, peers may have taken this node for dead and written without it.</summary>
-    private static readonly TimeSpan LongestStall = TimeSpan.FromSeconds(2);
 
     /// <summary>Limits how often a repeating fault is retried and reported.</summary>
     private static readonly TimeSpan FaultPause = TimeSpan.FromSeconds(1);
@@ -28,7 +24,7 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
     private Task _running = Task.CompletedTask;
 
     /// <summary>Guards the plan.</summary>
-    public Lock Gate { get; } = new();
+    public Lock Gate { get; init; } = new();
 
     /// <summary>The plan's time.</summary>
     public TimeSpan Now => time.GetElapsedTime(_began);
@@ -40,7 +36,7 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
     public CancellationToken Stopping { get; private set; }
 
     /// <summary>Starts the loop.</summary>
-    /// <param name="update">Updates the plan on each tick. Its flag is true on the first tick and after a stall.</param>
+    /// <param name="update">Updates the plan on each tick.</param>
     /// <param name="next">Returns the next session that is due, or null. Called under <see cref="Gate"/>.</param>
     /// <param name="urgent">
     /// When the plan next needs a prompt tick. Called under <see cref="Gate"/>. Null if changes come without
@@ -48,7 +44,7 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
     /// </param>
     /// <param name="after">The first tick waits for this task.</param>
     public void Start(
-        Action<TimeSpan, bool> update, Func<TimeSpan, Func<Task>?> next, Func<TimeSpan, TimeSpan>? urgent,
+        Action<TimeSpan> update, Func<TimeSpan, Func<Task>?> next, Func<TimeSpan, TimeSpan>? urgent,
         Task? after = null)
     {
         Stopping = _stop.Token;
@@ -56,14 +52,12 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
         {
             await (after ?? Task.CompletedTask).WaitAsync(Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var dueBefore = TimeSpan.Zero;
-            for (TimeSpan? last = null; !Stopping.IsCancellationRequested;)
+            while (!Stopping.IsCancellationRequested)
             {
                 var (changed, now, dueAt) = (_changed.Reset(), Now, TimeSpan.Zero);
-                var wasAbsent = last is null || now - last > LongestStall;
-                last = now;
                 await GuardAsync(() =>
                 {
-                    update(now, wasAbsent);
+                    update(now);
                     lock (Gate)
                     {
                         BeginSessions(next, now);
@@ -141,7 +135,7 @@ internal sealed class AntiEntropyDriver(int maxSessions, TimeProvider time, Acti
     private void BeginSessions(Func<TimeSpan, Func<Task>?> next, TimeSpan now)
     {
         _sessions.RemoveAll(session => session.IsCompleted);
-        while (_sessions.Count < maxSessions && next(now) is { } session)
+        while (next(now) is { } session)
         {
             _sessions.Add(Task.Run(() => GuardAsync(() => RunAsync(session, next))));
         }

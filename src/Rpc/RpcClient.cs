@@ -150,6 +150,21 @@ public sealed class RpcClient : IDisposable
         }
     }
 
+    /// <summary>
+    /// Begins a dialogue, whose first request must be <paramref name="first"/>. The peer ends it after its lifetime.
+    /// </summary>
+    internal RpcDialogue<TRequest, TResponse> OpenDialogue<TRequest, TResponse>(
+        HostPort peer, RpcMethod<TRequest, TResponse> method, TRequest first, TimeSpan lifetime)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        var (_, headers) = Prepare(method.Path, first, lifetime);
+        var bound = (Method<byte[], TResponse>)_methods.GetOrAdd(
+            method, static (_, known) =>
+                Describe<TResponse>(known.Service, known.Name, MethodType.DuplexStreaming), method);
+        return new(ChannelTo(peer).AsyncDuplexStreamingCall(bound, host: null, new CallOptions(headers)), _time);
+    }
+
     private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ended)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -175,7 +190,8 @@ public sealed class RpcClient : IDisposable
     }
 
     /// <summary>A unary call is the same on the wire as a stream of one message.</summary>
-    private static Method<byte[], TResponse> Describe<TResponse>(string service, string name)
+    private static Method<byte[], TResponse> Describe<TResponse>(
+        string service, string name, MethodType type = MethodType.ServerStreaming)
         where TResponse : IMessage, new()
     {
         static void Write(byte[] message, SerializationContext output)
@@ -193,7 +209,7 @@ public sealed class RpcClient : IDisposable
         }
 
         return new(
-            MethodType.ServerStreaming, service, name,
+            type, service, name,
             new(Write, _ => throw new NotSupportedException()), new((_, _) => throw new NotSupportedException(), Read));
     }
 

@@ -63,6 +63,7 @@ internal sealed class RpcExchange(
             throw Failure(guard.Refuse(context, _denial));
         }
 
+        _denial = null; // The HMAC of a dialogue covers its first request.
         try
         {
             var request = new TRequest();
@@ -125,6 +126,19 @@ internal sealed class RpcExchange(
         catch (Exception error) when (error is IOException || context.RequestAborted.IsCancellationRequested)
         {
             throw new OperationCanceledException("The connection broke.", error);
+        }
+    }
+
+    /// <summary>Reads a further request of a dialogue. False at its end, also if the connection has broken.</summary>
+    public async ValueTask<bool> ReceiveAsync<TRequest>(IAsyncStreamReader<TRequest> stream)
+    {
+        try
+        {
+            return await stream.MoveNext(ended);
+        }
+        catch (Exception error) when (error is IOException || context.RequestAborted.IsCancellationRequested)
+        {
+            return false;
         }
     }
 

@@ -51,6 +51,40 @@ public sealed class RpcHandler
             return exchange.RunAsync(ended => answer(request, message => exchange.SendAsync(stream, message), ended));
         }));
 
+    /// <summary>
+    /// The server's side of an <see cref="RpcDialogue{TRequest, TResponse}"/>. An error ends the call.
+    /// </summary>
+    internal static RpcHandler Dialogue<TRequest, TResponse>(
+        RpcMethod<TRequest, TResponse> method, Func<TRequest, RpcAnswer<TResponse>> answer)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        return Create(method, MethodType.DuplexStreaming, (service, bound) => service.AddMethod(bound, ServeAsync));
+
+        async Task ServeAsync(
+            IAsyncStreamReader<TRequest> requests, IServerStreamWriter<TResponse> responses, ServerCallContext _)
+        {
+            // The first request is read outside the handler, so that it is refused as that of any other call is.
+            var exchange = RpcExchange.Current;
+            var hasRequest = await requests.MoveNext(CancellationToken.None);
+            await exchange.RunAsync(async ended =>
+            {
+                for (; hasRequest; hasRequest = await exchange.ReceiveAsync(requests))
+                {
+                    var given = answer(requests.Current);
+                    if (!given.IsOk)
+                    {
+                        return given.Status;
+                    }
+
+                    await exchange.SendAsync(responses, given.Message);
+                }
+
+                return GrpcStatus.Ok;
+            });
+        }
+    }
+
     private static RpcHandler Create<TRequest, TResponse>(
         RpcMethod<TRequest, TResponse> method,
         MethodType type,

@@ -3,7 +3,9 @@ using System.Net.Sockets;
 using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Http;
@@ -24,7 +26,16 @@ public sealed class RpcServer : IAsyncDisposable
 
     internal const string ContentType = "application/grpc";
 
+    /// <summary>
+    /// Read barriers wait for writes, so they must not take the places of those. Their messages are short.
+    /// </summary>
+    private const int MaxBarrierCalls = 2048, MaxBarrierBytes = 512 << 10;
+
+    private const string BarrierPrefix = "/trefoil.barriers.";
+
     private const int WindowBytes = 8 << 20; // of a connection and of a call: a message of the greatest length comes without a pause
+
+    private static readonly TimeSpan LongestBarrierCall = TimeSpan.FromMinutes(1);
 
     private readonly RpcGuard _guard;
     private readonly TimeProvider _time;
@@ -33,6 +44,7 @@ public sealed class RpcServer : IAsyncDisposable
     private readonly AcceptedSockets _sockets = new(NullLoggerFactory.Instance);
     private readonly SemaphoreSlim _calls = new(MaxCalls);
     private readonly SemaphoreSlim _standardCalls = new(MaxCalls); // health watchers must not crowd out peers
+    private readonly SemaphoreSlim _barrierCalls = new(MaxBarrierCalls);
     private RpcRoutes _routes = null!;
     private HttpHost _host = null!;
     private bool _isDisposed;
@@ -110,6 +122,20 @@ public sealed class RpcServer : IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// A dialogue is idle between its requests, so a deadline takes the place of the minimum data rate.
+    /// </summary>
+    private static void LimitBarrierCall(HttpContext context)
+    {
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = MaxBarrierBytes;
+        context.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
+        var headers = context.Request.Headers;
+        if (!GrpcTimeout.TryRead($"{headers[GrpcTimeout.Header]}", out var asked) || asked > LongestBarrierCall)
+        {
+            headers[GrpcTimeout.Header] = GrpcTimeout.Write(LongestBarrierCall);
+        }
+    }
+
     private async Task HandleAsync(HttpContext context)
     {
         if (!HttpMethods.IsPost(context.Request.Method) || context.Request.ContentType?.StartsWith(ContentType, StringComparison.Ordinal) != true)
@@ -120,10 +146,16 @@ public sealed class RpcServer : IAsyncDisposable
 
         var path = context.Request.Path.Value ?? "";
         var isStandard = path.StartsWith(StandardServices.PathPrefix, StringComparison.Ordinal);
-        var calls = isStandard ? _standardCalls : _calls;
+        var (calls, limit) = (isStandard ? _standardCalls : _calls, MaxCalls);
+        if (path.StartsWith(BarrierPrefix, StringComparison.Ordinal))
+        {
+            (calls, limit) = (_barrierCalls, MaxBarrierCalls);
+            LimitBarrierCall(context);
+        }
+
         if (!calls.Wait(0))
         {
-            Refuse(context, new(GrpcCode.ResourceExhausted, $"too many concurrent calls (limit {MaxCalls}); try again"));
+            Refuse(context, new(GrpcCode.ResourceExhausted, $"too many concurrent calls (limit {limit}); try again"));
             return;
         }
 

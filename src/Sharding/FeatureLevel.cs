@@ -103,8 +103,13 @@ internal static class FeatureLevel
     /// <summary>Deletions of points that name a retention policy.</summary>
     public const int PolicyDeletions = 4;
 
+    /// <summary>
+    /// Tags on writes of claims and points, the calls of read barriers, and the fence on changes of owners.
+    /// </summary>
+    public const int ReadBarriers = 5;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Newest = 4;
+    public const int Newest = 5;
 
     public static int Of(Topology topology) => Parse(topology.SettingOf(Key));
 

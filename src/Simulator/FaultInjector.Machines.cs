@@ -109,6 +109,11 @@ internal sealed partial class FaultInjector
         world.Counts.Add(SimulationCounts.Fault.SlowDisk);
         world.Note("slow", node.Index, -1, (ulong)by.Ticks, $"syncs take up to {by}");
         node.SlowSync = by;
+        if (node.Up && Current.MaxStaleMap > TimeSpan.Zero)
+        {
+            node.HoldMap(world.Now + random.Between(TimeSpan.Zero, Current.MaxStaleMap));
+        }
+
         UndoAfter(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () => node.SlowSync = TimeSpan.Zero);
     }
 

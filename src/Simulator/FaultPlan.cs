@@ -113,6 +113,11 @@ internal sealed partial record FaultPlan
     /// <summary>Every: a disk becomes slow for a while.</summary>
     public TimeSpan? SlowDisks { get; init; }
 
+    /// <summary>
+    /// For up to so long, a node with a slow disk cannot save the topology, so claims and points go by the old one.
+    /// </summary>
+    public TimeSpan MaxStaleMap { get; init; }
+
     /// <summary>What one sync of a slow disk takes at most.</summary>
     public TimeSpan MaxSlowSync { get; init; } = TimeSpan.FromMilliseconds(200);
 

@@ -31,7 +31,7 @@ internal sealed class Oracles(Simulation world)
 
     public ElectionOracle Elections { get; } = new(world);
 
-    public RangeOracle Ranges { get; } = new(world.Counts);
+    public RangeOracle Ranges { get; } = new(world.Counts, world.Reads);
 
     public ClusterHistory Of(ClusterId id)
     {

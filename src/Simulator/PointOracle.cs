@@ -74,6 +74,9 @@ internal sealed class PointOracle(Simulation world)
     /// <summary>Records that points are durable on a node.</summary>
     public void Kept(SimulatedNode node, IReadOnlyList<(PointCell Cell, PointValue Value)> values) => Raise(_kept[node.Index], values);
 
+    /// <summary>Whether a value, or a newer one, is durable and visible on a node now.</summary>
+    public bool Keeps(SimulatedNode node, (PointCell Cell, PointValue Value) each) => Covers(_kept[node.Index], each);
+
     /// <summary>Records that a node stored a durable hint for the points, or had no space for it.</summary>
     public void Hinted(SimulatedNode node, WrittenPoints written, NodeId target, bool isKept)
     {

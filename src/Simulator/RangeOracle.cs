@@ -6,7 +6,7 @@ namespace Trefoil.Simulator;
 
 /// <summary>Checks every published range map, for assertions and time series: each subject has exactly one range, a
 /// node serves it, and merging updates in any order yields the newest map.</summary>
-internal sealed class RangeOracle(SimulationCounts counts)
+internal sealed class RangeOracle(SimulationCounts counts, ReadOracle reads)
 {
     private static readonly RangeKind[] Kinds = Enum.GetValues<RangeKind>();
 
@@ -41,6 +41,7 @@ internal sealed class RangeOracle(SimulationCounts counts)
         if (topology.Version > version)
         {
             Count(kind, newest, map);
+            reads.OwnersChanged(kind, newest, topology);
             _newest[(topology.ClusterId, kind)] = (topology.Version, map);
         }
     }

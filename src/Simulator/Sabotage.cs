@@ -4,6 +4,7 @@ using Trefoil.KeyValue.Log;
 using Trefoil.Membership;
 using Trefoil.Migration;
 using Trefoil.Replication;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Hints;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Nodes;
@@ -40,6 +41,18 @@ internal class Sabotage
 
     /// <summary>Whether a node treats its point hints as delivered.</summary>
     public virtual bool HasPoints(SimulatedNode node, bool isDelivered) => isDelivered;
+
+    /// <summary>What a read barrier takes for a peer's answer without asking it; null if it asks.</summary>
+    public virtual JournalPage? AnswerInsteadOfPeer(BarrierRound round, BarrierEffect.Poll poll) => null;
+
+    /// <summary>A peer's answer to a poll, as a read barrier understands it.</summary>
+    public virtual JournalPage Polled(BarrierRound round, JournalPage page) => page;
+
+    /// <summary>The map version with which an owner acknowledges claims or points.</summary>
+    public virtual ulong? WriteVersion(ulong? version) => version;
+
+    /// <summary>Whether the leader waits for the remaining owners of a range before it drops one.</summary>
+    public virtual bool FencesDrops => true;
 
     /// <summary>A node's reply to an anti-entropy repair request for points.</summary>
     public virtual ShardAnswer Compares(ShardRequest request, ShardAnswer answer) => answer;

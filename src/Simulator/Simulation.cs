@@ -3,6 +3,7 @@ using Trefoil.KeyValue.Encodings;
 using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Simulator.Clients;
 using Trefoil.Simulator.Nodes;
 
@@ -66,6 +67,8 @@ public sealed class Simulation
         };
         Lifecycle = options.Scenario?.Lifecycle is { } kind ? new ClusterLifecycle(this, kind) : null;
     }
+
+    internal ReadOracle Reads => field ??= new(this);
 
     internal SimulationOptions Options { get; }
 
@@ -223,6 +226,7 @@ public sealed class Simulation
         {
             Ranges.Start();
             Claims.Start();
+            new ReadTraffic(this, RangeKind.Assertions).Start();
         }
 
         if (Options.TimeSeries && !Points.FollowsTopology)
@@ -233,6 +237,7 @@ public sealed class Simulation
         if (Options.Points)
         {
             Points.Start();
+            new ReadTraffic(this, RangeKind.TimeSeries).Start();
         }
 
         Faults.Start();

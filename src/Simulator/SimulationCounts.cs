@@ -28,6 +28,7 @@ public sealed class SimulationCounts
         Progress.RangesDefined, Progress.RangesSplit, Progress.RangesMerged, Progress.RangesMoved, Progress.RangesJudged,
         Progress.ShardsDefined, Progress.ShardsMoved,
         Progress.ClaimsAcknowledged, Progress.ClaimsCompared, Progress.ClaimsMoved, Progress.ClaimsJudged, Progress.HintsKept, Progress.HintsDelivered, Progress.ClaimDisksRefused,
+        Progress.ReadsJudged, Progress.ReadsMarked, Progress.WritesFenced,
         Progress.PointsAny, Progress.PointsOne, Progress.PointsQuorum, Progress.PointsAll, Progress.PointsRefused, Progress.PointHintsKept, Progress.PointHintsDelivered,
         Progress.PointHintsRefused, Progress.PointsCompared, Progress.PointsDiffered, Progress.PointsMoved, Progress.PointsSealed, Progress.PointsJudged,
     ];
@@ -161,6 +162,9 @@ public sealed class SimulationCounts
         public const string ClaimsCompared = "assertions: comparisons of owners";
         public const string ClaimsMoved = "assertions: records moved by comparisons";
         public const string ClaimsJudged = "assertions: acknowledged records looked for at owners";
+        public const string ReadsJudged = "claims and points: unmarked reads judged";
+        public const string ReadsMarked = "claims and points: reads marked";
+        public const string WritesFenced = "claims and points: writes held by a change of owners";
         public const string PointsAny = "points: values acknowledged, any";
         public const string PointsOne = "points: values acknowledged, one";
         public const string PointsQuorum = "points: values acknowledged, quorum";

@@ -3,6 +3,7 @@ import { useEffect, useErrorBoundary, useMemo, useRef } from "preact/hooks";
 import { ClaimsView } from "./claims/ClaimsView";
 import { ErrorNote, Empty } from "./components";
 import { KeysView } from "./keys/KeysView";
+import { MarkedBanner } from "./MarkedBanner";
 import { useFeed, type Feed } from "./overview/feed";
 import { FeedBadge, StaleBanner } from "./overview/FeedStatus";
 import { OverviewView } from "./overview/OverviewView";
@@ -106,6 +107,7 @@ export function Shell() {
       <main ref={main} tabIndex={-1} class="stack">
         <h1 class="unseen">{view?.title}</h1>
         <StaleBanner feed={feed} />
+        <MarkedBanner key={`marked-${route.view}`} />
         {view ? <Guarded key={view.name} view={view} feed={feed} /> : <Empty title="There is no such view" />}
       </main>
       <Help />

@@ -48,6 +48,8 @@ export async function request(path: string, { query, body, method, signal }: Cal
   const response = await fetch(urlOf(path, query), init).catch((error: unknown) => {
     throw signal?.aborted ? error : new ApiError(0, "No answer", `${location.host} cannot be reached.`);
   });
+  const warning = response.headers.get("X-Trefoil-Warning");
+  if (warning) dispatchEvent(new CustomEvent("marked-answer", { detail: warning }));
   if (!response.ok) throw await errorOf(response);
   return response;
 }

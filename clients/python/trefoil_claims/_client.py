@@ -26,16 +26,18 @@ class ClaimClient:
 
     `key` signs votes, reviews, retractions, and the claims that name its agent or none. `password` may be a token.
     A request is retried for `timeout` seconds. Calls raise ClaimError, or ValueError for a malformed claim.
+    An answer that may miss recent claims comes with a RuntimeWarning. With `quorum`, such a read fails instead.
     """
 
     def __init__(self, addresses: Sequence[str], *, key: SigningKey | None = None, user: str = "",
                  password: str | None = None, ack: str | None = None, timeout: float = 30,
-                 ssl_context: ssl.SSLContext | None = None) -> None:
+                 ssl_context: ssl.SSLContext | None = None, quorum: bool = False) -> None:
         if user and password is None:
             raise ValueError("user needs a password")
         login = base64.b64encode(f"{user}:{password}".encode()).decode()
         headers = {} if password is None else {"Authorization": f"Basic {login}"}
         self._link, self._key, self._ack = NodeLink(addresses, headers, timeout, ssl_context), key, ack
+        self._link.needs_quorum = quorum
         self._set_at, self._accepted_at, self._set_lock = 0, 0, threading.Lock()
 
     def __enter__(self) -> "ClaimClient":

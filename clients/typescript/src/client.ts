@@ -18,6 +18,8 @@ export interface ClientOptions {
   password?: string;
   /** The copies that a claim needs. The default is quorum. */
   ack?: "local" | "one" | "quorum" | "all";
+  /** Makes a read fail if its answer may miss recent claims. By default the process emits a warning. */
+  quorum?: boolean;
   /** For how many milliseconds a request is retried. One attempt may take a third of it. The default is 30 000. */
   timeout?: number;
   /** Replaces the global fetch, for instance to trust your own CA. */
@@ -105,6 +107,7 @@ export class ClaimClient {
     const login = `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
     this.#link =
       new NodeLink(addresses, password === undefined ? {} : { Authorization: login }, timeout, options.fetch ?? fetch);
+    this.#link.needsQuorum = options.quorum ?? false;
     this.#options = options;
   }
 

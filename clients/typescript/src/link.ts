@@ -45,6 +45,7 @@ function urlOf(typed: string): string {
 /** Sends a request to the address that answered last, and after a failure to the next. */
 export class NodeLink {
   session?: string;
+  needsQuorum = false;
   #current = 0;
 
   constructor(
@@ -82,14 +83,17 @@ export class NodeLink {
     const [sent, ended, limit] = [this.session, new AbortController(), Math.ceil(this.timeout / 3)];
     const timer = setTimeout(() => ended.abort(new Error(`no response within ${limit} ms`)), limit);
     const send = this.send;
+    const quorum = this.needsQuorum && body === undefined ? `${target.includes("?") ? "&" : "?"}quorum=true` : "";
     try {
-      const response = await send(root + target, {
+      const response = await send(root + target + quorum, {
         method: body === undefined ? "GET" : "POST",
         headers: { ...this.headers, ...(sent && { "X-Trefoil-Min-Hlc": sent }) },
         body,
         redirect: "manual",
         signal: signal ? AbortSignal.any([signal, ended.signal]) : ended.signal,
       });
+      const warning = response.headers.get("X-Trefoil-Warning");
+      if (warning && response.status < 500) process.emitWarning(warning, "TrefoilWarning");
       if (!response.ok) throw problem(response.status, await response.text(), root);
       this.#update(sent, response.headers.get("X-Trefoil-Hlc"), body !== undefined);
       return await read(response, () => ended.abort());

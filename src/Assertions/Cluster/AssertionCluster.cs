@@ -5,7 +5,9 @@ using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Store;
 using Trefoil.Http;
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
@@ -36,7 +38,7 @@ public sealed class AssertionCluster : IDisposable
     {
         (_service, _access, _time, Http) = (service, access, time, new PeerHttp(time));
         Backlog = new PeerBacklog(time);
-        Writer = new ReplicatedWriter(service, SendAsync, time) { Skipped = Backlog.Skipped };
+        Writer = new ReplicatedWriter(service, SendAsync, () => Map, time) { Skipped = Backlog.Skipped };
     }
 
     /// <summary>The newest map. A request reads it once and keeps using that instance.</summary>
@@ -58,6 +60,9 @@ public sealed class AssertionCluster : IDisposable
 
     /// <summary>The clock for deadlines.</summary>
     internal TimeProvider Time => _time;
+
+    /// <inheritdoc cref="AssertionService.Barriers"/>
+    internal BarrierDriver? Barriers => _service.Barriers;
 
     /// <summary>Writes to all owners.</summary>
     public ReplicatedWriter Writer { get; }
@@ -165,7 +170,8 @@ public sealed class AssertionCluster : IDisposable
     /// <summary>Gets a newer map after members refused requests routed by <paramref name="old"/> (<c>stale_route</c>).
     /// Uses the range updates in those replies, or else waits for one. Ignores other replies, and throws if
     /// cancelled.</summary>
-    public Task<ClusterMap> MapAfterAsync(ClusterMap old, IReadOnlyList<PeerAnswer?> answers, CancellationToken cancellation)
+    public async Task<ClusterMap> MapAfterAsync(
+        ClusterMap old, IReadOnlyList<PeerAnswer?> answers, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(old);
         ArgumentNullException.ThrowIfNull(answers);
@@ -181,7 +187,9 @@ public sealed class AssertionCluster : IDisposable
             }
         }
 
-        return MapSinceAsync(old.RangesVersion + 1, cancellation);
+        // The readers have passed their barriers for the old ranges only.
+        var newer = await MapSinceAsync(old.RangesVersion + 1, cancellation);
+        return old.Readers is null ? newer : newer.ReadingFrom([]);
     }
 
     /// <summary>Proposes a range change to the cluster; null on timeout.</summary>
@@ -221,26 +229,62 @@ public sealed class AssertionCluster : IDisposable
     public void Dispose() => Http.Dispose();
 
     /// <summary>Sends records to a member in a call of their own; null if it is declared dead meanwhile.</summary>
-    internal Task<StoreOutcome?> StoreOnAsync(HostPort rpc, IReadOnlyList<Record> records, NodeId hintFor = default) =>
+    internal Task<StoreOutcome?> StoreOnAsync(
+        HostPort rpc, IReadOnlyList<Record> records, IReadOnlyList<WriteTag> tags, NodeId hintFor = default) =>
         Polling.UnlessDeadAsync(
-            _access.Records.StoreAsync(rpc, records, StoreTimeout, CancellationToken.None, hintFor),
+            _access.Records.StoreAsync(rpc, records, tags, hintFor, StoreTimeout, CancellationToken.None),
             isDead: () => !Map.Peers.Any(peer => peer.Rpc == rpc && peer.IsAlive),
             _time);
 
-    private async Task<bool> SendAsync(ClusterPeer peer, NodeId keptFor, IReadOnlyList<Record> records)
+    /// <summary>
+    /// Journals a write that is stored here and goes to every member. Returns the tags to send with it.
+    /// </summary>
+    internal WriteTag[] JournalForAll()
     {
-        var sender = _senders.GetOrAdd((peer.Rpc, keptFor), way => new RecordSender(async batch =>
+        var map = Map;
+        var members = map.Peers.Where(peer => peer.KeepsAssertions).Select(peer => peer.Id);
+        var tag = Barriers?.NewTag(map.Ownership, [map.Self, .. members]);
+        Barriers?.Stored(tag);
+        return tag is null ? [] : [tag];
+    }
+
+    /// <summary>Asks a member over HTTP. Null if it gives no answer in time, or is found to be silent before.</summary>
+    internal Task<PeerAnswer?> AskAsync(
+        ClusterPeer peer, PeerRequest request, TimeSpan within, CancellationToken ended) =>
+        UnlessSilentAsync(peer.Id, stop => Http.AskAsync(peer.Api, request, within, stop), ended);
+
+    /// <summary>Makes a call, but cancels it and returns the default once its peer is found to be silent.</summary>
+    internal async Task<T?> UnlessSilentAsync<T>(
+        NodeId peer, Func<CancellationToken, Task<T>> call, CancellationToken ended)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ended);
+        var calling = call(stop.Token);
+        if (Barriers is null || await Barriers.UnlessSilentAsync(peer, calling))
         {
-            var outcome = await StoreOnAsync(way.Peer, batch, way.KeptFor);
-            return outcome is { Status.IsOk: true } ? [.. outcome.Refused.Select(refused => refused.Index)] : null;
-        }));
-        var sending = sender.SendAsync(records);
-        var isStored = await (keptFor.IsNone ? Backlog.TrackAsync(peer.Id, sending, stored => !stored) : sending);
-        if (!isStored && keptFor.IsNone)
-        {
-            Missed?.Invoke(peer.Id);
+            return await calling;
         }
 
-        return isStored;
+        await stop.CancelAsync();
+        await ((Task)calling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return default;
+    }
+
+    private async Task<ulong?> SendAsync(ClaimCopy copy, WriteTag? tag)
+    {
+        var sender = _senders.GetOrAdd(
+            (copy.To.Rpc, copy.HintFor), way => new((batch, tags) => StoreOnAsync(way.Peer, batch, tags, way.KeptFor)));
+        var sending = sender.SendAsync(copy.Records, copy.IsTagged ? tag : null);
+        if (!copy.HintFor.IsNone)
+        {
+            return await sending;
+        }
+
+        var version = await Backlog.TrackAsync(copy.To.Id, sending, stored => stored is null);
+        if (version is null)
+        {
+            Missed?.Invoke(copy.To.Id);
+        }
+
+        return version;
     }
 }

@@ -1,5 +1,7 @@
 using Trefoil.Assertions.Records;
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -9,7 +11,11 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="Writes">The ranges' writes that they belong to.</param>
 /// <param name="Records">The records of those writes.</param>
 internal sealed record ClaimCopy(
-    ClusterPeer To, NodeId HintFor, IReadOnlyList<RangeWrite> Writes, IReadOnlyList<Record> Records);
+    ClusterPeer To, NodeId HintFor, IReadOnlyList<RangeWrite> Writes, IReadOnlyList<Record> Records)
+{
+    /// <summary>The peer is one of the write's recipients, so the copy carries the write's tag.</summary>
+    public bool IsTagged { get; init; }
+}
 
 /// <summary>Decides where one request's records are copied, and when its client gets an answer.</summary>
 /// <remarks>A pure state machine with one owner, which a node and the simulator both run. Each step returns the copies
@@ -28,7 +34,20 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
     public bool IsEnough => _isStored && writes.All(write => write.IsEnough);
 
     /// <summary>The client may be answered: the copies are enough, or there will be no more in time.</summary>
-    public bool IsDecided => IsEnough || (_isStored && (_unanswered == 0 || _isExpired));
+    public bool IsDecided =>
+        (IsEnough && !writes.Any(write => write.Counted!.AwaitsOwner)) || (_isStored && (_unanswered == 0 || _isExpired));
+
+    public Ownership SentBy => map.Ownership;
+
+    /// <summary>The nodes that should have the write, dead or alive.</summary>
+    public List<NodeId> Recipients =>
+        [map.Self, .. map.Peers.Where(peer => writes.Any(write => Receives(peer, write))).Select(peer => peer.Id)];
+
+    /// <summary>
+    /// Check it once the write is decided. It always holds below a quorum, where reads are promised nothing.
+    /// </summary>
+    public WriteFence Fence { get; } =
+        new(map.Ownership, writes.Select(write => write.Range).OfType<RangeDescriptor>());
 
     /// <summary>The owners that get no copy because they are dead. They catch up when they return.</summary>
     public IEnumerable<NodeId> SkippedOwners =>
@@ -46,20 +65,20 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
         List<ClaimCopy> copies = [];
         foreach (var peer in map.Peers.Where(peer => peer.IsAlive))
         {
-            List<RangeWrite> wanted =
-                [.. writes.Where(write => IsOwner(peer, write) || (write.IsForAll && peer.KeepsAssertions))];
+            List<RangeWrite> wanted = [.. writes.Where(write => Receives(peer, write))];
             if (wanted.Count > 0)
             {
-                copies.Add(Copy(peer, NodeId.None, wanted));
+                copies.Add(Copy(peer, NodeId.None, wanted) with { IsTagged = true });
             }
         }
 
         return copies;
     }
 
-    /// <summary>This node's own copy is durable.</summary>
-    public List<ClaimCopy> Stored()
+    /// <summary>This node's own copy is durable and in its journal, which has returned this map version.</summary>
+    public List<ClaimCopy> Stored(ulong version)
     {
+        Observe(version);
         _isStored = true;
         foreach (var write in writes)
         {
@@ -69,13 +88,14 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
         return Hints();
     }
 
-    /// <summary>A peer has made a copy durable, or has failed to.</summary>
-    public List<ClaimCopy> Answered(ClaimCopy copy, bool isStored)
+    /// <summary>A peer has made a copy durable, and had this map version then. Null if it has failed.</summary>
+    public List<ClaimCopy> Answered(ClaimCopy copy, ulong? version)
     {
+        Observe(version ?? 0);
         _unanswered--;
         foreach (var write in copy.Writes)
         {
-            write.Counted!.Answered(copy.To.Id, isStored);
+            write.Counted!.Answered(copy.To.Id, isStored: version is not null);
         }
 
         return Hints();
@@ -94,6 +114,24 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
 
     /// <summary>The client's deadline has passed.</summary>
     public void Expire() => _isExpired = true;
+
+    /// <summary>The same write by a newer map, for when the <see cref="Fence"/> has found other owners.</summary>
+    public ClaimWrite Resend(ClusterMap newer) =>
+        new(newer, AckLevel.Quorum, [.. writes.SelectMany(write => write.Resend(newer.Ownership))], records);
+
+    /// <summary>The <see cref="Fence"/> does not hold, and there is no time left to send the write again.</summary>
+    public void GiveUpFence()
+    {
+        foreach (var write in writes)
+        {
+            write.IsUnfenced = true;
+        }
+    }
+
+    private void Observe(ulong version) => Fence.Acknowledged(level >= AckLevel.Quorum ? version : 0);
+
+    private static bool Receives(ClusterPeer peer, RangeWrite write) =>
+        IsOwner(peer, write) || (write.IsForAll && peer.KeepsAssertions);
 
     private static bool IsOwner(ClusterPeer peer, RangeWrite write) => write.Range?.IsOwnedBy(peer.Id) == true;
 

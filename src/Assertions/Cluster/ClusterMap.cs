@@ -33,6 +33,7 @@ public sealed class ClusterMap
         (Self, Topology, Ranges, Peers, _hasCaughtUp) = (self, topology, ranges, peers, answersAlone);
         _peers = Peers.ToDictionary(peer => peer.Id);
         IsAlone = Ranges.Ranges.All(range => range.Owners.All(owner => owner.Node == self));
+        Ownership = Ownership.Of(topology, RangeKind.Assertions, self, ranges);
         MinCopies = topology.MinCopies(RangeKind.Assertions);
         AnswersAlone = answersAlone || IsAlone;
         ServesAll = Ranges.Ranges.All(Answers);
@@ -64,10 +65,10 @@ public sealed class ClusterMap
     public bool IsAlone { get; }
 
     /// <summary>This node has what its ranges have; false for seconds after a start or a pause, until it has caught up.</summary>
-    public bool AnswersAlone { get; }
+    public bool AnswersAlone { get; private set; }
 
     /// <summary>This node answers for every subject there is.</summary>
-    public bool ServesAll { get; }
+    public bool ServesAll { get; private set; }
 
     /// <summary>Every write comes to this node, although it may still be catching up.</summary>
     internal bool OwnsAll { get; }
@@ -77,6 +78,25 @@ public sealed class ClusterMap
 
     /// <summary>The fewest copies on which a write is acknowledged, whatever level it asks for.</summary>
     internal int MinCopies { get; }
+
+    internal Ownership Ownership { get; }
+
+    /// <summary>
+    /// The only nodes that may answer one request, because they have passed its read barrier; null for all.
+    /// </summary>
+    internal IReadOnlyList<NodeId>? Readers { get; private set; }
+
+    internal bool MayRead(NodeId node) => Readers?.Contains(node) != false;
+
+    /// <summary>A copy of this map with these <see cref="Readers"/>.</summary>
+    internal ClusterMap ReadingFrom(IReadOnlyList<NodeId> readers)
+    {
+        var copy = (ClusterMap)MemberwiseClone();
+        copy.Readers = readers;
+        copy.AnswersAlone &= copy.MayRead(Self);
+        copy.ServesAll &= copy.MayRead(Self);
+        return copy;
+    }
 
     /// <summary>This map with ranges that another member knows to have changed.</summary>
     /// <param name="news">All that changed since <see cref="RangesVersion"/>, as that member knows them.</param>
@@ -109,7 +129,7 @@ public sealed class ClusterMap
         for (var place = 0; place < range.Owners.Count; place++)
         {
             var owner = range.Preferred(place);
-            if (owner.IsServing && Find(owner.Node) is { } peer)
+            if (owner.IsServing && MayRead(owner.Node) && Find(owner.Node) is { } peer)
             {
                 (peer.IsAlive ? living : others).Add(peer);
             }

@@ -31,6 +31,12 @@ public sealed class CopyCount(AckLevel level, IReadOnlyList<NodeId> serving)
 
     internal IReadOnlyList<NodeId> Serving => serving;
 
+    /// <summary>The level asks for a majority, but the copies on serving owners alone are none.</summary>
+    internal bool LacksQuorum => level >= AckLevel.Quorum && 2 * _copies.Count(serving.Contains) <= serving.Count;
+
+    /// <summary>A serving owner has not answered yet, whose copy is worth more than a hint or a learner's.</summary>
+    internal bool AwaitsOwner => LacksQuorum && _asked.Exists(each => each.IsPending && serving.Contains(each.Node));
+
     /// <summary>The cluster's minimum of copies, which holds at every level.</summary>
     internal int MinCopies { get => _count.MinCopies; init => _count.MinCopies = value; }
 

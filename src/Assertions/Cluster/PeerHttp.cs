@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Security;
 
@@ -43,7 +44,8 @@ public sealed class PeerHttp : IDisposable
     public const string TimeoutHeader = "X-Request-Timeout";
 
     /// <summary>Headers of answers that clients see.</summary>
-    private static readonly string[] Shown = ["Content-Type", "ETag", "Cache-Control", "Location", "Retry-After", "Allow", "X-Trefoil-Hlc"];
+    private static readonly string[] Shown =
+        ["Content-Type", "ETag", "Cache-Control", "Location", "Retry-After", "Allow", "X-Trefoil-Hlc", IncompleteAnswer.Header];
 
     private readonly TimeProvider _time;
     private readonly HttpMessageInvoker _http;

@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Replication.Repair;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
@@ -12,9 +13,6 @@ namespace Trefoil.Assertions.Cluster;
 /// <remarks>Whatever a write missed (an owner that was away, a lost call, a copy kept elsewhere) is found here, without anybody's hand.</remarks>
 public sealed class RangeSyncer : IAsyncDisposable
 {
-    /// <summary>Comparisons under way at once: one that moves many records does not keep the others waiting, and none of them takes the machine.</summary>
-    private const int MaxAtOnce = 2;
-
     private static readonly TimeSpan SizingInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProposalTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(1);
@@ -22,19 +20,14 @@ public sealed class RangeSyncer : IAsyncDisposable
     private readonly AntiEntropyDriver _driver;
     private readonly AssertionCluster _cluster;
     private readonly SyncSides _sides;
-    private readonly SyncPlan _plan;
+    private readonly ClaimRepair _repair; // under the gate
     private readonly Watermarks _watermarks = new();
     private readonly Action<SyncPair, SyncReport, TimeSpan> _compared;
     private readonly RangeTrees _trees;
     private readonly RangeSizing _sizing;
-    private readonly StrayRecords _strays;
-    private readonly ClaimRefill _refill = new();
-    private readonly Dictionary<SetName, Task> _promotions = []; // under the gate
     private volatile CopyProgress? _progress;
     private ClusterMap? _planned; // the map that the plan was last updated from
     private bool _isRaised; // a watermark, since the last update
-    private bool _lacksRoom;
-    private TimeSpan _behindSince;
     private TimeSpan _sized;
     private Task _counting = Task.CompletedTask;
     private Task _resizing = Task.CompletedTask;
@@ -51,24 +44,36 @@ public sealed class RangeSyncer : IAsyncDisposable
         AssertionCluster cluster, RangeTrees trees, SyncSides sides, Prng random, TimeProvider time, Action<SyncPair, SyncReport, TimeSpan> compared, Action<Exception> faulted)
     {
         ArgumentNullException.ThrowIfNull(cluster);
-        _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted) { IsUrgent = () => _refill.Ranges.IsLacking };
-        (_trees, _sizing, _strays) = (trees, new RangeSizing(cluster.Map.Self), new StrayRecords(trees, sides));
-        (_cluster, _sides, _compared, _plan) =
-            (cluster, sides, compared, new SyncPlan(random) { IsOneNodeAtATime = true });
-        _progress = cluster.Map.IsAlone ? null : _refill.Ranges.Progress();
+        _repair = new ClaimRepair(cluster.Barriers?.Round, random);
+        _driver = new(time, faulted) { IsUrgent = () => Round.IsUrgent, Gate = cluster.Barriers?.Gate ?? new() };
+        (_trees, _sizing) = (trees, new RangeSizing(cluster.Map.Self));
+        (_cluster, _sides, _compared) = (cluster, sides, compared);
+        _progress = cluster.Map.IsAlone ? null : Round.Refill.Progress();
+        cluster.Barriers?.RepairNeeded = _driver.Wake;
         sides.Turns.Offered = TakeOffer;
         (cluster.AnswersAlone, cluster.OthersThroughMs) = (false, 0);
         cluster.Missed = node => Hurry(node);
         cluster.Compare = CompareAllAsync;
         cluster.MapChanged = _driver.Wake;
-        _driver.Start(Update, _ => Next(), _plan.NextUrgent);
+        _driver.Start(Update, _ => Next(), Round.NextUrgent);
     }
 
     /// <summary>True if owners have every record here of ranges that this node does not own.</summary>
-    internal bool HasGivenStrays => _strays.GivenBy?.RangesVersion == _cluster.Map.RangesVersion;
+    internal bool HasGivenStrays
+    {
+        get
+        {
+            lock (_driver.Gate)
+            {
+                return _repair.HandedOffBy == _cluster.Map.RangesVersion;
+            }
+        }
+    }
 
     /// <summary>The copy that this node lacks; null if it has all its ranges.</summary>
     internal CopyProgress? Progress => _progress;
+
+    private RepairRound Round => _repair.Round;
 
     private TimeSpan Now => _driver.Now;
 
@@ -76,19 +81,18 @@ public sealed class RangeSyncer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _driver.DisposeAsync();
-        await Task.WhenAll([_counting, _resizing, .. _promotions.Values]);
+        await Task.WhenAll(_counting, _resizing);
     }
 
-    private void Update(TimeSpan now, bool wasAbsent)
+    private void Update(TimeSpan now)
     {
-        // A node that refuses records misses them as an absent one does.
-        var lackedRoom = _lacksRoom;
-        _lacksRoom = _cluster.TakeLack();
-        if (wasAbsent || _lacksRoom != lackedRoom)
+        _cluster.Barriers?.Wake();
+        lock (_driver.Gate)
         {
-            _behindSince = now;
-            _cluster.AnswersAlone = false;
-            Hurry(NodeId.None);
+            if (Round.Observe(_cluster.TakeLack(), now))
+            {
+                _cluster.AnswersAlone = false;
+            }
         }
 
         var map = _cluster.Map;
@@ -104,42 +108,22 @@ public sealed class RangeSyncer : IAsyncDisposable
             (_sized, _resizing) = (now, _driver.GuardAsync(() => ResizeAsync(map, now)));
         }
 
+        var strays = ClaimRepair.StraysIn(_trees, map);
         lock (_driver.Gate)
         {
-            var isNew = !ReferenceEquals(map, _planned);
-            if (isNew)
-            {
-                _plan.Update(RangeTargets.Of(map), now);
-                _refill.Follow(map);
-            }
-
-            if (isNew || _isRaised)
+            _repair.Follow(map, strays, now);
+            if (_isRaised || !ReferenceEquals(map, _planned))
             {
                 _cluster.OthersThroughMs = _watermarks.Lowest(map);
             }
 
-            (_planned, _isRaised) = (map, false);
+            (_planned, _isRaised, _progress) = (map, false, Round.Progress);
             SettleBacklog(map);
-            _refill.Ranges.Tick(now);
-            Assess();
-            if (_cluster.AnswersAlone || _lacksRoom || _refill.Ranges.IsBehind || !_plan.IsCaughtUp(_behindSince))
+            if (!_cluster.AnswersAlone && Round.HasCaughtUp)
             {
-                return;
+                _cluster.AnswersAlone = true;
             }
         }
-
-        _cluster.AnswersAlone = true;
-    }
-
-    /// <summary>Under the gate.</summary>
-    private void Assess()
-    {
-        if (_plan.IsCaughtUp(TimeSpan.MinValue))
-        {
-            _refill.Ranges.Checked();
-        }
-
-        (_plan.IsUrgent, _progress) = (_refill.Ranges.IsLacking, _refill.Ranges.Progress());
     }
 
     /// <summary>An owner that has most of a range's records alone leaves it to this node to take them.</summary>
@@ -160,7 +144,7 @@ public sealed class RangeSyncer : IAsyncDisposable
             {
                 _cluster.Backlog.Repaired(peer);
             }
-            else if (_plan.CompleteSince(peer) is { } since)
+            else if (Round.CompleteSince(peer) is { } since)
             {
                 _cluster.Backlog.Repaired(peer, ago: Now - since);
             }
@@ -169,71 +153,53 @@ public sealed class RangeSyncer : IAsyncDisposable
 
     /// <summary>Reads the clock anew, so that a write missed earlier in this round counts as covered.</summary>
     private Func<Task>? Next() =>
-        !_lacksRoom && _planned is { } map && _plan.Begin(Now) is { } pair ? () => CompareAsync(map, pair) : null;
+        Round.Promotions.Next(Now) is { } range ? () => PromoteAsync(range)
+        : _repair.Begin(Now) is { } comparison ? () => CompareAsync(comparison)
+        : null;
 
-    /// <summary>Compares, and has it done again later whatever became of it.</summary>
-    private async Task CompareAsync(ClusterMap map, SyncPair pair)
+    private async Task CompareAsync(ClaimComparison comparison)
     {
-        var isComplete = false;
-        await _driver.GuardAsync(async () => isComplete = await MakeEqualAsync(map, pair));
+        var (job, set, peer, _) = comparison;
+        var (accepted, before) = (0L, new SyncReport());
+        SyncReport? report = null;
+        await _driver.GuardAsync(async () =>
+        {
+            accepted = await _cluster.Records.AcceptedThroughAsync(peer.Rpc, AskTimeout, _driver.Stopping);
+            report = await _sides.CompareAsync(set, peer, job.Target.IsHandoff, Advance, _driver.Stopping);
+        });
         lock (_driver.Gate)
         {
-            _plan.End(pair, isComplete, Now);
-            Assess();
-        }
-    }
-
-    /// <summary>True if what the other had when it began is here now, and the other way round.</summary>
-    private async Task<bool> MakeEqualAsync(ClusterMap map, SyncPair pair)
-    {
-        var (range, peer, began) = (map.Ranges.Find(pair.Set), map.Find(pair.Node)!, Now);
-        var accepted = await _cluster.Records.AcceptedThroughAsync(peer.Rpc, AskTimeout, _driver.Stopping);
-        var report = await RunSessionAsync(
-            pair, range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation), peer);
-        var (took, isComplete) = (Now - began, report.IsComplete);
-        lock (_driver.Gate)
-        {
-            _refill.End(pair, peer.Rpc.ToString(), report);
-            if (isComplete)
+            _repair.End(comparison, report ?? new() { Failure = "an internal error, which the log shows" }, Now);
+            _progress = Round.Progress;
+            if (report is { IsComplete: true })
             {
-                _watermarks.Raise(pair, accepted);
+                _watermarks.Raise(job.Pair, accepted);
                 _isRaised = true;
             }
         }
 
-        if (ClaimRefill.HasAll(report) && range?.IsServedBy(map.Self) == false && range.IsServedBy(peer.Id))
+        _cluster.Barriers?.Wake();
+        if (report is { Failure: not null } or { RecordsReceived: > 0 } or { RecordsSent: > 0 })
         {
-            Promote(map.Self, new SetName(range.Id, range.Generation));
+            _compared(new SyncPair(set.Id, peer.Id), report, Now - job.Began);
         }
 
-        if (report.Failure is not null || report.RecordsReceived + report.RecordsSent > 0)
-        {
-            _compared(pair, report, took);
-        }
-
-        return isComplete;
-    }
-
-    private Task<SyncReport> RunSessionAsync(SyncPair pair, SetName set, ClusterPeer peer)
-    {
-        var before = new SyncReport();
-        return _sides.CompareAsync(set, peer, givesOnly: false, Advance, _driver.Stopping);
-
-        void Advance(SyncReport report)
+        void Advance(SyncReport after)
         {
             lock (_driver.Gate)
             {
-                _refill.Advance(pair, before, report);
+                _repair.Advance(comparison, before, after);
             }
 
-            before = report;
+            before = after;
         }
     }
 
-    /// <summary>Gives away what others keep. Splits what has grown and merges what has become small, of the ranges for which this node has the word.</summary>
+    /// <summary>
+    /// Splits what has grown and merges what has become small, of the ranges for which this node has the word.
+    /// </summary>
     private async Task ResizeAsync(ClusterMap map, TimeSpan now)
     {
-        await _strays.GiveAsync(map, _driver.Stopping);
         var changes = _sizing.Decide(
             now, map.Topology, node => node == map.Self || map.Find(node) is { IsAlive: true },
             range => _trees.SizeOf(range.Id)?.Bytes ?? -1, range => _trees.SizeOf(range.Id)?.Middle ?? default);
@@ -243,33 +209,15 @@ public sealed class RangeSyncer : IAsyncDisposable
         }
     }
 
-    /// <summary>New writes come here since it is an owner, older ones have just come: it has everything.</summary>
-    /// <remarks>The proposal waits for a Raft leader, and the next range's copy does not wait for it.</remarks>
-    private void Promote(NodeId self, SetName range)
-    {
-        lock (_driver.Gate)
-        {
-            foreach (var ended in _promotions.Where(each => each.Value.IsCompleted).ToList())
-            {
-                _promotions.Remove(ended.Key);
-            }
-
-            if (!_promotions.ContainsKey(range))
-            {
-                _promotions[range] = Task.Run(() => _driver.GuardAsync(ProposeAsync));
-            }
-        }
-
-        Task ProposeAsync() => _cluster.ProposeAsync(
-            request => new TopologyCommand.RangeCaughtUp(request, range.Id, range.Generation, self),
-            Timeout.InfiniteTimeSpan, _driver.Stopping);
-    }
+    private async Task PromoteAsync(RangeDescriptor range) => await _cluster.ProposeAsync(
+        request => new TopologyCommand.RangeCaughtUp(request, range.Id, range.Generation, _cluster.Map.Self),
+        Promotions.Timeout, _driver.Stopping);
 
     private void Hurry(NodeId node)
     {
         lock (_driver.Gate)
         {
-            _plan.Hurry(node, Now);
+            Round.Hurry(node, Now);
         }
 
         _driver.Wake();
@@ -283,7 +231,7 @@ public sealed class RangeSyncer : IAsyncDisposable
         {
             lock (_driver.Gate)
             {
-                if (_plan.IsCaughtUp(since))
+                if (Round.HasComparedSince(since))
                 {
                     return true;
                 }

@@ -9,6 +9,9 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="make">Makes its records, at most once, with readings of the clock.</param>
 public sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>, List<Record>> make)
 {
+    /// <summary>The same records as they were sent again, after the range's owners had changed.</summary>
+    private List<RangeWrite>? _resent;
+
     /// <summary>Which range.</summary>
     public RangeDescriptor? Range => range;
 
@@ -30,8 +33,24 @@ public sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>, 
     /// <summary>There are as many as were asked for.</summary>
     public bool IsEnough => Counted?.IsEnough == true;
 
+    /// <summary>
+    /// A majority was asked for, but that of the current owners has not confirmed it. Reads may miss it.
+    /// </summary>
+    internal bool LacksQuorum =>
+        _resent?.Exists(part => part.LacksQuorum) ?? (IsUnfenced || Counted?.LacksQuorum == true);
+
+    /// <summary>An owner has a newer map, and there was no time to check or repeat the write by it.</summary>
+    internal bool IsUnfenced { get; set; }
+
     /// <summary>The count while the write is under way.</summary>
     internal CopyCount? Counted { get; set; }
+
+    /// <summary>Writes of the same records to the ranges that have taken this one's place.</summary>
+    internal List<RangeWrite> Resend(Ownership map) => _resent =
+    [
+        .. (range is null ? [] : map.Overlapping(range))
+            .Select(part => new RangeWrite(part, make) { First = First, Count = Count }),
+    ];
 
     internal void Make(Func<HybridTime> clock, List<Record> records)
     {

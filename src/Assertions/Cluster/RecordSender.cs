@@ -1,29 +1,48 @@
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Rpc;
+using Trefoil.Replication.Barriers;
 using Trefoil.Rpc;
 
 namespace Trefoil.Assertions.Cluster;
 
+/// <summary>One call that stores records and the tags of their writes on a peer. Null if the peer has died.</summary>
+internal delegate Task<StoreOutcome?> StoreCall(IReadOnlyList<Record> records, IReadOnlyList<WriteTag> tags);
+
 /// <summary>Records on their way to one member, which share calls. Any thread.</summary>
-/// <param name="store">One call: which records the peer does not have on its disk now, by their place; null: perhaps none of them.</param>
-internal sealed class RecordSender(Func<IReadOnlyList<Record>, Task<IReadOnlyList<int>?>> store)
+internal sealed class RecordSender(StoreCall store)
 {
     /// <summary>In records. Beyond what may wait a post is not sent: what is missing there, the next comparison finds.</summary>
     private static readonly SharedCallLimits Limits = new(Calls: 4, OneCall: 4096, Waiting: 64 << 10);
 
-    private readonly SharedCalls<IReadOnlyList<Record>, bool> _calls = new(Limits, whenFull: false, posts => CallAsync(posts, store));
+    private readonly SharedCalls<Post, ulong?> _calls = new(Limits, whenFull: null, posts => CallAsync(posts, store));
 
-    /// <summary>Completes with true once all of them are durable there, with false if perhaps not.</summary>
-    public Task<bool> SendAsync(IReadOnlyList<Record> records) => _calls.SendAsync(records, records.Count);
+    /// <summary>
+    /// Completes with the peer's map version once all of them are durable there, with null if perhaps not.
+    /// </summary>
+    public Task<ulong?> SendAsync(IReadOnlyList<Record> records, WriteTag? tag) =>
+        _calls.SendAsync(new(records, tag), records.Count);
 
-    private static async Task<IReadOnlyList<bool>> CallAsync(IReadOnlyList<IReadOnlyList<Record>> posts, Func<IReadOnlyList<Record>, Task<IReadOnlyList<int>?>> store)
+    private static async Task<IReadOnlyList<ulong?>> CallAsync(IReadOnlyList<Post> posts, StoreCall store)
     {
-        var missing = await store(posts is [var only] ? only : [.. posts.SelectMany(records => records)]);
+        var outcome = await store(posts is [var only] ? only.Records : [.. posts.SelectMany(post => post.Records)], TagsOf(posts));
         var (stored, first) = (new bool[posts.Count], 0);
-        for (var i = 0; i < posts.Count; first += posts[i].Count, i++)
+        for (var i = 0; i < posts.Count; first += posts[i].Records.Count, i++)
         {
-            stored[i] = missing is not null && !missing.Any(index => index >= first && index < first + posts[i].Count);
+            stored[i] = outcome is { Status.IsOk: true }
+                && !outcome.Refused.Any(refused => refused.Index >= first && refused.Index < first + posts[i].Records.Count);
         }
 
-        return stored;
+        // A peer that has refused a record has ignored all tags.
+        if (outcome is { IsCopy: false } && TagsOf(posts.Where((_, i) => stored[i])) is [_, ..] complete)
+        {
+            outcome = await store([], complete);
+        }
+
+        return [.. stored.Select(isStored => isStored && outcome is { Status.IsOk: true } ? outcome.MapVersion : (ulong?)null)];
     }
+
+    private static List<WriteTag> TagsOf(IEnumerable<Post> posts) =>
+        [.. posts.Select(post => post.Tag).OfType<WriteTag>()];
+
+    private sealed record Post(IReadOnlyList<Record> Records, WriteTag? Tag);
 }

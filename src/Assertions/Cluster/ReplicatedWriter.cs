@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -12,12 +13,28 @@ public sealed record WriteOutcome(PostResult Result, HybridTime At, bool IsEnoug
 
 /// <summary>Writes to this node's ranges, on the local disk and the other owners in parallel, until enough copies
 /// exist.</summary>
-/// <remarks><paramref name="send"/> sends records to a member, as hints if it names another member, and yields true
-/// once they are durable there. <paramref name="time"/> is used for deadlines.</remarks>
-public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer, NodeId, IReadOnlyList<Record>, Task<bool>> send, TimeProvider time)
+public sealed class ReplicatedWriter
 {
     /// <summary>How long a write waits without any answer before other members are sent hints.</summary>
-    private static readonly TimeSpan HintDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan HintDelay = TimeSpan.FromSeconds(1.5);
+
+    private readonly AssertionService _service;
+    private readonly Func<ClaimCopy, WriteTag?, Task<ulong?>> _send;
+    private readonly Func<ClusterMap>? _newestMap;
+    private readonly TimeProvider _time;
+
+    /// <summary><paramref name="send"/> sends records to a member, as hints if it names another member, and yields true
+    /// once they are durable there. <paramref name="time"/> is used for deadlines.</summary>
+    public ReplicatedWriter(
+        AssertionService service, Func<ClusterPeer, NodeId, IReadOnlyList<Record>, Task<bool>> send, TimeProvider time)
+        : this(service, async (copy, _) => await send(copy.To, copy.HintFor, copy.Records) ? 0 : null, newestMap: null, time)
+    {
+    }
+
+    /// <summary><paramref name="send"/> yields the argument of <see cref="ClaimWrite.Answered"/>.</summary>
+    internal ReplicatedWriter(
+        AssertionService service, Func<ClaimCopy, WriteTag?, Task<ulong?>> send, Func<ClusterMap>? newestMap, TimeProvider time) =>
+        (_service, _send, _newestMap, _time) = (service, send, newestMap, time);
 
     /// <summary>Called for each owner that is not sent a write because it is dead.</summary>
     internal Action<NodeId>? Skipped { get; init; }
@@ -48,7 +65,7 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
         ArgumentNullException.ThrowIfNull(map);
         ArgumentNullException.ThrowIfNull(writes);
         List<Record> records = [];
-        var storing = service.WriteAsync((clock, made) =>
+        var storing = _service.WriteAsync((clock, made) =>
         {
             foreach (var write in writes)
             {
@@ -62,43 +79,67 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
             return new WriteOutcome(storing.Result.Result, storing.Result.At, IsEnough: false);
         }
 
-        var write = new ClaimWrite(map, level, writes, records);
-        List<(ClaimCopy Copy, Task<bool> IsStored)> sent = [];
-        Send(write.Begin(), sent);
+        var attempt = Begin(new ClaimWrite(map, level, writes, records));
         var (result, at) = await storing;
         if (result is not PostResult.Stored)
         {
             return new WriteOutcome(result, at, IsEnough: false);
         }
 
+        await ReplicateAsync(attempt, within, aborted);
+        return new WriteOutcome(result, at, attempt.Write.IsEnough);
+    }
+
+    private Attempt Begin(ClaimWrite write)
+    {
+        var tag = write.SentBy.IsShared ? _service.Barriers?.NewTag(write.SentBy, write.Recipients) : null;
+        var attempt = new Attempt(write, tag, []);
+        Send(write.Begin(), attempt);
+        return attempt;
+    }
+
+    /// <summary>Completes a write that is stored here, and repeats it if its owners have changed meanwhile.</summary>
+    private async Task ReplicateAsync(Attempt attempt, TimeSpan within, CancellationToken aborted)
+    {
+        var (write, barriers, began) = (attempt.Write, _service.Barriers, _time.GetTimestamp());
         foreach (var owner in write.SkippedOwners)
         {
             Skipped?.Invoke(owner);
         }
 
-        Send(write.Stored(), sent);
+        Send(write.Stored(barriers?.Stored(attempt.Tag) ?? 0), attempt);
         if (!write.IsDecided)
         {
-            await AwaitCopiesAsync(write, sent, within, aborted);
+            await AwaitCopiesAsync(attempt, within, aborted);
         }
 
-        return new WriteOutcome(result, at, write.IsEnough);
+        var verdict = barriers is null ? FenceVerdict.Holds : await barriers.CheckAsync(write.Fence, TimeLeft() / 4);
+        if (verdict == FenceVerdict.OwnersChanged && TimeLeft() is { Ticks: > 0 } left)
+        {
+            await ReplicateAsync(Begin(write.Resend(_newestMap!())), left, aborted);
+        }
+        else if (verdict != FenceVerdict.Holds)
+        {
+            write.GiveUpFence();
+        }
+
+        TimeSpan TimeLeft() => within - _time.GetElapsedTime(began);
     }
 
-    private async Task AwaitCopiesAsync(
-        ClaimWrite write, List<(ClaimCopy Copy, Task<bool> IsStored)> sent, TimeSpan within, CancellationToken aborted)
+    private async Task AwaitCopiesAsync(Attempt attempt, TimeSpan within, CancellationToken aborted)
     {
-        using var deadline = new CancellationTokenSource(within, time);
+        var (write, _, sent) = attempt;
+        using var deadline = new CancellationTokenSource(within, _time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, aborted);
         while (!write.IsDecided)
         {
             try
             {
-                await Task.WhenAny(sent.Select(each => each.IsStored)).WaitAsync(HintDelay, time, ended.Token);
+                await Task.WhenAny(sent.Select(each => each.Answer)).WaitAsync(HintDelay, _time, ended.Token);
             }
             catch (TimeoutException)
             {
-                Send(write.Stalled(), sent);
+                Send(write.Stalled(), attempt);
                 continue;
             }
             catch (OperationCanceledException)
@@ -107,18 +148,16 @@ public sealed class ReplicatedWriter(AssertionService service, Func<ClusterPeer,
                 return;
             }
 
-            var index = sent.FindIndex(each => each.IsStored.IsCompleted);
-            var (copy, isStored) = sent[index];
+            var index = sent.FindIndex(each => each.Answer.IsCompleted);
+            var (copy, answer) = sent[index];
             sent.RemoveAt(index);
-            Send(write.Answered(copy, await isStored), sent);
+            Send(write.Answered(copy, await answer), attempt);
         }
     }
 
-    private void Send(List<ClaimCopy> copies, List<(ClaimCopy Copy, Task<bool> IsStored)> sent)
-    {
-        foreach (var copy in copies)
-        {
-            sent.Add((copy, send(copy.To, copy.HintFor, copy.Records)));
-        }
-    }
+    private void Send(List<ClaimCopy> copies, Attempt attempt) =>
+        attempt.Sent.AddRange(copies.Select(copy => (copy, _send(copy, attempt.Tag))));
+
+    /// <summary>A write by one map, and its copies that are not answered yet.</summary>
+    private sealed record Attempt(ClaimWrite Write, WriteTag? Tag, List<(ClaimCopy Copy, Task<ulong?> Answer)> Sent);
 }

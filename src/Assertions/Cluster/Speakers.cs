@@ -14,7 +14,7 @@ public static class Speakers
         ArgumentNullException.ThrowIfNull(map);
         ArgumentNullException.ThrowIfNull(failed);
         var left = map.Ranges.Overlapping(prefix).ToList();
-        var (chosen, living) = (new List<NodeId>(), map.Peers.Where(peer => peer.IsAlive && !failed.Contains(peer.Id)).Select(peer => peer.Id).ToList());
+        var (chosen, living) = (new List<NodeId>(), map.Peers.Where(peer => (map.Readers?.Contains(peer.Id) ?? peer.IsAlive) && !failed.Contains(peer.Id)).Select(peer => peer.Id).ToList());
         if (map.AnswersAlone)
         {
             Take(map.Self);
@@ -27,7 +27,7 @@ public static class Speakers
             if (best.IsNone || !Take(best))
             {
                 // What only this node has it answers for, caught up or not.
-                if (chosen.Contains(map.Self) || !Take(map.Self))
+                if (chosen.Contains(map.Self) || !map.MayRead(map.Self) || !Take(map.Self))
                 {
                     return null;
                 }

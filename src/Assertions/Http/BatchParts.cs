@@ -74,7 +74,7 @@ internal sealed class BatchParts(AssertionCluster cluster)
         }
 
         var request = OwnerCalls.RequestOf(exchange, new Passage(map.RangesVersion, []), body.WrittenMemory);
-        var answer = await cluster.Http.AskAsync(peer.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted);
+        var answer = await cluster.AskAsync(peer, request, OwnerCalls.TurnOf(exchange), exchange.Aborted);
         var results = answer is { Status: StatusCodes.Status200OK } ? Split(answer.Body) : [];
         for (var i = 0; i < lines.Count && results.Count == lines.Count; i++)
         {

@@ -171,7 +171,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
                 json.WriteBoolean("replaced", true);
             }
 
-            WriteRoutes.WriteStored(json, line.Write!.Copies, known?.Ingested ?? line.At, known?.IsRetracted == true);
+            WriteRoutes.WriteStored(json, line.Write!, known?.Ingested ?? line.At, known?.IsRetracted == true);
         }
         else
         {

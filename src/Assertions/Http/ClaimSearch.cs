@@ -12,6 +12,7 @@ namespace Trefoil.Assertions.Http;
 internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService service)
 {
     private readonly OwnerCalls _owners = new(cluster);
+    private readonly QuorumReads _quorum = new(cluster);
 
     /// <summary>Serves a request about one claim.</summary>
     public async Task AnswerAsync(Exchange exchange, Route route)
@@ -24,11 +25,45 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         }
 
         var (answer, problem) = subject is { } known ? await _owners.AskAsync(exchange, known) : await AskAllAsync(exchange, OwnerCalls.RequestOf(exchange, new Passage(exchange.Map.RangesVersion, [])));
+        if (subject is null && exchange.Map.Readers is not null && SubjectIn(answer) is { } found && !AreAllOwners(exchange.Map, found))
+        {
+            // A former owner may have answered, from a copy without the later votes and retractions.
+            (answer, problem) = await _owners.AskAsync(exchange, found);
+        }
+
         await (answer is not null ? exchange.PassOnAsync(answer) : problem is not null ? exchange.RefuseAsync(problem) : route.Handle(exchange));
     }
 
     /// <summary>A claim's subject; null if unknown or removed. A problem if some range could not be queried.</summary>
     public async Task<(ConceptPath? Subject, Invalid? Problem)> SubjectOfAsync(Exchange exchange, AssertionId id)
+    {
+        var (subject, problem) = await SearchAsync(exchange, id);
+        var mayActHere =
+            subject is null || exchange.Map.RangeOf(subject.Value.Span)?.IsOwnedBy(exchange.Map.Self) != false;
+        if (problem is not null || !mayActHere || IsHere(id))
+        {
+            return (subject, problem);
+        }
+
+        // The act would be refused as one on an unknown claim, which only owners with all acknowledged claims may say.
+        if (await _quorum.FindReadersAsync(exchange, isStrict: true) is { } refusal)
+        {
+            return (null, refusal);
+        }
+
+        var isBehind = exchange.IsPassedOn && !exchange.Map.MayRead(exchange.Map.Self);
+        return isBehind ? (null, QuorumReads.NoQuorum)
+            : exchange.Map.Readers is null ? (subject, null)
+            : await SearchAsync(exchange, id);
+    }
+
+    private bool IsHere(AssertionId id)
+    {
+        using var reader = service.Read();
+        return reader.Contains(id);
+    }
+
+    private async Task<(ConceptPath? Subject, Invalid? Problem)> SearchAsync(Exchange exchange, AssertionId id)
     {
         if (SubjectHere(id) is { } here)
         {
@@ -45,7 +80,7 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         if (exchange.Home is { } home)
         {
             // The claim may have just been written there and not be replicated here yet.
-            answer = await cluster.Http.AskAsync(home.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted);
+            answer = await cluster.AskAsync(home, request, OwnerCalls.TurnOf(exchange), exchange.Aborted);
         }
 
         if (answer is null && (exchange.Home is not null || exchange.KeptToken is not null))
@@ -67,14 +102,18 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
             (answer, problem) = await AskAllAsync(exchange, request);
         }
 
-        if (answer is not { Status: StatusCodes.Status200OK })
-        {
-            return (null, problem);
-        }
-
-        using var json = JsonDocument.Parse(answer.Body);
-        return ConceptPath.TryCreate(Utf8Text.Of(json.RootElement.GetProperty("subject").GetString()!), out var subject) is null ? (subject, null) : (null, null);
+        return (SubjectIn(answer), problem);
     }
+
+    private static ConceptPath? SubjectIn(PeerAnswer? answer) =>
+        answer is { Status: StatusCodes.Status200OK, Body.Span: [(byte)'{', ..] }
+        && JsonElement.Parse(answer.Body.Span).TryGetProperty("subject", out var text)
+        && ConceptPath.TryCreate(Utf8Text.Of(text.GetString()!), out var subject) is null
+            ? subject
+            : null;
+
+    private static bool AreAllOwners(ClusterMap map, ConceptPath subject) =>
+        map.Readers!.All(node => node == map.Self || map.RangeOf(subject.Span)!.IsServedBy(node));
 
     private ConceptPath? SubjectHere(AssertionId id)
     {
@@ -110,7 +149,7 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         while (Speakers.Choose(exchange.Map, default, failed) is { } speakers)
         {
             var asked = speakers.Where(node => node != exchange.Map.Self).ToList();
-            var answers = await Task.WhenAll(asked.Select(node => cluster.Http.AskAsync(exchange.Map.Find(node)!.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted)));
+            var answers = await Task.WhenAll(asked.Select(node => cluster.AskAsync(exchange.Map.Find(node)!, request, OwnerCalls.TurnOf(exchange), exchange.Aborted)));
             var best = answers.Where(answer => answer is { Status: < 500 }).MinBy(answer => answer!.Status switch
             {
                 StatusCodes.Status410Gone => 0, // whoever still has the content has not heard yet that it was removed

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
+using Trefoil.Replication.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
@@ -34,7 +35,7 @@ internal sealed class ClusterRoutes(AssertionApi api, AssertionService service, 
             json.WriteNumber("all", map.Ranges.Count);
             json.WriteNumber("kept", map.Ranges.Ranges.Count(range => range.IsOwnedBy(map.Self)));
             json.WriteNumber("served", map.Ranges.Ranges.Count(range => range.IsServedBy(map.Self)));
-            json.WriteBoolean("caughtUp", map.AnswersAlone);
+            json.WriteBoolean("caughtUp", map.AnswersAlone && !(cluster.Barriers?.Lag >= BarrierTimes.Overdue));
             json.WriteEndObject();
         });
     }

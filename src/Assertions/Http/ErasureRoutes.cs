@@ -29,6 +29,11 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
     public async Task EraseAsync(Exchange exchange)
     {
         var refusal = Select(exchange, out var selection) ?? CheckOwners(exchange, selection);
+
+        // Erasing what can be reached does no harm. The mark says that nodes which are down may have further claims.
+        refusal ??= exchange.IsPassedOn
+            ? null
+            : await new QuorumReads(cluster).FindReadersAsync(exchange, isStrict: false);
         (var redacted, refusal) = refusal is null ? await RedactHereAsync(exchange, selection) : (0, refusal);
         if (refusal is not null)
         {
@@ -176,8 +181,9 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         }
 
         // A peer that misses these finds its own copies in its turn.
-        await Task.WhenAll(PeersOf(exchange.Map).Where(peer => peer.IsAlive).Select(
-            peer => cluster.Records.StoreAsync(peer.Rpc, redactions, exchange.TimeLeft / 2, CancellationToken.None)));
+        var tags = cluster.JournalForAll();
+        await Task.WhenAll(PeersOf(exchange.Map).Where(peer => peer.IsAlive).Select(peer => cluster.Records.StoreAsync(
+            peer.Rpc, redactions, tags, hintFor: default, exchange.TimeLeft / 2, CancellationToken.None)));
         return (ids.Count, null);
     }
 

@@ -11,6 +11,16 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
 
+/// <summary>Whether a read whose owners have failed is run again, instead of being refused.</summary>
+internal enum Retry
+{
+    Never,
+    Allowed,
+
+    /// <summary>Its refusal was held back, and nothing has been sent.</summary>
+    Wanted,
+}
+
 /// <summary>One HTTP request and its response.</summary>
 internal sealed class Exchange(HttpContext context, RequestTarget target)
 {
@@ -41,6 +51,14 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
 
     /// <summary>The cluster map as of the request's arrival.</summary>
     public ClusterMap Map { get; set; } = null!;
+
+    /// <summary>The client wants an error instead of an answer that may miss acknowledged claims.</summary>
+    public bool NeedsQuorum { get; set; }
+
+    /// <summary>The only subject that the request reads; null if it may read any.</summary>
+    public Utf8Text? Subject { get; set; }
+
+    public Retry Retry { get; set; }
 
     /// <summary>The forwarding context; null if the request came directly from a client.</summary>
     public Passage? Passage { get; set; }
@@ -162,6 +180,11 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     private Task RefuseAsync(Invalid invalid, Action<Utf8JsonWriter> more)
     {
         var (status, title) = ProblemCodes.Of(invalid.Code);
+        if (invalid.Code == ProblemCodes.OwnersUnreachable && HoldsBack())
+        {
+            return Task.CompletedTask;
+        }
+
         context.Response.Headers.CacheControl = "no-store";
         if (status == StatusCodes.Status503ServiceUnavailable)
         {
@@ -192,6 +215,11 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>Relays another node's response.</summary>
     public async Task PassOnAsync(PeerAnswer answer)
     {
+        if (answer is { IsStaleRoute: true } or { Status: StatusCodes.Status503ServiceUnavailable } && HoldsBack())
+        {
+            return;
+        }
+
         if (answer.IsStaleRoute && !Identity.User.IsAdmin)
         {
             await RefuseAsync(Moved);
@@ -211,8 +239,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
 
         if (answer.Status != StatusCodes.Status304NotModified)
         {
-            context.Response.ContentLength = answer.Body.Length;
-            await context.Response.BodyWriter.WriteAsync(answer.Body, Aborted);
+            await WriteAsync(answer.Body);
         }
     }
 
@@ -243,8 +270,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         WriteToken();
         context.Response.StatusCode = status;
         context.Response.ContentType = type;
-        context.Response.ContentLength = bytes.Length;
-        await context.Response.BodyWriter.WriteAsync(bytes, Aborted);
+        await WriteAsync(bytes);
     }
 
     /// <summary>Sets the session token. Called last, so that the token covers this request's writes.</summary>
@@ -271,6 +297,19 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
 
         buffer.Write("\n"u8);
         return AnswerAsync(status, type, buffer.WrittenMemory);
+    }
+
+    private async ValueTask WriteAsync(ReadOnlyMemory<byte> body)
+    {
+        body = MarkedAnswer.Of(context.Response, body);
+        context.Response.ContentLength = body.Length;
+        await context.Response.BodyWriter.WriteAsync(body, Aborted);
+    }
+
+    private bool HoldsBack()
+    {
+        Retry = Retry == Retry.Allowed && TimeLeft > TimeSpan.Zero ? Retry.Wanted : Retry.Never;
+        return Retry == Retry.Wanted;
     }
 
     private static Invalid TooLarge(int limit, string code, string found) =>

@@ -42,6 +42,12 @@ internal sealed record FeedRequest(List<FeedPosition> From, Utf8Text Prefix, lon
             return invalid ?? new(RefusalCodes.BadParameter, "?position", "pass either position or since, not both");
         }
 
+        if (request.IsOwn && exchange.NeedsQuorum)
+        {
+            return new(
+                RefusalCodes.BadParameter, "?quorum", "since reads only this node: pass position with quorum=true");
+        }
+
         // A browser that reconnects says where it was.
         var last = exchange.Context.Request.Headers[LastEvent] is [{ } header] ? header : null;
         var text = last ?? position ?? (request.IsOwn ? since.ToString(CultureInfo.InvariantCulture) : "now");

@@ -70,7 +70,7 @@ internal sealed class FeedShare
             return null;
         }
 
-        var kept = before.Select(part => part.Node).Except(failed)
+        var kept = before.Select(part => part.Node).Except(failed).Where(map.MayRead)
             .Where(node => node == map.Self || map.Find(node) is { IsAlive: true });
         var candidates = new Passage(map.RangesVersion, [.. kept.Union(chosen)]);
         return [.. candidates.Among.Where(node => candidates.SpokenFor(node, map.Ranges).Count > 0)];

@@ -49,7 +49,7 @@ internal sealed class MergedConcepts(AssertionCluster cluster)
             RequestTarget.TryRead(text, out var target);
             return node == map.Self
                 ? await exchange.AnswerHereAsync(route, MergedReads.RuleOf(map, passage), target)
-                : await cluster.Http.AskAsync(map.Find(node)!.Api, OwnerCalls.RequestOf(exchange, passage, target: text), OwnerCalls.TurnOf(exchange), exchange.Aborted);
+                : await cluster.AskAsync(map.Find(node)!, OwnerCalls.RequestOf(exchange, passage, target: text), OwnerCalls.TurnOf(exchange), exchange.Aborted);
         });
 
     private static Task WriteAsync(Exchange exchange, List<ConceptPart> parts, List<ConceptSummary> children, bool hasMore)

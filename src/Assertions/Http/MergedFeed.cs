@@ -45,7 +45,11 @@ internal sealed class MergedFeed(
 
         while (true)
         {
-            if (Plan() is { } problem)
+            // A feed that follows gets what an owner lacks when it arrives. One that ends must have it before.
+            var refusal = request.IsFinite || exchange.NeedsQuorum
+                ? await new QuorumReads(cluster).FindReadersAsync(exchange, isStrict: false, _failed)
+                : null;
+            if ((refusal ?? Plan(request.IsFinite ? exchange.Map : cluster.Map)) is { } problem)
             {
                 return problem;
             }
@@ -63,7 +67,7 @@ internal sealed class MergedFeed(
     /// <summary>The next page of any node, which may be empty once the time is over. Null if the feed cannot go on.</summary>
     public async Task<FeedPage?> NextAsync(TimeSpan wait)
     {
-        while (request.IsOwn || cluster.Map == _map || Replan())
+        while (request.IsOwn || cluster.Map.Ownership == _map?.Ownership || Replan())
         {
             foreach (var part in _parts.Where(part => !_drained.Contains(part.Node) && !IsRead(part)))
             {
@@ -111,12 +115,14 @@ internal sealed class MergedFeed(
     private bool Replan()
     {
         var before = _parts;
-        return Plan() is null && (!request.IsFinite || _parts.SequenceEqual(before));
+        var readers = request.IsFinite ? exchange.Map.Readers : null;
+        return Plan(readers is null ? cluster.Map : cluster.Map.ReadingFrom(readers)) is null
+            && (!request.IsFinite || _parts.SequenceEqual(before));
     }
 
-    private Invalid? Plan()
+    private Invalid? Plan(ClusterMap map)
     {
-        _map = cluster.Map;
+        _map = map;
         var isAlone = request.IsFinite ? _map.ServesAll : _map.OwnsAll;
         if (cluster.NotJoined() is { } reason)
         {

@@ -51,7 +51,7 @@ internal sealed class MergedReads(AssertionCluster cluster)
             }
 
             var request = OwnerCalls.RequestOf(exchange, passage, target: target.Raw);
-            var answers = await Task.WhenAll(others.Select(node => cluster.Http.AskAsync(map.Find(node)!.Api, request, OwnerCalls.TurnOf(exchange), exchange.Aborted)));
+            var answers = await Task.WhenAll(others.Select(node => cluster.AskAsync(map.Find(node)!, request, OwnerCalls.TurnOf(exchange), exchange.Aborted)));
             if (answers.All(answer => answer is { Status: StatusCodes.Status200OK }))
             {
                 return [here, .. answers!];

@@ -20,7 +20,7 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
     /// <summary>Forwards a request to an owner of a subject. Two nulls mean that this node should serve it.</summary>
     public async Task<(PeerAnswer? Answer, Invalid? Problem)> AskAsync(Exchange exchange, ConceptPath subject, ReadOnlyMemory<byte> body = default)
     {
-        var map = cluster.Map;
+        var map = exchange.Map.Readers is null ? cluster.Map : exchange.Map;
         for (var isRetry = false; ; isRetry = true)
         {
             var range = map.RangeOf(subject.Span);
@@ -38,7 +38,9 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
                 continue;
             }
 
-            return answer is not null || range.IsOwnedBy(map.Self) ? (answer, null) : (null, Unreachable($"the owners of {subject}"));
+            return answer is not null || HasCopy(map, range)
+                ? (answer, null)
+                : (null, Unreachable($"the owners of {subject}"));
         }
     }
 
@@ -74,7 +76,9 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
         exchange.Identity.Forwarding(
             isCounted: true, vouches: FeatureLevel.Of(exchange.Map.Topology) >= FeatureLevel.Vouchers));
 
-    /// <summary>The header that makes another node pass its <see cref="ReadBarrier"/>, if the request needs that.</summary>
+    /// <summary>
+    /// The header that makes another node pass its <see cref="SessionBarrier"/>, if the request needs that.
+    /// </summary>
     public static KeyValuePair<string, string>[] Barrier(Exchange exchange) =>
         exchange.BarrierToken is { } token ? [new(Exchange.SessionHeader, token)] : [];
 
@@ -85,16 +89,20 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
         return half > ShortestTurn ? half : left;
     }
 
+    /// <summary>Whether this node may answer when no other owner does.</summary>
+    private static bool HasCopy(ClusterMap map, RangeDescriptor range) =>
+        map.Readers is null ? range.IsOwnedBy(map.Self) : range.IsServedBy(map.Self) && map.MayRead(map.Self);
+
     /// <summary>An owner's response; null if none replies, or all are busy or behind and this node can serve.</summary>
     private async Task<PeerAnswer?> AskAsync(Exchange exchange, ClusterMap map, RangeDescriptor range, ClusterPeer? home, ReadOnlyMemory<byte> body)
     {
         PeerAnswer? last = null;
         var request = RequestOf(exchange, new Passage(map.RangesVersion, []), body);
-        var canAnswer = map.Answers(range) || (request.Method == HttpMethods.Get && range.IsOwnedBy(map.Self));
+        var canAnswer = map.Answers(range) || (request.Method == HttpMethods.Get && HasCopy(map, range));
         IEnumerable<ClusterPeer> owners = home is null ? map.OwnersOf(range) : map.Answers(range) ? [home] : map.OwnersOf(range).Where(peer => peer != home).Prepend(home);
         foreach (var peer in owners)
         {
-            if (await cluster.Http.AskAsync(peer.Api, request, TurnOf(exchange), exchange.Aborted) is { } answer)
+            if (await cluster.AskAsync(peer, request, TurnOf(exchange), exchange.Aborted) is { } answer)
             {
                 last = answer;
                 if (answer.Status != StatusCodes.Status503ServiceUnavailable)

@@ -2,6 +2,7 @@ using System.Globalization;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
+using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 
@@ -14,6 +15,15 @@ internal static class Parameters
         var text = exchange.Parameter(name)?.ToString();
         value = text is "true" or "on" or "1";
         return text is null or "true" or "on" or "1" or "false" or "off" or "0" ? null : Bad(name, "true or false", text);
+    }
+
+    /// <summary>Reads and removes the parameter that all reads have in common.</summary>
+    public static Invalid? TakeQuorum(Exchange exchange)
+    {
+        var invalid = Flag(exchange, IncompleteAnswer.Parameter, out var needsQuorum);
+        exchange.NeedsQuorum = needsQuorum;
+        exchange.Target.Remove(IncompleteAnswer.Parameter);
+        return invalid;
     }
 
     /// <summary>An instant, as the lenses read theirs; null if it is not given.</summary>

@@ -13,7 +13,8 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
     private readonly MergedConcepts _concepts = new(cluster);
     private readonly ClaimSearch _search = new(cluster, service);
     private readonly MergedTrace _trace = new(cluster, service);
-    private readonly ReadBarrier _barrier = new(cluster);
+    private readonly SessionBarrier _barrier = new(cluster);
+    private readonly QuorumReads _quorum = new(cluster);
 
     public AssertionCluster Cluster => cluster;
 
@@ -54,7 +55,15 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         }
     }
 
-    private Task AnswerAsync(Exchange exchange, Route route) => exchange.Map.IsAlone || (exchange.Map.ServesAll && route.About != About.Content) ? route.Handle(exchange) : route.About switch
+    private Task AnswerAsync(Exchange exchange, Route route)
+    {
+        exchange.Subject = route.About == About.Subjects ? exchange.Parameter("subject") : null;
+        return route.IsRead
+            ? _quorum.AnswerAsync(exchange, () => DispatchAsync(exchange, route))
+            : DispatchAsync(exchange, route);
+    }
+
+    private Task DispatchAsync(Exchange exchange, Route route) => exchange.Map.IsAlone || (exchange.Map.ServesAll && route.About != About.Content) ? route.Handle(exchange) : route.About switch
     {
         About.Subjects => SubjectsAsync(exchange, route),
         About.Concepts => _concepts.AnswerAsync(exchange, route),
@@ -172,7 +181,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         SessionToken.TryRead(exchange.Context.Request.Headers[Exchange.SessionHeader].ToString(), out var min);
         // Sent without a forwarding context, so that the node routes it onward if it is not an owner.
         var answer = writer.IsAlive
-            ? await cluster.Http.AskAsync(writer.Api, OwnerCalls.RequestOf(exchange, passage: null), OwnerCalls.TurnOf(exchange), exchange.Aborted)
+            ? await cluster.AskAsync(writer, OwnerCalls.RequestOf(exchange, passage: null), OwnerCalls.TurnOf(exchange), exchange.Aborted)
             : null;
         if (answer is not null)
         {

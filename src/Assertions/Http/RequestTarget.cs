@@ -18,6 +18,9 @@ internal sealed class RequestTarget
 
     public IReadOnlyList<(string Name, Utf8Text Value)> Parameters => _parameters;
 
+    /// <summary>Hides a parameter that is no part of the question, and so not of its cursor.</summary>
+    public void Remove(string name) => _parameters.RemoveAll(parameter => parameter.Name == name);
+
     /// <summary>Takes a target apart; the refusal if it is malformed or names a parameter twice.</summary>
     public static Invalid? TryRead(string raw, out RequestTarget target)
     {

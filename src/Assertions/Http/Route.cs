@@ -41,6 +41,9 @@ internal sealed record Route(
     /// <summary>A write that does not depend on what is stored.</summary>
     public bool IsBlind { get; init; }
 
+    /// <summary>It returns claims, so it passes a read barrier and takes the parameter <c>quorum</c>.</summary>
+    public bool IsRead => Method == "GET" && Need is Need.ReadClaims or Need.AdminClaims;
+
     /// <inheritdoc cref="RouteRule.IsBulk"/>
     public bool IsBulk { get; init; }
 

@@ -138,7 +138,7 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
         {
             answer(json, posted!);
             json.WriteBoolean("changed", came != RecordOutcome.Unchanged);
-            WriteStored(json, write.Copies, outcome.At, isRetracted: false);
+            WriteStored(json, write, outcome.At, isRetracted: false);
         });
     }
 
@@ -184,8 +184,20 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
                 json.WriteBoolean("replaced", true);
             }
 
-            WriteStored(json, write.Copies, created ? outcome.At : known!.Ingested, known!.IsRetracted);
+            WriteStored(json, write, created ? outcome.At : known!.Ingested, known!.IsRetracted);
         });
+    }
+
+    /// <summary>
+    /// The end of the answer to a write into a range. It says so if reads may miss the write for now.
+    /// </summary>
+    public static void WriteStored(Utf8JsonWriter json, RangeWrite write, HybridTime accepted, bool isRetracted)
+    {
+        WriteStored(json, write.Copies, accepted, isRetracted);
+        if (write.LacksQuorum)
+        {
+            json.WriteBoolean("quorum", false);
+        }
     }
 
     /// <summary>What every answer to a write ends with: when it was first accepted, whether it is retracted, where durable copies are.</summary>

@@ -3,6 +3,7 @@ using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 
 namespace Trefoil.Assertions.Learning;
 
@@ -76,7 +77,8 @@ internal sealed class ModelWriter(AssertionService service, AssertionCluster clu
     /// <summary>Returns the nodes that have the model, this one first.</summary>
     private async Task<List<NodeId>> ReplicateAsync(List<ClusterPeer> members, Record.Learned model)
     {
-        var sent = members.Where(peer => peer.IsAlive).Select(peer => CopyAsync(peer, model)).ToList();
+        var tags = cluster.JournalForAll();
+        var sent = members.Where(peer => peer.IsAlive).Select(peer => CopyAsync(peer, model, tags)).ToList();
         Task all = Task.WhenAll(sent);
         await all.WaitAsync(StragglerTimeout, cluster.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (true)
@@ -93,9 +95,9 @@ internal sealed class ModelWriter(AssertionService service, AssertionCluster clu
         }
     }
 
-    private async Task<NodeId> CopyAsync(ClusterPeer peer, Record.Learned model)
+    private async Task<NodeId> CopyAsync(ClusterPeer peer, Record.Learned model, WriteTag[] tags)
     {
-        if (await cluster.StoreOnAsync(peer.Rpc, [model]) is { IsCopy: true })
+        if (await cluster.StoreOnAsync(peer.Rpc, [model], tags) is { IsCopy: true })
         {
             return peer.Id;
         }

@@ -31,9 +31,15 @@ internal sealed class PrefixScan(AssertionService service, AssertionCluster clus
     /// <param name="ended">Throws.</param>
     public async Task<Invalid?> RunAsync(Func<Sink> begin, CancellationToken ended)
     {
-        var (map, failed) = (cluster.Map, new List<NodeId>());
+        var failed = new List<NodeId>();
         for (var turn = 0; turn < MergedReads.MaxTurns; turn++)
         {
+            if (await new QuorumReads(cluster).FindReadersAsync(exchange, isStrict: true, failed) is { } refusal)
+            {
+                return refusal;
+            }
+
+            var map = exchange.Map;
             if (map.IsAlone || map.ServesAll)
             {
                 return await ReadHereAsync(only: null, begin(), ended);
@@ -55,7 +61,7 @@ internal sealed class PrefixScan(AssertionService service, AssertionCluster clus
 
             if (end.Stale is { } stale)
             {
-                map = await cluster.MapAfterAsync(map, [stale], ended);
+                await cluster.MapAfterAsync(map, [stale], ended);
             }
             else if (!end.Failed.IsNone)
             {

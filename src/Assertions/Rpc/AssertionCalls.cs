@@ -47,8 +47,8 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             return new GrpcStatus(GrpcCode.Unavailable, reason);
         }
 
-        // A retry may find the only copy here, so a cluster with a minimum of copies writes it again.
-        if (map is not { MinCopies: > 1 } && Contains(id))
+        // A retry may find the only copy here, so a node with peers writes it again.
+        if (map is null or { IsAlone: true, MinCopies: <= 1 } && Contains(id))
         {
             return new GossipResponse { Accepted = true };
         }

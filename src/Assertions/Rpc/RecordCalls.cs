@@ -1,9 +1,11 @@
+using Google.Protobuf;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc.Messages;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
 using Trefoil.Wire.Grpc;
@@ -55,6 +57,21 @@ internal sealed class RecordCalls(
         }
 
         answer.Accepted = (uint)records.Count;
+        return Journal(answer.Errors.Count == 0 ? request.Tags : [], answer);
+    }
+
+    private RpcAnswer<StoreRecordsResponse> Journal(IEnumerable<ByteString> tags, StoreRecordsResponse answer)
+    {
+        foreach (var tag in service.Barriers is null ? [] : tags.Select(tag => WriteTag.Decode(tag.Span)).DefaultIfEmpty())
+        {
+            if (service.Barriers!.Stored(tag) is not { } version)
+            {
+                return new GrpcStatus(GrpcCode.FailedPrecondition, "the write is for another node that had this address");
+            }
+
+            answer.MapVersion = version;
+        }
+
         return answer;
     }
 

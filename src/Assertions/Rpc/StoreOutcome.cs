@@ -10,6 +10,9 @@ public sealed record StoreOutcome(GrpcStatus Status, int Accepted, IReadOnlyList
 {
     /// <summary>All of them are durable there.</summary>
     public bool IsCopy => Status.IsOk && Refused.Count == 0;
+
+    /// <summary>That node's map version after it had stored them.</summary>
+    internal ulong MapVersion { get; init; }
 }
 
 /// <summary>A record that another node did not take.</summary>

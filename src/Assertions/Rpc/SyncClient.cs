@@ -3,6 +3,7 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc.Messages;
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
 using Trefoil.Wire.Grpc;
@@ -19,19 +20,41 @@ public sealed class SyncClient(RpcClient calls)
     /// <param name="within">How long the answer may take.</param>
     /// <param name="cancellation">Nobody wants to know any more: it throws.</param>
     /// <param name="hintFor">The peer keeps them for this member, which is away; none: for itself.</param>
-    public async Task<StoreOutcome> StoreAsync(HostPort peer, IReadOnlyList<Record> records, TimeSpan within, CancellationToken cancellation, NodeId hintFor = default)
+    public Task<StoreOutcome> StoreAsync(HostPort peer, IReadOnlyList<Record> records, TimeSpan within, CancellationToken cancellation, NodeId hintFor = default) =>
+        StoreAsync(peer, records, tags: [], hintFor, within, cancellation);
+
+    /// <summary>
+    /// The same. If the peer takes all records, it also enters the tags of their writes into its journal.
+    /// </summary>
+    internal async Task<StoreOutcome> StoreAsync(
+        HostPort peer, IReadOnlyList<Record> records, IReadOnlyList<WriteTag> tags, NodeId hintFor, TimeSpan within,
+        CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(records);
+        var encodedTags = tags.Select(tag => UnsafeByteOperations.UnsafeWrap(tag.Encode()));
         var parts = new List<Task<StoreOutcome>>();
         for (var next = 0; next < records.Count;)
         {
             var first = next;
             var request = Take(records, ref next);
             request.HintFor = SyncMessages.Write(hintFor);
+            if (first == 0 && next == records.Count)
+            {
+                request.Tags.Add(encodedTags);
+                if (request.CalculateSize() <= GrpcFrame.MaxMessageBytes)
+                {
+                    return await StoreAsync(peer, request, first, within, cancellation);
+                }
+
+                request.Tags.Clear();
+            }
+
             parts.Add(StoreAsync(peer, request, first, within, cancellation));
         }
 
-        return parts.Count == 1 ? await parts[0] : Sum(await Task.WhenAll(parts));
+        var outcome = Sum(await Task.WhenAll(parts));
+        return tags.Count == 0 || !outcome.IsCopy ? outcome : Sum(
+            [outcome, await StoreAsync(peer, new StoreRecordsRequest { Tags = { encodedTags } }, 0, within, cancellation)]);
     }
 
     /// <summary>Asks a peer what a <see cref="SyncSession"/> wants to know of it. That it is away, or busy, or refuses, is <see cref="SyncAnswer.Refused"/>.</summary>
@@ -137,11 +160,17 @@ public sealed class SyncClient(RpcClient calls)
         var answer = await calls.CallAsync(peer, SyncMethods.StoreRecords, request, within, cancellation);
         return answer.IsOk
             ? new StoreOutcome(answer.Status, (int)answer.Message.Accepted, [.. answer.Message.Errors.Select(error => new RefusedRecord(first + (int)error.Index, error.Code, error.Reason))])
+            {
+                MapVersion = answer.Message.MapVersion,
+            }
             : new StoreOutcome(answer.Status, 0, []);
     }
 
     private static StoreOutcome Sum(StoreOutcome[] parts) => new(
         parts.Select(part => part.Status).FirstOrDefault(status => !status.IsOk, GrpcStatus.Ok),
         parts.Sum(part => part.Accepted),
-        [.. parts.SelectMany(part => part.Refused)]);
+        [.. parts.SelectMany(part => part.Refused)])
+    {
+        MapVersion = parts.Select(part => part.MapVersion).DefaultIfEmpty().Max(),
+    };
 }

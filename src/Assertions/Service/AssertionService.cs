@@ -7,6 +7,7 @@ using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 
 namespace Trefoil.Assertions.Http;
@@ -60,6 +61,9 @@ public sealed class AssertionService : IDisposable
 
     /// <summary>Null unless a node hosts this service.</summary>
     internal IClaimPurger? Purger { get; set; }
+
+    /// <summary>Null unless a node hosts this service.</summary>
+    internal BarrierDriver? Barriers { get; set; }
 
     /// <summary>Why the cluster cannot list contested subjects; null if it can.</summary>
     internal Invalid? IndexProblem => Level() >= FeatureLevel.ContestedIndex ? null : new(

@@ -44,6 +44,12 @@ internal sealed class AssertClient : IDisposable
     /// <summary>The timeout for one request.</summary>
     public TimeSpan Patience { get => _link.AttemptTimeout; set => _link.AttemptTimeout = value; }
 
+    /// <inheritdoc cref="NodeLink.NeedsQuorum"/>
+    public bool NeedsQuorum { init => _link.NeedsQuorum = value; }
+
+    /// <inheritdoc cref="NodeLink.Warned"/>
+    public Action<string> Warned { init => _link.Warned = value; }
+
     private string Shown => Node.GetLeftPart(UriPartial.Authority);
 
     /// <summary>Builds a query string, omitting null parameters.</summary>

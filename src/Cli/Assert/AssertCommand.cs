@@ -236,10 +236,15 @@ internal static class AssertCommand
 
     private static Command Make(TimeProvider time, string name, string description, IReadOnlyList<Symbol> own, Work work)
     {
-        var command = new Command(name, description).With(own);
+        var quorum = name is "get" or "query" or "explain" or "contested" or "export" ? MarkedAnswers.Quorum() : null;
+        var command = new Command(name, description).With(quorum is null ? own : [.. own, quorum]);
         HttpPort.Api.Does(command, time, async (parsed, access, url, cancellation) =>
         {
-            using var client = new AssertClient(url, time, access);
+            using var client = new AssertClient(url, time, access)
+            {
+                NeedsQuorum = quorum is not null && parsed.GetValue(quorum),
+                Warned = MarkedAnswers.WarnOnce(parsed.InvocationConfiguration.Error),
+            };
             return await work(parsed, client, cancellation);
         });
         return command;

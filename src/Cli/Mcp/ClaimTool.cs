@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -27,6 +28,12 @@ internal sealed record ClaimTool(
 
     private static readonly JsonSerializerOptions Readable =
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    /// <summary>The warning of the call in whose course a request runs. Calls may run at the same time.</summary>
+    private static readonly AsyncLocal<StrongBox<string?>> Warning = new();
+
+    /// <summary>A node has marked an answer that the current call has read.</summary>
+    public static void Warn(string warning) => Warning.Value?.Value = warning;
 
     public static string TextOf(JsonNode result) => result.ToJsonString(Readable);
 
@@ -62,6 +69,7 @@ internal sealed record ClaimTool(
     {
         // Models pass null or "" for what they mean to leave out.
         var given = arguments?.Where(each => each.Value.GetRawText() is not ("null" or "\"\"")).ToDictionary() ?? [];
+        var warning = Warning.Value = new();
         try
         {
             if (Check(given) is { } problem)
@@ -69,13 +77,20 @@ internal sealed record ClaimTool(
                 return Error(problem);
             }
 
-            var text = TextOf(await Run(McpJson.ToElement(given), ended));
+            var result = await Run(McpJson.ToElement(given), ended);
+            if (warning.Value is not null)
+            {
+                result["warning"] = warning.Value;
+            }
+
+            var text = TextOf(result);
             TextContentBlock content = new() { Text = text };
             return new() { StructuredContent = JsonElement.Parse(text), Content = [content] };
         }
         catch (ClaimException error)
         {
-            return Error($"{error.Message.TrimEnd('.')}. {RemedyOf(error)}".TrimEnd());
+            var advice = warning.Value is null ? RemedyOf(error) : $"Warning: {warning.Value}.";
+            return Error($"{error.Message.TrimEnd('.')}. {advice}".TrimEnd());
         }
         catch (Exception error) when (error is ArgumentException or InvalidOperationException or JsonException)
         {

@@ -70,6 +70,7 @@ internal static class McpCommand
         {
             AttemptTimeout = Patience / 3,
             Retries = NodeLink.Within(Patience, urls.Length),
+            Warned = ClaimTool.Warn,
         };
         return new(http, link, key);
     }

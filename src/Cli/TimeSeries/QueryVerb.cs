@@ -10,7 +10,8 @@ internal static class QueryVerb
     /// <summary>The minimum number of values for a sparkline.</summary>
     private const int LeastForCourse = 4;
 
-    public static async Task<CliFailure?> RunAsync(TsClient client, string query, string database, bool json, TextWriter output, CancellationToken cancellation)
+    public static async Task<CliFailure?> RunAsync(
+        TsClient client, string query, string database, bool json, TextWriter output, Action<string> warn, CancellationToken cancellation)
     {
         var (answer, failure) = await client.QueryAsync(query, database, cancellation);
         if (failure is not null)
@@ -32,9 +33,13 @@ internal static class QueryVerb
             }
         }
 
+        WarningsOf(answer).ForEach(warn);
         var errors = answer.Each("results").Select(result => result.Said("error")).Where(error => error.Length > 0).ToList();
         return errors.Count == 0 ? null : CliFailure.Failed(Screen.Safe(errors[0]));
     }
+
+    public static List<string> WarningsOf(JsonElement answer) =>
+        [.. answer.Each("results").SelectMany(result => result.Each("messages")).Select(message => message.Said("text"))];
 
     public static IEnumerable<JsonElement> SeriesOf(JsonElement answer) => answer.Each("results").SelectMany(result => result.Each("series"));
 

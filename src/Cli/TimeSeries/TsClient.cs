@@ -24,13 +24,17 @@ internal sealed class TsClient : IDisposable
     /// <summary>If set, requests are repeated while the node is unavailable, and this is called each time.</summary>
     public Action? OnOutage { get; set; }
 
+    /// <summary>Queries fail instead of giving an answer that may miss acknowledged points.</summary>
+    public bool NeedsQuorum { get; set; }
+
     public void Dispose() => _http.Dispose();
 
     /// <summary>Runs an InfluxQL query. Times in the result are strings.</summary>
     public async Task<(JsonElement Answer, CliFailure? Failure)> QueryAsync(string query, string database, CancellationToken cancellation)
     {
         using var form = new FormUrlEncodedContent([new("q", query), new("db", database)]);
-        var (status, answer, failure) = await SendAsync("/query", form, cancellation);
+        var (status, answer, failure) =
+            await SendAsync(NeedsQuorum ? "/query?quorum=true" : "/query", form, cancellation);
         return failure is not null ? (default, failure)
             : status != HttpStatusCode.OK ? (default, CliFailure.Failed(ErrorOf(answer, status)))
             : Read(answer) is { ValueKind: JsonValueKind.Object } json ? (json, null)

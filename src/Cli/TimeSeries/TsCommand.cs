@@ -43,8 +43,15 @@ internal static class TsCommand
         var query = new Argument<string>("query") { Description = "InfluxQL: \"SELECT mean(v) FROM m GROUP BY time(1m)\"." };
         var database = Database();
         var json = new Option<bool>("--json") { Description = "Print the raw JSON response." };
-        return Make(time, "query", "Run an InfluxQL query. Prints a table and sparklines for each series.", [query, database, json], (parsed, client, cancellation) =>
-            QueryVerb.RunAsync(client, parsed.GetRequiredValue(query), parsed.GetRequiredValue(database), parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output, cancellation));
+        var quorum = MarkedAnswers.Quorum();
+        return Make(time, "query", "Run an InfluxQL query. Prints a table and sparklines for each series.", [query, database, json, quorum], (parsed, client, cancellation) =>
+        {
+            var (text, streams) = (parsed.GetRequiredValue(query), parsed.InvocationConfiguration);
+            client.NeedsQuorum = parsed.GetValue(quorum);
+            return QueryVerb.RunAsync(
+                client, text, parsed.GetRequiredValue(database), parsed.GetValue(json) || parsed.WantsJson(), streams.Output,
+                MarkedAnswers.WarnOnce(streams.Error), cancellation);
+        });
     }
 
     private static Command Databases(TimeProvider time) => Make(time, "databases", "List the databases.", [], async (parsed, client, cancellation) =>

@@ -116,6 +116,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         };
         _cluster.Http.Dialer = node.Security.Tls?.Dialer;
         source.TopologyChanged += _cluster.Changed;
+        OpenBarriers(_cluster);
         var opened = HintStore.Open(disk, Hints, _config.Hints, random.Fork());
         if (opened is not HintOpenResult.Opened { Store: var hints })
         {
@@ -141,6 +142,14 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             _log, new HostPort(_config.Bind, _config.ApiPort).ToString(), _service.Counts.Claims, _service.Counts.Records,
             (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);
         return null;
+    }
+
+    private void OpenBarriers(AssertionCluster cluster)
+    {
+        var barriers = _service!.Barriers = PeerCalls.NewBarriers(
+            node, RangeKind.Assertions, () => cluster.Map.Ownership, id => cluster.Map.Find(id)?.Rpc);
+        node.Barriers.Open(RangeKind.Assertions, barriers);
+        node.Probes.Assertions.OwnLag = () => barriers.Lag;
     }
 
     /// <summary>Indexes contested subjects in the background. After a fault, queries still do it themselves.</summary>
@@ -229,6 +238,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         await (_hints?.DisposeAsync() ?? ValueTask.CompletedTask);
         _cluster?.Dispose();
         _calls?.Dispose();
+        _service?.Barriers?.Dispose();
         _service?.Dispose();
         _ordered.Dispose();
     }

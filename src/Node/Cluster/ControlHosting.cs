@@ -17,6 +17,7 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Storage;
 
 namespace Trefoil.Node.Cluster;
@@ -206,6 +207,7 @@ internal sealed class ControlHosting(
     private static ControlConfig ControlOf(NodeConfig config, TimeProvider time) => new()
     {
         Bootstrap = config.Bootstrap && !config.MustJoin,
+        FencedKinds = Enum.GetValues<RangeKind>(),
         Settings =
         [
             new("replication_mode", config.ReplicationMode), new("replication_ack", config.ReplicationAck),

@@ -9,6 +9,7 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
@@ -29,6 +30,8 @@ internal sealed record NodeContext(
     public Vitals Vitals { get; } = new();
 
     public BackupCalls Backup { get; } = new();
+
+    public BarrierService Barriers { get; } = new();
 
     public required NodeSecurity Security { get; init; }
 

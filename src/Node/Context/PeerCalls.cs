@@ -1,6 +1,11 @@
+using System.Security.Cryptography;
+using Trefoil.ControlPlane;
 using Trefoil.Drivers.Peers;
 using Trefoil.Node.Lifetime;
+using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Node.Context;
 
@@ -14,12 +19,26 @@ internal static class PeerCalls
         var server = await RpcServer.StartAsync(
             node.Endpoint(node.Config.RpcPort), guard, node.Time, fault => NodeLog.CallFaulted(node.Log, fault), cancellation);
         node.Stops.Push(server.DisposeAsync);
+        server.Add(node.Barriers.Handlers);
         transport.Http2Accepted = server.Accept;
         return server;
     }
 
     /// <summary>A client with its own connections, which the caller disposes.</summary>
     public static RpcClient NewClient(NodeContext node) => new(ProofOf(node), node.Time, node.Security.Peers);
+
+    /// <summary>The read barriers of a data model, which the caller opens and disposes.</summary>
+    /// <remarks>The lease says how long a healthy node may pause, so reads wait for as long.</remarks>
+    public static BarrierDriver NewBarriers(
+        NodeContext node, RangeKind model, Func<Ownership> map, Func<NodeId, HostPort?> addressOf)
+    {
+        var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
+        return new(map, new BarrierClient(model, NewClient(node), addressOf), random, node.Time)
+        {
+            DefaultWait = TimeSpan.FromMilliseconds(Math.Max(node.Config.LeaseMs, ClusterLease.DefaultMs)),
+            ReportSynced = ranges => node.Control?.Control.Post(new ControlInput.RangesSynced(model, ranges)) ?? true,
+        };
+    }
 
     private static CallProof ProofOf(NodeContext node) =>
         new(node.Security.Secrets, () => node.Security.Access.Users.RequirePass);

@@ -71,5 +71,8 @@ internal sealed class ModelProbe(string name)
 
     public Func<NodeId, TimeSpan> LagOf { get; set; } = static _ => TimeSpan.Zero;
 
+    /// <summary>For how long this node may have been missing acknowledged writes.</summary>
+    public Func<TimeSpan> OwnLag { get; set; } = static () => TimeSpan.Zero;
+
     public Func<long> HintBytes { get; set; } = static () => 0;
 }

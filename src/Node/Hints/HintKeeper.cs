@@ -5,28 +5,23 @@ using Trefoil.Storage;
 
 namespace Trefoil.Node.Hints;
 
-/// <summary>Writes that this node keeps for members that are away, until they have them: drives a <see cref="HintDelivery"/>. Any thread.</summary>
+/// <summary>Writes that this node keeps for members that are away, until they have them: drives a
+/// <see cref="HintRound"/>. Any thread.</summary>
 /// <remarks>What is to be kept while the disk is busy shares the next sync. Each member gets its hints in order, and waits for no other.</remarks>
 internal sealed class HintKeeper : IAsyncDisposable
 {
     private static readonly WriteSize MaxQueued = new(Bytes: 64 << 20);
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>Without hints, only a report of losses can become due.</summary>
-    private static readonly TimeSpan IdleTick = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly WakeSignal _posted = new();
     private readonly HintStore _store; // under _gate
-    private readonly HintDelivery _delivery; // the same
+    private readonly HintRound _round; // changed under _gate
     private readonly Func<HintParcel, CancellationToken, Task<bool>> _deliver;
     private readonly TimeProvider _time;
     private readonly Action<IOException> _diskFailed;
-    private readonly Action<HintLosses> _lost;
     private readonly GroupCommitWriter<Post> _writer;
     private readonly Task _running;
-    private volatile Dictionary<NodeId, (long Bytes, long OldestMs)> _pending = []; // replaced under _gate
 
     /// <summary>Starts to deliver.</summary>
     /// <param name="store">Opened; this closes it.</param>
@@ -39,9 +34,8 @@ internal sealed class HintKeeper : IAsyncDisposable
         HintStore store, IHintRoutes routes, Func<HintParcel, CancellationToken, Task<bool>> deliver, TimeProvider time,
         Action<IOException> diskFailed, Action<HintLosses> lost)
     {
-        (_store, _deliver, _time, _diskFailed, _lost) = (store, deliver, time, diskFailed, lost);
-        _delivery = new HintDelivery(store, routes);
-        Publish();
+        (_store, _deliver, _time, _diskFailed) = (store, deliver, time, diskFailed);
+        _round = new HintRound(store, routes, () => NowMs, lost);
         _writer = new(MaxQueued, MaxQueued, Commit, diskFailed);
         _writer.Start("hints");
         _running = Task.Run(RunAsync);
@@ -51,14 +45,17 @@ internal sealed class HintKeeper : IAsyncDisposable
     public HintReplacer Replacer { get; init; } = static _ => null;
 
     /// <summary>Bytes that are kept for all members.</summary>
-    public long Bytes => _pending.Values.Sum(queue => queue.Bytes);
+    public long Bytes => _round.Pending.Values.Sum(queue => queue.Bytes);
 
     /// <summary>The members that hints are kept for, each with the Unix time of its oldest.</summary>
-    public IReadOnlyList<(NodeId Target, long OldestMs)> Pending => [.. _pending.Select(queue => (queue.Key, queue.Value.OldestMs))];
+    public IReadOnlyList<(NodeId Target, long OldestMs)> Pending =>
+        [.. _round.Pending.Select(queue => (queue.Key, queue.Value.OldestMs))];
 
     /// <summary>The age of a member's oldest hint or unacknowledged write. It does not wait for the disk.</summary>
     public TimeSpan LagOf(NodeId target, PeerBacklog sent) => TimeSpan.FromMilliseconds(Math.Max(
-        sent.LagOf(target).TotalMilliseconds, _pending.TryGetValue(target, out var queue) ? NowMs - queue.OldestMs : 0));
+        sent.LagOf(target).TotalMilliseconds, _round.Pending.TryGetValue(target, out var queue)
+            ? NowMs - queue.OldestMs
+            : 0));
 
     /// <summary>Why a node does not start with these hints, and what its operator can do.</summary>
     public static string Refusal(HintOpenResult.Refused refused, string directory) =>
@@ -68,14 +65,13 @@ internal sealed class HintKeeper : IAsyncDisposable
     /// <summary>Keeps hints for a member; completes with true when they are durable, with false, and no copy of all of them, if there is no room.</summary>
     /// <remarks>A hint that may be the only copy of an acknowledged write must not expire.</remarks>
     public Task<bool> KeepAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, bool expires = true) =>
-        _writer.PostAsync(new Post(target, hints, expires), whenFull: false, whenClosed: false);
+        _writer.PostAsync(new Post(new(target, hints, expires)), whenFull: false, whenClosed: false);
 
     public void Purge()
     {
         lock (_gate)
         {
-            _store.Replace(Replacer);
-            Publish();
+            _round.Replace(Replacer);
         }
     }
 
@@ -107,14 +103,10 @@ internal sealed class HintKeeper : IAsyncDisposable
         {
             lock (_gate)
             {
-                foreach (var post in posts)
+                foreach (var (post, isKept) in posts.Zip(_round.Commit(posts.Select(post => post.Hints), Replacer)))
                 {
-                    var hints = post.Hints.Select(hint => Replacer(hint) is { } other ? other : hint);
-                    post.Result = _delivery.Add(post.Target, [.. hints], NowMs, post.Expires);
+                    post.Result = isKept;
                 }
-
-                _store.Commit();
-                Publish();
             }
 
             _posted.Set();
@@ -135,9 +127,8 @@ internal sealed class HintKeeper : IAsyncDisposable
             {
                 var posted = _posted.Reset();
                 deliveries.AddRange(Due().Select(DeliverAsync));
-                await (deliveries.Count == 0 && _pending.Count == 0
-                    ? Task.WhenAny(posted, Task.Delay(IdleTick, _time, _stop.Token))
-                    : Task.WhenAny([.. deliveries, Task.Delay(Tick, _time, _stop.Token)]));
+                Task[] wakers = _round.IsIdle ? [.. deliveries, posted] : [.. deliveries];
+                await Task.WhenAny([.. wakers, Task.Delay(_round.Pause, _time, _stop.Token)]);
                 foreach (var ended in deliveries.FindAll(delivery => delivery.IsCompleted))
                 {
                     deliveries.Remove(ended);
@@ -161,14 +152,7 @@ internal sealed class HintKeeper : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (_delivery.Report(NowMs) is { } losses)
-            {
-                _lost(losses);
-            }
-
-            var due = _delivery.Tick(NowMs);
-            Publish();
-            return due;
+            return _round.Tick();
         }
     }
 
@@ -177,23 +161,13 @@ internal sealed class HintKeeper : IAsyncDisposable
         var isStored = await _deliver(send.Parcel, _stop.Token);
         lock (_gate)
         {
-            _delivery.Answered(send, isStored, NowMs);
-            Publish();
+            _round.Answered(send, isStored);
         }
     }
 
-    /// <summary>A hint that never expires has no time, so it counts from when it was first seen here.</summary>
-    private void Publish() => _pending = _store.Targets.ToDictionary(target => target, target => (
-        _store.BytesFor(target),
-        _store.OldestMsFor(target) ?? (_pending.TryGetValue(target, out var known) ? known.OldestMs : NowMs)));
-
-    private sealed class Post(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, bool expires)
-        : PendingWrite<bool>(new WriteSize(hints.Sum(hint => (long)hint.Length)))
+    private sealed class Post(
+        HintPost hints) : PendingWrite<bool>(new WriteSize(hints.Hints.Sum(hint => (long)hint.Length)))
     {
-        public NodeId Target => target;
-
-        public IReadOnlyList<ReadOnlyMemory<byte>> Hints { get; } = hints;
-
-        public bool Expires => expires;
+        public HintPost Hints { get; } = hints;
     }
 }

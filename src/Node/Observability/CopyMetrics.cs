@@ -28,6 +28,10 @@ internal static class CopyMetrics
         Add(
             "trefoil_copy_remaining_seconds", "Estimated time until the missing copies have arrived; 0 if unknown.",
             copies => copies.Max(copy => copy.Remaining)?.TotalSeconds ?? 0);
+        metrics.Gauge(
+            "trefoil_owner_lag_seconds", "For how long this node may have been missing acknowledged claims or points.",
+            ["model"], () =>
+                node.Probes.Leaderless.Select(model => new Reading(model.OwnLag().TotalSeconds, model.Name)));
 
         void Add(string name, string help, Func<IEnumerable<CopyProgress>, double> read) => metrics.Gauge(
             name, help, ["model"], () =>

@@ -74,16 +74,6 @@ internal sealed class AgreedShards
         Announce(keeps: false);
     }
 
-    /// <summary>This node has all that a shard has: makes it an owner like the others, if it is still about to become one.</summary>
-    public async Task ConfirmAsync(int shard, CancellationToken ended)
-    {
-        var (range, self) = (_cluster.Topology.TimeSeries.Of(shard)[0], _cluster.Self);
-        if (range.IsOwnedBy(self) && !range.IsServedBy(self))
-        {
-            await _cluster.ProposeAsync(request => new TopologyCommand.RangeCaughtUp(request, range.Id, range.Generation, self), ended);
-        }
-    }
-
     private void Announce(bool keeps)
     {
         lock (_gate)

@@ -5,6 +5,8 @@ using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Http;
@@ -22,8 +24,8 @@ internal sealed class ShardSyncing(
     private Func<ShardNode, SyncStep, CancellationToken, Task<SyncAnswer>> _askSchema = null!;
     private Func<ShardNode, ShardStep, CancellationToken, Task<ShardAnswer>> _askPoints = null!;
 
-    /// <summary>Tells the cluster that this node has caught up on a shard; null in a static cluster.</summary>
-    public Func<int, CancellationToken, Task>? ConfirmShard { get; init; }
+    /// <summary>The failure detector's verdict on a peer.</summary>
+    public required Func<NodeId, bool> IsUp { get; init; }
 
     /// <summary>Starts and serves anti-entropy repair of databases, policies, field types and deletions.</summary>
     public SchemaSyncer StartSchema(SchemaPeers peers)
@@ -55,6 +57,10 @@ internal sealed class ShardSyncing(
             {
                 UsesGroups = () => service.Store.UsesGroups,
                 TakeLack = service.Pump.Room.TakeLack,
+                IsUp = IsUp,
+                Barriers = service.Barriers,
+                PullSchema = PullSchemaAsync,
+                Promote = PromoteAsync,
             },
             NewPrng(), node.Time, after, Tell, isWoken: true);
         stops.Push(syncer.DisposeAsync);
@@ -71,23 +77,32 @@ internal sealed class ShardSyncing(
     /// <summary>Pulls the schema and all points of some shards from a peer, even the newest; false on error.</summary>
     public async Task<bool> PullAsync(ShardNode peer, IReadOnlySet<int> shards, CancellationToken ended)
     {
+        var hasSchema = await PullSchemaAsync(peer, ended);
+        var points = new ShardSession(shards, SyncSide.Remote, ulong.MaxValue, new TakenWindows())
+        {
+            UsesGroups = service.Store.UsesGroups,
+        };
+        while (hasSchema && points.Next() is { } step)
+        {
+            points.Handle(await _askPoints(peer, step, ended));
+        }
+
+        return hasSchema && points.Report.Failure is null;
+    }
+
+    private async Task<bool> PullSchemaAsync(ShardNode peer, CancellationToken ended)
+    {
         var schema = new SyncSession(default);
         while (schema.Next() is { } step)
         {
             schema.Handle(await _askSchema(peer, step, ended));
         }
 
-        var points = new ShardSession(shards, SyncSide.Remote, ulong.MaxValue, new TakenWindows())
-        {
-            UsesGroups = service.Store.UsesGroups,
-        };
-        while (schema.Report.Failure is null && points.Next() is { } step)
-        {
-            points.Handle(await _askPoints(peer, step, ended));
-        }
-
-        return schema.Report.Failure is null && points.Report.Failure is null;
+        return schema.Report.Failure is null;
     }
+
+    private async Task PromoteAsync(RangeDescriptor shard, CancellationToken ended) => await node.Cluster.ProposeAsync(
+        request => new TopologyCommand.RangeCaughtUp(request, shard.Id, shard.Generation, node.Cluster.Self), ended);
 
     /// <summary><see cref="AgreedShards"/> subscribed earlier, so it has the new map by then.</summary>
     private void WakeOnNewMap(Action wake)
@@ -102,10 +117,6 @@ internal sealed class ShardSyncing(
         if (outcome is ShardOutcome.LetGo(var shard, var digest) && await service.Pump.LetGoAsync(shard, digest))
         {
             NodeLog.ShardLetGo(node.Log, shard);
-        }
-        else if (outcome is ShardOutcome.CaughtUp caughtUp && ConfirmShard is { } confirm)
-        {
-            await confirm(caughtUp.Shard, ended);
         }
     }
 

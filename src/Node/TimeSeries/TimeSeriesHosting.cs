@@ -9,6 +9,7 @@ using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
@@ -58,6 +59,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private PointReplication? _replication;
     private RpcClient? _calls;
     private Gatherer? _gatherer;
+    private BarrierDriver? _barriers;
     private volatile ShardSyncer? _syncer;
     private SchemaPeers? _peers;
     private Task _looked = Task.CompletedTask; // for databases and the like that were made while this node was away
@@ -119,6 +121,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         await (_replication?.DisposeAsync() ?? ValueTask.CompletedTask);
         _calls?.Dispose();
         _gatherer?.Dispose();
+        _barriers?.Dispose();
         if (_service is null)
         {
             _ordered.Dispose();
@@ -194,9 +197,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             node.Cluster, Announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0,
             Announcement.Of(_config));
         Func<ShardRouter> shards = () => agreed?.Current ?? node.StaticShards!.Router;
-        _calls = PeerCalls.NewClient(node);
-        _gatherer = NewGatherer(store, shards);
-        _peers = new SchemaPeers(_calls, shards, clock.Observe, time);
+        Connect(store, shards, clock);
         store.Backlog = new ChangeBacklog(time);
         store.Removed = _reclaimer!.Request;
         _service = new TimeSeriesService(
@@ -204,17 +205,17 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             new() { MaxWaitingBytes = _api.Limits.QueueBytes })
         {
             Shards = shards,
+            Barriers = _barriers,
         };
         _service.Queries.HasPolicyDeletions = () => Level() >= FeatureLevel.PolicyDeletions;
         _service.Pump.Room = new(node.Status.Room.Disk);
         var syncing = new ShardSyncing(node, _service, shards, clock, _stops)
         {
-            ConfirmShard = agreed is null ? null : agreed.ConfirmAsync,
+            IsUp = IsUp,
         };
         ServeBackups(syncing, shards);
-        _continuous = ContinuousHosting.Start(
-            node, _api, _service, _peers, shards, id => _staticPeers?.IsUp(id) ?? node.Cluster.IsUp(id),
-            () => _syncer?.HasCaughtUp == true);
+        _continuous =
+            ContinuousHosting.Start(node, _api, _service, _peers!, shards, IsUp, () => _syncer?.HasCaughtUp == true);
         if (agreed is null)
         {
             if (Share(syncing, shards, clock, out refusal) is not { } coordinator)
@@ -236,6 +237,18 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         return null;
     }
 
+    /// <summary>Creates what calls other nodes.</summary>
+    private void Connect(TimeSeriesStore store, Func<ShardRouter> shards, ClockFile clock)
+    {
+        _calls = PeerCalls.NewClient(node);
+        _barriers =
+            PeerCalls.NewBarriers(node, RangeKind.TimeSeries, () => shards().Ownership, id => shards().Find(id)?.Rpc);
+        _gatherer = NewGatherer(store, shards);
+        _peers = new SchemaPeers(_calls, shards, clock.Observe, node.Time) { Barriers = _barriers };
+    }
+
+    private bool IsUp(NodeId peer) => _staticPeers?.IsUp(peer) ?? node.Cluster.IsUp(peer);
+
     private int Level() => FeatureLevel.Of(node.Cluster.Topology, _staticPeers is not null);
 
     private TimeSeriesOptions NewStoreOptions() => _config.PointLimits.Store with
@@ -250,7 +263,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         new(store, _config.PointLimits.Queries, shards, () => _syncer?.HasCaughtUp == true, _calls!, node.Time)
         {
             PrefersSelf = true,
-            IsCutOff = id => node.Control?.Source.IsCutOff(id) == true,
+            IsCutOff = id => node.Control?.Source.IsCutOff(id) == true || _barriers!.IsSilent(id),
+            Barriers = _barriers,
             StreamsPoints = () => FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.PointsByTime,
             HasQueryControl = () =>
                 FeatureLevel.Of(node.Cluster.Topology, _staticPeers is not null) >= FeatureLevel.QueryControl,
@@ -259,7 +273,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private void ServeBackups(ShardSyncing syncing, Func<ShardRouter> shards)
     {
         _backup = new PointBackupCalls(node, _api, _service!, shards, async (peer, shared, ended) =>
-            (_staticPeers?.IsUp(peer.Id) ?? node.Cluster.IsUp(peer.Id)) && await syncing.PullAsync(peer, shared, ended));
+            IsUp(peer.Id) && await syncing.PullAsync(peer, shared, ended));
         _backup.Add();
     }
 
@@ -397,10 +411,12 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         // Calls end before the store that they read is closed.
         node.Calls.Add([.. PointService.Handlers(service, placement, clock.Observe), .. _gatherer!.Handlers]);
         _stops.Push(node.Calls.DisposeAsync);
+        node.Barriers.Open(RangeKind.TimeSeries, _barriers!);
         _looked = syncing.StartSchema(_peers!).Looked;
         _syncer = syncing.Start(_looked);
         var probe = node.Probes.TimeSeries;
         (probe.LagOf, probe.HintBytes) = (_replication.LagOf, _replication.Coordinator.HintBytes);
+        probe.OwnLag = () => _barriers!.Lag;
         _replication.Coordinator.IsUp = node.Cluster.IsUp;
         return _replication.Coordinator;
     }

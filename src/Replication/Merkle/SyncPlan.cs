@@ -34,7 +34,7 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     /// <summary>A node that asked for something may ask for more within this time.</summary>
     public static readonly TimeSpan Turn = TimeSpan.FromSeconds(1);
 
-    /// <summary>Failures in a row after which nobody waits for a node any more: what is here is all there is now.</summary>
+    /// <summary>Failures in a row after which a comparison is no longer expected to succeed soon.</summary>
     private const int MaxFailures = 4;
 
     private readonly TimeSpan _interval = interval ?? Interval;
@@ -48,9 +48,6 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
 
     /// <summary>This node may lack a copy, so it retries after <see cref="Backoff"/> however often it failed.</summary>
     internal bool IsUrgent { get; set; }
-
-    /// <summary>A set is compared with one node at a time, so that what it lacks comes only once.</summary>
-    internal bool IsOneNodeAtATime { get; init; }
 
     /// <summary>Takes in what is to be compared: with nodes that are there. What is new begins at once.</summary>
     public void Update(IEnumerable<SyncTarget> targets, TimeSpan now)
@@ -79,15 +76,16 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     }
 
     /// <summary>The comparison that is due longest, which begins now; null if none is.</summary>
-    public SyncPair? Begin(TimeSpan now)
+    public SyncPair? Begin(TimeSpan now) => Begin(now, static _ => true);
+
+    /// <summary>The same, among the comparisons that may begin.</summary>
+    internal SyncPair? Begin(TimeSpan now, Predicate<SyncPair> mayBegin)
     {
         SyncPair? next = null;
         var due = now;
-        var busy =
-            _entries.Where(entry => IsOneNodeAtATime && entry.Value.IsUnderWay).Select(entry => entry.Key.Set).ToList();
         foreach (var (pair, entry) in _entries)
         {
-            if (!entry.IsUnderWay && entry.Due <= due && (next is null || entry.Due < due) && !busy.Contains(pair.Set))
+            if (!entry.IsUnderWay && entry.Due <= due && (next is null || entry.Due < due) && mayBegin(pair))
             {
                 (next, due) = (pair, entry.Due);
             }
@@ -95,11 +93,14 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
 
         if (next is { } found)
         {
-            (_entries[found].IsUnderWay, _entries[found].Began) = (true, now);
+            Begin(found, now);
         }
 
         return next;
     }
+
+    /// <summary>A comparison begins now, whether it is due or not.</summary>
+    internal void Begin(SyncPair pair, TimeSpan now) => (_entries[pair].IsUnderWay, _entries[pair].Began) = (true, now);
 
     /// <summary>A comparison is over.</summary>
     /// <param name="pair">Which.</param>
@@ -137,15 +138,18 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     /// <summary>A node missed something, or all are to be compared now (<see cref="NodeId.None"/>).</summary>
     public void Hurry(NodeId node, TimeSpan now)
     {
-        foreach (var (pair, entry) in _entries)
+        foreach (var pair in _entries.Keys.Where(pair => node.IsNone || pair.Node == node))
         {
-            if (node.IsNone || pair.Node == node)
-            {
-                entry.IsWanted = entry.IsUnderWay;
-                entry.IsRoutine = false;
-                entry.Due = entry.Due < now ? entry.Due : now;
-            }
+            Hurry(pair, now);
         }
+    }
+
+    internal void Hurry(SyncPair pair, TimeSpan now)
+    {
+        var entry = _entries[pair];
+        entry.IsWanted = entry.IsUnderWay;
+        entry.IsRoutine = false;
+        entry.Due = entry.Due < now ? entry.Due : now;
     }
 
     /// <summary>A node asks for this one's sets: it is there, and has the word until it has asked nothing for <see cref="Turn"/>.</summary>
@@ -162,18 +166,12 @@ public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     }
 
     /// <summary>True once every set has been compared, since an instant, with each node that has everything; those that do not answer are not waited for.</summary>
-    public bool IsCaughtUp(TimeSpan since)
-    {
-        foreach (var entry in _entries.Values)
-        {
-            if (entry.IsServing && !(entry.CompleteSince >= since) && entry.Failures < MaxFailures)
-            {
-                return false;
-            }
-        }
+    public bool IsCaughtUp(TimeSpan since) =>
+        _entries.All(entry => !entry.Value.IsServing || IsCompared(entry.Key, since) || KeepsFailing(entry.Key));
 
-        return true;
-    }
+    internal bool IsCompared(SyncPair pair, TimeSpan since) => _entries[pair].CompleteSince >= since;
+
+    internal bool KeepsFailing(SyncPair pair) => _entries[pair].Failures >= MaxFailures;
 
     /// <summary>When the plan next needs prompt attention, unless it changes.</summary>
     /// <remarks>Nobody waits for the start or the end of a routine comparison, so it counts only while it is overdue.</remarks>

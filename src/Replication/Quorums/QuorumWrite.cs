@@ -45,7 +45,7 @@ public sealed class QuorumWrite
     internal int MinCopies { get => _count.MinCopies; init => _count.MinCopies = value; }
 
     /// <summary>Owners whose answers are awaited until the deadline, even if the level is met without them.</summary>
-    internal IReadOnlyList<NodeId> Awaited { get; init; } = [];
+    internal IReadOnlyList<NodeId> Awaited { get; set; } = [];
 
     /// <summary>Sends it to everybody.</summary>
     public void Begin(List<WriteEffect> effects)
@@ -102,6 +102,13 @@ public sealed class QuorumWrite
             _underWay--;
             DecideIfClear(effects);
         }
+    }
+
+    /// <summary>One of the <see cref="Awaited"/> owners is silent. Its answer still counts if it comes.</summary>
+    internal void StopAwaiting(NodeId node, List<WriteEffect> effects)
+    {
+        Awaited = [.. Awaited.Where(each => each != node)];
+        DecideIfClear(effects);
     }
 
     /// <summary>Decides what is not decided at the deadline.</summary>

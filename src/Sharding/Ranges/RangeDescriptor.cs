@@ -42,6 +42,10 @@ public sealed record RangeDescriptor(
         }
     }
 
+    /// <summary>The owners that serve it, in the order of <see cref="Preferred"/>.</summary>
+    internal IEnumerable<NodeId> ServingNodes =>
+        Enumerable.Range(0, Owners.Count).Select(Preferred).Where(owner => owner.IsServing).Select(owner => owner.Node);
+
     /// <summary>True when the subject lies within the bounds; of the shard this says nothing.</summary>
     public bool Contains(ReadOnlySpan<byte> subject) =>
         subject.SequenceCompareTo(Start.Span) >= 0 && (End.IsEmpty || subject.SequenceCompareTo(End.Span) < 0);
@@ -63,7 +67,7 @@ public sealed record RangeDescriptor(
 
     /// <summary>Equal content.</summary>
     public bool Equals(RangeDescriptor? other) =>
-        other is not null && HasSameContent(other) && Start.Span.SequenceEqual(other.Start.Span) && End.Span.SequenceEqual(other.End.Span);
+        other is not null && HasSameContent(other) && HasSameBounds(other);
 
     /// <inheritdoc/>
     public override int GetHashCode() => (int)(Id ^ Generation);
@@ -72,6 +76,9 @@ public sealed record RangeDescriptor(
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
         $"range {Id} of shard {Shard} [{Encoding.UTF8.GetString(Start.Span)}, {(End.IsEmpty ? "∞" : Encoding.UTF8.GetString(End.Span))}) at {Generation}");
+
+    internal bool HasSameBounds(RangeDescriptor other) =>
+        Start.Span.SequenceEqual(other.Start.Span) && End.Span.SequenceEqual(other.End.Span);
 
     /// <summary>Equal but for the bounds: two such pieces that touch are one.</summary>
     internal bool HasSameContent(RangeDescriptor other) => CompareContent(this, other) == 0;

@@ -42,6 +42,19 @@ public sealed class ShardRouter
     /// <summary>The fewest nodes on which a write is acknowledged, whatever level it asks for.</summary>
     internal int MinCopies { get; init; } = 1;
 
+    /// <summary>The same owners as ranges, one for each shard.</summary>
+    internal Ownership Ownership
+    {
+        get => field ??= new(Self, _shards.Select(RangeOf), HasStaticBarriers)
+        {
+            StaticPeers = [.. _nodes.Keys.Where(node => node != Self)],
+        };
+        private init;
+    }
+
+    /// <summary>Whether the feature level of a cluster file allows read barriers.</summary>
+    internal bool HasStaticBarriers { get; init; }
+
     /// <summary>All shards, by number.</summary>
     public IReadOnlyList<Shard> Shards => _shards;
 
@@ -78,7 +91,10 @@ public sealed class ShardRouter
             file.Nodes.Select(node => new ShardNode(node.Record.Id, node.Name, node.Record.Endpoints) { Tags = node.Tags }),
             primaries.Select((node, shard) => new Shard(
                 shard, node.Record.Id, ShardNode.LineProtocolOf(node.Record.Endpoints), replicas[shard],
-                file.States[shard] ?? ShardState.Active)));
+                file.States[shard] ?? ShardState.Active)))
+        {
+            HasStaticBarriers = FeatureLevel.Of(file.Topology, isStatic: true) >= FeatureLevel.ReadBarriers,
+        };
     }
 
     /// <summary>The map that the members of a cluster have agreed on; null while no shards are defined.</summary>
@@ -97,6 +113,7 @@ public sealed class ShardRouter
             topology.TimeSeries.Ranges.Select(shard => ShardOf(topology, shard, states[shard.Shard])))
         {
             MinCopies = topology.MinCopies(RangeKind.TimeSeries),
+            Ownership = Ownership.Of(topology, RangeKind.TimeSeries, self, topology.TimeSeries),
         };
     }
 
@@ -125,6 +142,19 @@ public sealed class ShardRouter
 
     /// <summary>Shards that a node is primary for.</summary>
     public IEnumerable<Shard> PrimaryShardsOf(NodeId node) => _shards.Where(shard => shard.Primary == node);
+
+    /// <summary>The owners are rotated so that the primary is the preferred one.</summary>
+    private static RangeDescriptor RangeOf(Shard shard)
+    {
+        List<RangeOwner> owners =
+        [
+            .. shard.Owners.Select(node => new RangeOwner(node, IsServing: true)),
+            .. shard.Joining.Select(node => new RangeOwner(node, IsServing: false)),
+        ];
+        var id = shard.Id + 1;
+        var turn = id % Math.Max(1, owners.Count);
+        return new((ulong)id, shard.Id, default, default, shard.Generation, [.. owners.TakeLast(turn), .. owners.SkipLast(turn)]);
+    }
 
     private static Shard ShardOf(Topology topology, RangeDescriptor range, ShardState? set)
     {

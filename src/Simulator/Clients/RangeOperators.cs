@@ -62,7 +62,7 @@ internal sealed class RangeOperators(Simulation world, Prng random)
 
     private void Next() => world.Queue.At(world.Now + random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(400)), () =>
     {
-        if (!world.IsHealing && world.Lifecycle is null)
+        if (!world.IsHealing && world.Options.Scenario?.Lifecycle is null or ClusterLifecycle.Operations)
         {
             if (world.Nodes[random.Below(world.Nodes.Count)] is { Up: true } node && node.Control.Topology.Ranges is { ShardCount: > 0 } map)
             {
@@ -88,8 +88,13 @@ internal sealed class RangeOperators(Simulation world, Prng random)
                 var right = ranges[position + 1];
                 world.Workload.Propose(node, "MergeRanges", id => new TopologyCommand.MergeRanges(id, range.Id, range.Generation, right.Id, right.Generation));
                 break;
-            case 7:
+            case 7 when world.Lifecycle is null:
                 NodeId[] owners = [.. node.Control.Topology.Nodes.Select(member => member.Id).Where(_ => random.Chance(0.5))];
+                if (range.ServingNodes.Except(owners).Any())
+                {
+                    world.Reads.Exempt(RangeKind.Assertions, range.Shard);
+                }
+
                 world.Workload.Propose(node, "MoveRange", id => new TopologyCommand.MoveRange(id, range.Id, range.Generation, owners));
                 break;
         }

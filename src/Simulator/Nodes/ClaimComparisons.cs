@@ -1,123 +1,83 @@
 using Trefoil.Assertions.Cluster;
-using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Runs anti-entropy repair of a node's ranges on the production schedule, and requests the node's promotion
-/// for ranges where it has caught up.</summary>
+/// <summary>Runs the sessions and proposals of a <see cref="ClaimRepair"/> on virtual time.</summary>
 internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prng random)
 {
-    private const int MaxAtOnce = 2;
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
 
-    private readonly Dictionary<ulong, SetDigest> _given = []; // by range; looked up, never walked
-    private SyncPlan _plan = new(random);
-    private ClusterMap? _planned;
-    private int _underWay;
-    private bool _isGiving;
+    private ClaimRepair _repair = null!;
 
-    private RangeTrees Trees => node.Claims.Store.Ranges;
+    /// <summary>True if the node owns no range and has handed all its records to their owners.</summary>
+    public bool HasGivenAll =>
+        node.Claims.Map is { Ownership.Owned: [] } map && _repair.HandedOffBy == map.RangesVersion;
 
-    private bool CopiesInBulk => FeatureLevel.Of(node.Control.Topology) >= FeatureLevel.RangeCopies;
+    private TimeSpan Now => node.Clock.Now;
 
     public void Start()
     {
-        (_plan, _planned, _underWay, _isGiving) = (new SyncPlan(random) { IsOneNodeAtATime = true }, null, 0, false);
-        _given.Clear();
+        _repair = new(node.Claims.Barriers.Round, random);
         node.Claims.After(Tick * random.Fraction(), Turn);
     }
 
-    /// <summary>True if the node owns no range and has handed all its records to their owners.</summary>
-    public bool HasGivenAll => node.Claims.Map.Ranges.Ranges.All(range => !range.IsOwnedBy(node.Identity.Node)
-        && Trees.SizeOf(range.Id) is { } size && (size.Records == 0 || _given.GetValueOrDefault(range.Id) == size.Root));
-
     /// <summary>Makes all repairs due now.</summary>
-    public void Hurry() => _plan.Hurry(NodeId.None, node.Clock.Now);
+    public void Hurry() => _repair.Round.CompareAll(Now);
 
     private void Turn()
     {
         node.Claims.After(Tick, Turn);
-        var map = node.Claims.Map;
-        Trees.Follow(map.Ranges);
-        Trees.Build();
-        if (map != _planned)
+        var (map, trees) = (node.Claims.Map, node.Claims.Store.Ranges);
+        trees.Follow(map.Ranges);
+        trees.Build();
+        node.Claims.Barriers.Wake();
+        _repair.Round.Observe(lacksRoom: false, Now);
+        _repair.Follow(map, ClaimRepair.StraysIn(trees, map), Now);
+        while (_repair.Round.Promotions.Next(Now) is { } range)
         {
-            _plan.Update(RangeTargets.Of(_planned = map), node.Clock.Now);
+            world.Workload.Propose(
+                node, "RangeCaughtUp", id =>
+                    new TopologyCommand.RangeCaughtUp(id, range.Id, range.Generation, map.Self));
         }
 
-        Begin(map);
-        Give(map);
+        Begin();
     }
 
-    private void Begin(ClusterMap map)
+    private void Begin()
     {
-        while (_underWay < MaxAtOnce && _plan.Begin(node.Clock.Now) is { } pair)
+        while (_repair.Begin(Now) is { } comparison)
         {
-            _underWay++;
-            var range = map.Ranges.Find(pair.Set);
-            var set = range is null ? RangeTrees.Bodiless : new SetName(range.Id, range.Generation);
-            var isCatchingUp = range?.IsServedBy(map.Self) == false && range.IsServedBy(pair.Node);
-            var source = isCatchingUp && map.Find(pair.Node) is { } peer ? world.NodeAt(peer.Rpc.Host) : null;
-            var check = source is null ? null : world.Claims.Oracle.BeginCopy(source, node, range!, map.Ranges);
-            Compare(new SyncSession(set) { CopiesInBulk = CopiesInBulk }, map.Find(pair.Node), report =>
+            if (world.NodeAt(comparison.Peer.Rpc.Host) is { } peer)
             {
-                _underWay--;
-                world.Note("claim", node.Index, -1, pair.Set, $"compared range {pair.Set}: {report}");
-                if (isCatchingUp && world.Sabotage.HasClaims(node, ClaimRefill.HasAll(report)))
-                {
-                    check?.Invoke();
-                    world.Workload.Propose(
-                        node, "RangeCaughtUp",
-                        id => new TopologyCommand.RangeCaughtUp(id, set.Id, set.Generation, map.Self));
-                }
-
-                _plan.End(pair, report.IsComplete, node.Clock.Now);
-            });
-        }
-    }
-
-    /// <summary>Sends an owner the local records of a range that this node does not own.</summary>
-    private void Give(ClusterMap map)
-    {
-        foreach (var range in map.Ranges.Ranges.Where(range => !_isGiving && range.Owners.Count > 0 && !range.IsOwnedBy(map.Self)))
-        {
-            if (Trees.SizeOf(range.Id) is { Records: > 0 } size && !(_given.TryGetValue(range.Id, out var root) && root == size.Root)
-                && map.OwnersOf(range).FirstOrDefault(owner => owner.IsAlive) is { } owner)
+                Compare(comparison, peer);
+            }
+            else
             {
-                _isGiving = true;
-                var set = new SetName(range.Id, range.Generation);
-                Compare(new SyncSession(set, givesOnly: true) { CopiesInBulk = CopiesInBulk }, owner, report =>
-                {
-                    _isGiving = false;
-                    if (report.Failure is null)
-                    {
-                        _given[range.Id] = size.Root;
-                    }
-                });
+                _repair.End(comparison, new SyncReport { Failure = "There is no such member." }, Now);
             }
         }
     }
 
-    private void Compare(SyncSession session, ClusterPeer? with, Action<SyncReport> done)
+    private void Compare(ClaimComparison comparison, SimulatedNode peer)
     {
-        if (with is null || world.NodeAt(with.Rpc.Host) is not { } peer)
+        var (map, target) = (node.Claims.Map, comparison.Job.Target);
+        var learned = target.Ranges.FirstOrDefault(
+            range => !target.IsHandoff && !range.IsServedBy(map.Self) && range.IsServedBy(comparison.Peer.Id));
+        var checkCopy = learned is null ? null : world.Claims.Oracle.BeginCopy(peer, node, learned, map.Ranges);
+        var session = new SyncSession(comparison.Set, givesOnly: target.IsHandoff)
         {
-            done(new SyncReport { Failure = "There is no such member." });
-            return;
-        }
-
+            CopiesInBulk = FeatureLevel.Of(map.Topology) >= FeatureLevel.RangeCopies,
+        };
         Continue();
 
         void Continue()
         {
             if (session.Next() is not { } step)
             {
-                world.Counts.Add(SimulationCounts.Progress.ClaimsCompared);
-                world.Counts.Add(SimulationCounts.Progress.ClaimsMoved, session.Report.RecordsReceived + session.Report.RecordsSent);
-                done(session.Report);
+                End(comparison, session.Report, checkCopy);
             }
             else if (step.Side == SyncSide.Local)
             {
@@ -131,8 +91,28 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
 
         void Take(SyncAnswer answer)
         {
+            var before = session.Report;
             session.Handle(answer);
+            _repair.Advance(comparison, before, session.Report);
             Continue();
+        }
+    }
+
+    private void End(ClaimComparison comparison, SyncReport report, Action? checkCopy)
+    {
+        world.Counts.Add(SimulationCounts.Progress.ClaimsCompared);
+        world.Counts.Add(SimulationCounts.Progress.ClaimsMoved, report.RecordsReceived + report.RecordsSent);
+        world.Note("claim", node.Index, -1, comparison.Set.Id, $"compared range {comparison.Set.Id}: {report}");
+        if (world.Sabotage.HasClaims(node, ClaimRepair.HasAll(report)))
+        {
+            checkCopy?.Invoke();
+        }
+
+        _repair.End(comparison, report, Now);
+        node.Claims.Barriers.Wake();
+        if (_repair.Round.IsUrgent)
+        {
+            node.Claims.After(TimeSpan.Zero, Begin);
         }
     }
 }

@@ -1,7 +1,9 @@
 using Google.Protobuf;
 using Trefoil.Membership;
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Quorums;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Simulator.Clients;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
@@ -24,11 +26,14 @@ internal sealed class CoordinatedWrite
     private readonly QuorumWrite _write;
     private readonly WrittenPoints _written;
     private readonly TimeSpan _began;
+    private readonly Ownership _sentBy;
+    private readonly WriteFence _fence;
 
     private CoordinatedWrite(
-        SimulatedNode node, Simulation world, BatchPart part, PointWrite message, Consistency? level)
+        SimulatedNode node, Simulation world, OwnerGroups groups, BatchPart part, PointWrite message, Consistency? level)
     {
-        var map = node.Points.Map;
+        var map = groups.Router;
+        (_sentBy, _fence) = (map.Ownership, groups.FenceOf(part.Owners));
         (_node, _world, _part, _message, _began) = (node, world, part, message, node.Clock.Now);
         _written = world.Points.Oracle.Written(
             PointValues.Of(part.Batch, message.Version, map.Placement), map, part.Owners, level);
@@ -39,21 +44,24 @@ internal sealed class CoordinatedWrite
     }
 
     /// <summary>Sends a client's points to their owners, as <c>WriteCoordinator</c> does.</summary>
-    public static void Begin(SimulatedNode node, Simulation world, PointBatch batch, Consistency? level)
+    /// <remarks>Points that are sent again, to new owners, keep their <paramref name="version"/>.</remarks>
+    public static void Begin(
+        SimulatedNode node, Simulation world, PointBatch batch, Consistency? level, ulong? version = null)
     {
-        var map = node.Points.Map;
+        var groups = new OwnerGroups(node.Points.Map);
         var policy = node.Points.Store.Find(SimulatedPoints.Database, "", out _)!.Settings.Name;
-        var parts = new BatchSplitter(new OwnerGroups(map)).Split(batch);
+        var parts = new BatchSplitter(groups).Split(batch);
         if (!world.Points.Map.TakesWrites(node) || parts.Any(part => part.Owners.Closed is not null))
         {
             return;
         }
 
-        var version = node.Points.Clock.Read().Packed;
+        version ??= node.Points.Clock.Read().Packed;
         foreach (var part in parts)
         {
-            var message = PointMessages.Write(SimulatedPoints.Database, policy, version, part.Batch);
-            var write = new CoordinatedWrite(node, world, part, message, level);
+            var message = PointMessages.Write(SimulatedPoints.Database, policy, version.Value, part.Batch);
+            var tag = node.Points.Barriers.Round.NewTag(groups.Router.Ownership, [.. part.Owners.Owners, .. part.Owners.Joining]);
+            var write = new CoordinatedWrite(node, world, groups, part, PointMessages.Tagged(message, tag), level);
             write.Step(write._write.Begin);
             node.Points.After(Within, () => write.Step(effects => write._write.Tick(write._write.Deadline, effects)));
         }
@@ -68,7 +76,7 @@ internal sealed class CoordinatedWrite
             switch (effect)
             {
                 case WriteEffect.Send(var to) when to == _node.Points.Map.Self:
-                    _node.Points.Merge(_message, _part.Batch, outcome => Answered(to, PointMessages.Read(outcome).Error));
+                    _node.Points.Merge(_message, _part.Batch, outcome => Answered(to, PointMessages.Read(outcome)));
                     break;
                 case WriteEffect.Send(var to):
                     Send(to);
@@ -80,12 +88,17 @@ internal sealed class CoordinatedWrite
                         Step(then => _write.Kept(target, isKept, then));
                         if (isKept && _world.Sabotage.CountsPointHints)
                         {
-                            Answered(target, null);
+                            Answered(target, default);
                         }
                     });
                     break;
                 case WriteEffect.Decide(var result):
                     _world.Points.Oracle.Decided(_node, _written, result);
+                    if (result.IsQuorumReached && _written.Level >= Consistency.Quorum)
+                    {
+                        _node.Points.Barriers.Check(_fence, Within, Acknowledge);
+                    }
+
                     break;
             }
         }
@@ -97,13 +110,33 @@ internal sealed class CoordinatedWrite
         _node.Points.Ask<StorePointsResponse>(_node.Points.Map.Find(to), bytes.Length, Take, answer =>
         {
             _node.Points.Hints.Heard(to, answer is not null);
-            Answered(to, answer is null ? new ReplicationError.Network("there was no answer in time") : PointMessages.Read(answer.Outcomes[0]).Error);
+            Answered(to, answer is null ? new ReplicationError.Network("there was no answer in time") : PointMessages.Read(answer.Outcomes[0]));
         });
 
         void Take(SimulatedPoints peer, Action<StorePointsResponse> reply) =>
             peer.Take(StorePointsRequest.Parser.ParseFrom(bytes), reply);
     }
 
-    private void Answered(NodeId by, ReplicationError? error) =>
-        Step(effects => _write.Answered(_node.Clock.Now - _began, by, error, effects));
+    private void Answered(NodeId by, PointAnswer answer)
+    {
+        _fence.Acknowledged(answer.MapVersion);
+        Step(effects => _write.Answered(_node.Clock.Now - _began, by, answer.Error, effects));
+    }
+
+    private void Acknowledge(FenceVerdict verdict)
+    {
+        if (verdict == FenceVerdict.OwnersChanged)
+        {
+            var copy = new PointBatch();
+            copy.TryLoad(_part.Batch.Bytes);
+            Begin(_node, _world, copy, _written.Level, _message.Version);
+        }
+
+        foreach (var each in verdict == FenceVerdict.Holds ? _written.Values : [])
+        {
+            _world.Reads.Acknowledged(RangeKind.TimeSeries, _sentBy, new(
+                $"write {each.Value.Number}", range =>
+                    range.Shard == each.Cell.Shard, node => _world.Points.Oracle.Keeps(node, each)));
+        }
+    }
 }

@@ -10,42 +10,41 @@ namespace Trefoil.Simulator.Nodes;
 /// <summary>Anti-entropy repair: drives <see cref="ShardComparisons"/> as <c>ShardSyncer</c> does.</summary>
 internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prng random)
 {
-    private const int MaxAtOnce = 2;
-
-    /// <summary>After a longer pause, peers may have considered this node dead and written without it.</summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
-
     private ShardComparisons _comparisons = new(random);
     private ShardContents? _contents;
     private ShardRouter? _followed;
-    private TimeSpan? _last;
-    private int _underWay;
 
     public void Start()
     {
-        _comparisons = new ShardComparisons(random) { UsesGroups = () => node.Points.Store.UsesGroups };
-        (_contents, _last, _underWay) = (new ShardContents(node.Points.Store, node.Points.Map.Placement), null, 0);
+        _comparisons = new(random, node.Points.Barriers.Round, peer => world.Nodes[world.Points.Map.NodeOf(peer)].Up)
+        {
+            UsesGroups = () => node.Points.Store.UsesGroups,
+        };
+        _contents = new ShardContents(node.Points.Store, node.Points.Map.Placement);
     }
 
     public void Turn()
     {
         var now = node.Clock.Now;
-        if (_last is not { } last || now - last > LongestPause)
+        var map = _followed = node.Points.Map;
+        node.Points.Barriers.Wake();
+        _comparisons.Round.Observe(lacksRoom: false, now);
+        _comparisons.Follow(map, now);
+        while (_comparisons.Round.Promotions.Next(now) is { } range)
         {
-            _comparisons.Return(now);
+            world.Workload.Propose(
+                node, "RangeCaughtUp", id =>
+                    new TopologyCommand.RangeCaughtUp(id, range.Id, range.Generation, map.Self));
         }
 
-        (_last, _followed) = (now, node.Points.Map);
-        _comparisons.Follow(_followed, now);
-        while (_underWay < MaxAtOnce && _comparisons.Begin(now, node.Points.Clock.Read()) is { } comparison)
+        while (_comparisons.Begin(now, node.Points.Clock.Read()) is { } comparison)
         {
-            _underWay++;
             Continue(comparison);
         }
     }
 
     /// <summary>Makes a repair with every peer due now.</summary>
-    public void Repair() => _comparisons.CompareAll(node.Clock.Now);
+    public void Repair() => _comparisons.Round.CompareAll(node.Clock.Now);
 
     private void Continue(ShardComparison comparison)
     {
@@ -74,32 +73,17 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
 
     private void End(ShardComparison comparison)
     {
-        _underWay--;
-        var outcomes = world.Sabotage.Concludes(node, _comparisons.End(comparison, node.Clock.Now));
+        var outcomes = world.Sabotage.Concludes(node, _comparisons.Finish(comparison, node.Clock.Now));
+        node.Points.Barriers.Wake();
         var report = comparison.Session.Report;
         world.Note("points", node.Index, world.Points.Map.NodeOf(comparison.Peer.Id), (ulong)report.Batches,
             $"compared: {report.Differing} shards differ, {report.Batches} batches came, {report.Failure}");
         world.Counts.Add(SimulationCounts.Progress.PointsCompared, report.Failure is null ? 1 : 0);
         world.Counts.Add(SimulationCounts.Progress.PointsDiffered, report.Differing > 0 ? 1 : 0);
         world.Counts.Add(SimulationCounts.Progress.PointsMoved, report.Batches);
-        foreach (var outcome in outcomes)
-        {
-            Act(outcome);
-        }
-    }
-
-    private void Act(ShardOutcome outcome)
-    {
-        var self = node.Identity.Node;
-        if (outcome is ShardOutcome.LetGo(var shard, var digest))
+        foreach (var (shard, digest) in outcomes.Cast<ShardOutcome.LetGo>())
         {
             node.Points.LetGo(_followed!.Shards[shard], digest);
-        }
-        else if (outcome is ShardOutcome.CaughtUp(var joined) && node.Points.Map.Shards[joined].Joining.Contains(self))
-        {
-            var range = node.Control.Topology.TimeSeries.Of(joined)[0];
-            world.Workload.Propose(
-                node, "RangeCaughtUp", id => new TopologyCommand.RangeCaughtUp(id, range.Id, range.Generation, self));
         }
     }
 

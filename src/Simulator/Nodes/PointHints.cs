@@ -9,7 +9,7 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Hinted handoff for points. Drives the production <see cref="HintDelivery"/>.</summary>
+/// <summary>Hinted handoff for points. Drives the production <see cref="HintRound"/>.</summary>
 internal sealed class PointHints(SimulatedNode node, Simulation world, Prng random)
 {
     private const string Directory = "wal/hints-ts";
@@ -26,9 +26,7 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
         var opened = HintStore.Open(disk, Directory, _limits, random.Fork());
         var store = (opened as HintOpenResult.Opened)?.Store ?? throw node.Refused(((HintOpenResult.Refused)opened).Refusal);
         var routes = new PointHintRoutes(() => node.Points.Map, peer => !_away.Contains(peer));
-        _keeper = new SimulatedHintKeeper(
-            store, world.Sabotage.PointRoutes(routes), () => node.Points.Clock.WallMs,
-            commit => node.Points.After(node.SyncTime(), commit));
+        _keeper = new(node, store, world.Sabotage.PointRoutes(routes), () => node.Points.Clock.WallMs, Deliver);
     }
 
     /// <summary>Stores a hint for a node. Once it is durable, reports whether there was space.</summary>
@@ -49,7 +47,6 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
 
     public void Turn()
     {
-        _keeper!.Due().ForEach(Deliver);
         if (IsEmpty)
         {
             world.Points.Oracle.HasNoHints(node);

@@ -1,6 +1,8 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Records;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
+using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Simulator.Nodes;
 
@@ -17,14 +19,18 @@ internal sealed class SimulatedClaimWrite
     private readonly Simulation _world;
     private readonly List<Part> _parts;
     private readonly ClaimWrite _write;
+    private readonly AckLevel _level;
+    private readonly WriteTag? _tag;
     private bool _isAnswered;
 
-    private SimulatedClaimWrite(SimulatedNode node, List<Part> parts, ClaimWrite write)
+    private SimulatedClaimWrite(SimulatedNode node, List<Part> parts, ClaimWrite write, AckLevel level)
     {
         _node = node;
         _world = node.World;
         _parts = parts;
         _write = write;
+        _level = level;
+        _tag = node.Claims.Barriers.Round.NewTag(write.SentBy, write.Recipients);
     }
 
     /// <summary>Writes the records whose ranges this node owns, if the level can be reached for all of them.</summary>
@@ -47,15 +53,15 @@ internal sealed class SimulatedClaimWrite
         List<Record> records = [];
         parts.ForEach(part => part.Write.Make(static () => default, records));
         var claimWrite = new ClaimWrite(map, level, parts.ConvertAll(part => part.Write), records);
-        new SimulatedClaimWrite(node, parts, claimWrite).Start(records);
+        new SimulatedClaimWrite(node, parts, claimWrite, level).Start(records);
     }
 
     private void Start(List<Record> records)
     {
         _node.Claims.Hold(records, _ =>
         {
-            _parts.ForEach(part => part.Holders.Add(_node));
-            Perform(_write.Stored());
+            _parts.FindAll(part => !part.Holders.Contains(_node)).ForEach(part => part.Holders.Add(_node));
+            Perform(_write.Stored(_node.Claims.Barriers.Stored(_tag) ?? 0));
             _node.Claims.After(HintDelay, () => Perform(_write.Stalled()));
             _node.Claims.After(Deadline, () =>
             {
@@ -75,20 +81,45 @@ internal sealed class SimulatedClaimWrite
         }
 
         _isAnswered = true;
+        _node.Claims.Barriers.Check(_write.Fence, Deadline / 4, Answer);
+    }
+
+    private void Answer(FenceVerdict verdict)
+    {
+        if (verdict == FenceVerdict.OwnersChanged)
+        {
+            new SimulatedClaimWrite(_node, _parts, _write.Resend(_node.Claims.Map), _level).Start([]);
+            return;
+        }
+
+        if (verdict == FenceVerdict.AwaitsMap)
+        {
+            _write.GiveUpFence();
+        }
+
         foreach (var part in _parts.Where(part => part.Write.IsEnough))
         {
             part.Records.ForEach(sent => _world.Claims.Acknowledged(sent.Record, sent.Subject, part.Holders));
+            if (_level >= AckLevel.Quorum && !part.Write.LacksQuorum)
+            {
+                part.Records.ForEach(sent => Promise(sent, part.Write.Range!.Shard));
+            }
         }
     }
+
+    private void Promise(SentRecord sent, int shard) => _world.Reads.Acknowledged(RangeKind.Assertions, _write.SentBy, new(
+        $"{sent.Record.Key.Kind} of {sent.Record.Id}", range => range.Shard == shard && range.Contains(sent.Subject),
+        node => node.Claims.Has(sent.Record)));
 
     private void Send(ClaimCopy copy)
     {
         if (_world.NodeAt(copy.To.Rpc.Host) is not { } peer)
         {
-            _node.Claims.After(TimeSpan.Zero, () => Perform(_write.Answered(copy, isStored: false)));
+            _node.Claims.After(TimeSpan.Zero, () => Perform(_write.Answered(copy, version: null)));
             return;
         }
 
+        ulong? version = null;
         var range = copy.Writes[0].Range!;
         var encoded = copy.Records.Select(record => new ReadOnlyMemory<byte>(RecordCodec.Encode(record))).ToList();
         _node.Claims.Ask(peer, new SyncRequest.StoreRecords(new SetName(range.Id, range.Generation), encoded), answer =>
@@ -99,8 +130,8 @@ internal sealed class SimulatedClaimWrite
                 part.Holders.Add(peer);
             }
 
-            Perform(_write.Answered(copy, isStored));
-        }, copy.HintFor);
+            Perform(_write.Answered(copy, isStored ? version : null));
+        }, copy.HintFor, () => version = peer.Claims.Barriers.Stored(copy.IsTagged ? _tag : null));
     }
 
     /// <summary>The records of one range.</summary>

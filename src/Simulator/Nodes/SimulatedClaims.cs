@@ -5,6 +5,7 @@ using Trefoil.Assertions.Sync;
 using Trefoil.Membership;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
 
@@ -27,6 +28,7 @@ internal sealed class SimulatedClaims
     private readonly Prng _random;
     private readonly MemoryOrderedStore _ordered = new();
     private readonly List<Record> _held = []; // what others were told is durable here
+    private readonly HashSet<Record> _found = []; // in the current process's store, which never loses a record
     private AssertionStore? _store;
     private ClusterMap? _map;
     private IReadOnlyList<Member>? _mapped;
@@ -47,6 +49,9 @@ internal sealed class SimulatedClaims
     /// <summary>Anti-entropy repair with the other owners.</summary>
     public ClaimComparisons Comparisons { get; }
 
+    /// <summary>The read barriers of the current process.</summary>
+    public SimulatedBarriers Barriers { get; private set; } = null!;
+
     public SimulatedHints Hints { get; }
 
     /// <summary>This node's view of range ownership and peer liveness.</summary>
@@ -54,7 +59,7 @@ internal sealed class SimulatedClaims
     {
         get
         {
-            var (self, topology, members) = (_node.Identity.Node, _node.Control.Topology, _node.Swim.Members);
+            var (self, topology, members) = (_node.Identity.Node, _node.OwnerTopology, _node.Swim.Members);
             if (_map?.Self != self || !ReferenceEquals(_map.Topology, topology) || !ReferenceEquals(_mapped, members))
             {
                 var living = members.Where(member => member.IsLive).Select(member => member.Id).ToHashSet();
@@ -84,6 +89,7 @@ internal sealed class SimulatedClaims
         }
 
         _store = store;
+        _found.Clear();
         store.Ranges.Saved.IsAllowed = static () => true;
         using (var reader = store.Read())
         {
@@ -94,6 +100,7 @@ internal sealed class SimulatedClaims
         }
 
         Hints.Start(Disk, _world.Sabotage.HintDisk(_node, _node.Space.Limit(Disk)));
+        Barriers = new(_node, RangeKind.Assertions, _random.Fork());
         Comparisons.Start();
     }
 
@@ -110,6 +117,23 @@ internal sealed class SimulatedClaims
     /// <summary>Handles a client's request for subjects that this node should own.</summary>
     public void Write(AckLevel level, IEnumerable<SentRecord> request) =>
         SimulatedClaimWrite.Begin(_node, level, request.Where(sent => sent.Record is Record.Claim || Knows(sent.Record)));
+
+    /// <summary>True if this machine has a record, or a newer state of it. It need not be running.</summary>
+    public bool Has(Record record)
+    {
+        if (_found.Contains(record))
+        {
+            return true;
+        }
+
+        if (!_node.Up)
+        {
+            return _held.Exists(held => held.Key == record.Key && RecordMerge.Merge(held, record).Equals(held));
+        }
+
+        using var reader = Store.Read();
+        return Has(reader, record) && _found.Add(record);
+    }
 
     /// <summary>True if this node acknowledged the record as durable.</summary>
     public bool HasSaid(Record record) => _held.Contains(record);
@@ -135,15 +159,24 @@ internal sealed class SimulatedClaims
     }
 
     /// <summary>Sends a request to a peer's store. Exactly one reply arrives; a timeout is a refusal. With
-    /// <paramref name="keptFor"/>, the records are hints for that unreachable member.</summary>
-    public void Ask(SimulatedNode peer, SyncRequest request, Action<SyncAnswer> answered, NodeId keptFor = default)
+    /// <paramref name="keptFor"/>, the records are hints for that unreachable member. <paramref name="stored"/> runs on
+    /// the peer before it acknowledges records.</summary>
+    public void Ask(SimulatedNode peer, SyncRequest request, Action<SyncAnswer> answered, NodeId keptFor = default, Action? stored = null)
     {
         var (life, isOpen) = (_node.Life, true);
         _world.Network.Call(_node.Index, peer.Index, SyncSizes.Of(request), () => peer.Claims.After(
             TimeSpan.Zero, () => peer.Claims.Answer(request, keptFor, Reply)));
         After(Patience, () => Once(new SyncAnswer.Refused("There was no answer in time.")));
 
-        void Reply(SyncAnswer answer) => _world.Network.Call(peer.Index, _node.Index, SyncSizes.Of(answer), () => Once(answer));
+        void Reply(SyncAnswer answer)
+        {
+            if (answer is SyncAnswer.Stored { Errors.Count: 0 })
+            {
+                stored?.Invoke();
+            }
+
+            _world.Network.Call(peer.Index, _node.Index, SyncSizes.Of(answer), () => Once(answer));
+        }
 
         void Once(SyncAnswer answer)
         {

@@ -3,29 +3,34 @@ using Trefoil.Replication.Hints;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Drives <see cref="HintDelivery"/> on virtual time for one data model in one process.
-/// <paramref name="nowMs"/> is the wall clock; <paramref name="afterSync"/> schedules an action for when a disk sync
-/// would end.</summary>
-internal sealed class SimulatedHintKeeper(HintStore store, IHintRoutes routes, Func<long> nowMs, Action<Action> afterSync)
+/// <summary>Runs one data model's <see cref="HintRound"/> on virtual time, for the life of one process.</summary>
+internal sealed class SimulatedHintKeeper
 {
-    private readonly HintDelivery _delivery = new(store, routes);
-    private readonly List<(NodeId Target, IReadOnlyList<ReadOnlyMemory<byte>> Hints, Action<bool> Done)> _posts = [];
+    private readonly SimulatedNode _node;
+    private readonly HintRound _round;
+    private readonly Action<HintSend> _deliver;
+    private readonly List<(HintPost Post, Action<bool> Done)> _posts = [];
+    private long _alarm;
 
-    public bool IsEmpty => _posts.Count == 0 && !store.Targets.Any();
+    public SimulatedHintKeeper(
+        SimulatedNode node, HintStore store, IHintRoutes routes, Func<long> nowMs, Action<HintSend> deliver)
+    {
+        (_node, _deliver) = (node, deliver);
+        _round = new(store, routes, nowMs, lost: static _ => { });
+        TickAfter(TimeSpan.Zero);
+    }
 
-    public bool HasUnsent => store.DueMs is not null;
+    public bool IsEmpty => _posts.Count == 0 && _round.IsIdle;
 
     /// <summary>Stores hints with the next sync, then reports whether there was space.</summary>
     public void Add(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, Action<bool> done)
     {
-        _posts.Add((target, hints, done));
+        _posts.Add((new(target, hints, Expires: true), done));
         if (_posts.Count == 1)
         {
-            afterSync(Commit);
+            _node.Claims.After(_node.SyncTime(), Commit);
         }
     }
-
-    public List<HintSend> Due() => _delivery.Tick(nowMs());
 
     /// <summary>Takes the outcome of a parcel, and calls <paramref name="deleted"/> if its batch may be gone.</summary>
     public void Answered(HintSend send, bool isStored, Action deleted)
@@ -33,7 +38,8 @@ internal sealed class SimulatedHintKeeper(HintStore store, IHintRoutes routes, F
         var isDeleted = true; // Only deleting a delivered batch writes to the disk, which may fail.
         try
         {
-            isDeleted = _delivery.Answered(send, isStored, nowMs());
+            isDeleted = _round.Answered(send, isStored);
+            TickAfter(TimeSpan.Zero);
         }
         finally
         {
@@ -46,9 +52,31 @@ internal sealed class SimulatedHintKeeper(HintStore store, IHintRoutes routes, F
 
     private void Commit()
     {
-        var results = _posts.ConvertAll(post => (post.Done, IsStored: _delivery.Add(post.Target, post.Hints, nowMs())));
+        if (_round.IsIdle)
+        {
+            TickAfter(TimeSpan.Zero);
+        }
+
+        var posts = _posts.ToList();
         _posts.Clear();
-        store.Commit();
-        results.ForEach(post => post.Done(post.IsStored));
+        foreach (var (each, isKept) in posts.Zip(_round.Commit(posts.Select(each => each.Post), static _ => null)))
+        {
+            each.Done(isKept);
+        }
+    }
+
+    /// <summary>Replaces the tick that was planned before.</summary>
+    private void TickAfter(TimeSpan pause)
+    {
+        var alarm = ++_alarm;
+        _node.Claims.After(pause, () =>
+        {
+            if (alarm == _alarm)
+            {
+                var due = _round.Tick();
+                TickAfter(_round.Pause);
+                due.ForEach(_deliver);
+            }
+        });
     }
 }

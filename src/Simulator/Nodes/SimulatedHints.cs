@@ -13,7 +13,6 @@ namespace Trefoil.Simulator.Nodes;
 internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng random)
 {
     private const string Directory = "wal/hints";
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Small enough to overflow in a long outage. Clock jumps of hours expire no hint.</summary>
     private static readonly HintLimits Limits = new()
@@ -32,11 +31,8 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
 
     public void Start(MemoryDisk machine, IDisk disk)
     {
-        _keeper = new SimulatedHintKeeper(
-            Open(disk), new ClaimHintRoutes(() => node.Claims.Map), () => node.Clock.WallMs,
-            commit => node.Claims.After(node.SyncTime(), commit));
+        _keeper = new(node, Open(disk), new ClaimHintRoutes(() => node.Claims.Map), () => node.Clock.WallMs, Deliver);
         CheckKept(machine);
-        node.Claims.After(Tick * random.Fraction(), Turn);
     }
 
     public bool Keeps(Record record) => _said.Exists(each => record.Equals(RecordCodec.TryRead(each.Hint)));
@@ -60,15 +56,6 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
 
             kept(isStored);
         });
-    }
-
-    private void Turn()
-    {
-        node.Claims.After(Tick, Turn);
-        if (_keeper!.HasUnsent)
-        {
-            _keeper.Due().ForEach(Deliver);
-        }
     }
 
     private void Deliver(HintSend send)

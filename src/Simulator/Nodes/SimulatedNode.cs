@@ -28,6 +28,7 @@ internal sealed partial class SimulatedNode
     private Swim? _swim;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private TimeSpan _pausedUntil;
+    private (Topology Topology, uint Life, TimeSpan Until)? _heldMap;
     private bool _controlDue;
     private int? _crashIn;
 
@@ -91,6 +92,17 @@ internal sealed partial class SimulatedNode
     /// <summary>The time-series store; started only in runs with points.</summary>
     public SimulatedPoints Points { get; }
 
+    /// <summary>The kinds of range whose owners in the topology really hold data.</summary>
+    public IReadOnlyList<RangeKind> FencedKinds => !_world.Sabotage.FencesDrops ? []
+        : _world.Points.FollowsTopology ? [RangeKind.Assertions, RangeKind.TimeSeries]
+        : [RangeKind.Assertions];
+
+    /// <summary>The topology that claims and points go by.</summary>
+    public Topology OwnerTopology =>
+        _heldMap is var (held, life, until) && life == Life && _world.Now < until && !_world.IsHealing
+            ? held
+            : Control.Topology;
+
     public DiskHang Hang { get; }
 
     public DiskSpace Space { get; }
@@ -148,7 +160,7 @@ internal sealed partial class SimulatedNode
         var endpoints = new NodeEndpoints(Host, RespPort: RespPort, RpcPort: ControlPort, SwimPort: SwimPort);
         var address = new HostPort(Host, SwimPort);
         var lifecycle = _world.Lifecycle;
-        var config = lifecycle?.ConfigOf(this) ?? _world.Plan.Control;
+        var config = (lifecycle?.ConfigOf(this) ?? _world.Plan.Control) with { FencedKinds = FencedKinds };
         Discovery = lifecycle is null ? null : new SimulatedSeeds(this, _disk, lifecycle.SeedsOf(this), _random.Fork());
         _control = new ControlNode(config, restore, endpoints, Zone, _random.Fork(), Clock.Now);
         _swim = new Swim(
@@ -241,6 +253,9 @@ internal sealed partial class SimulatedNode
 
     /// <summary>Pauses the process until the given time. Inputs queue up meanwhile.</summary>
     public void Pause(TimeSpan until) => _pausedUntil = until;
+
+    /// <summary>Keeps <see cref="OwnerTopology"/> as it is.</summary>
+    public void HoldMap(TimeSpan until) => _heldMap = (OwnerTopology, Life, until);
 
     /// <summary>Queues an input for the control core's next round.</summary>
     public void Post(ControlInput input)

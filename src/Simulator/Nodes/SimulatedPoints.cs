@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.Simulator.Clients;
 using Trefoil.Storage;
@@ -58,6 +59,9 @@ internal sealed class SimulatedPoints
 
     public PointClock Clock { get; }
 
+    /// <summary>The read barriers of the current process.</summary>
+    public SimulatedBarriers Barriers { get; private set; } = null!;
+
     public PointHints Hints { get; }
 
     /// <summary>Anti-entropy repair with the other owners.</summary>
@@ -102,6 +106,7 @@ internal sealed class SimulatedPoints
         store.Commit();
         _world.Points.Oracle.Started(_node);
         Hints.Start(disk);
+        Barriers = new(_node, RangeKind.TimeSeries, _random.Fork());
         Comparisons.Start();
         After(TurnEvery * _random.Fraction(), Turn);
     }
@@ -151,7 +156,7 @@ internal sealed class SimulatedPoints
     {
         _unsynced.AddRange(PointValues.Of(batch, write.Version, Map.Placement));
         var result = Store.Merge(write.Database, write.RetentionPolicy, batch, _world.Sabotage.PointVersion(_node, write.Version));
-        AfterSync(() => merged(PointMessages.Write(result)));
+        AfterSync(() => merged(PointMessages.Journaled(write, PointMessages.Write(result), Barriers.Stored)));
     }
 
     /// <summary>Drops a shard that its owners hold, unless it has changed since the repair.</summary>

@@ -43,7 +43,7 @@ internal sealed class TopologyPointMap(Simulation world, Prng random) : PointMap
 
     private View ViewOf(SimulatedNode node)
     {
-        var (topology, self, last) = (node.Control.Topology, IdOf(node), _views[node.Index]);
+        var (topology, self, last) = (node.OwnerTopology, IdOf(node), _views[node.Index]);
         var seen = (node.Life, topology.TimeSeries, topology.Nodes, topology.Settings);
         if (last is not null && last.Seen == seen)
         {

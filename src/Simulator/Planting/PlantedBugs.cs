@@ -82,6 +82,18 @@ public static class PlantedBugs
         },
         new("read-without-lease", "a lease is never looked at again once it was given", "gate", "`CopyOracle`: one server per shard", 140, 74) { Plant = _ => new KeyBugs.LeaseNotAsked() },
         new("split-off-by-one", "who hears of a split of a range puts the border one key too far", "inbox of the control plane", "`ClusterHistory`: one topology per version", 40, 3) { Plant = _ => new RangeBugs.SplitOffByOne() },
+        new("barrier-asks-too-few", "a read barrier counts an owner that it has not heard from",
+            "polls of the read barriers, in scenario `reads`", "`ReadOracle`: a read sees all earlier quorum writes", 10, 1)
+        {
+            Plant = _ => new BarrierBugs.AsksTooFew(),
+            Scenario = "reads",
+        },
+        new("owners-not-fenced", "reads, writes and the leader do not wait for a change of owners",
+            "map versions and the leader, in scenario `reads`", "`ReadOracle`: a read sees all earlier quorum writes", 60, 1)
+        {
+            Plant = _ => new BarrierBugs.OwnersNotFenced(),
+            Scenario = "reads",
+        },
         new("claim-before-sync", "an owner acknowledges a claim that its disk can still lose",
             "disk of the assertions, in scenario `ranges`",
             "`SimulatedClaims`: what an owner said it keeps is there after a crash", 40, 35)

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
@@ -31,6 +32,9 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
 
     private readonly ConcurrentDictionary<NodeId, bool> _silent = new(); // asked, never walked
     private readonly ConcurrentDictionary<NodeId, SharedCalls<ShardNode, bool>> _comparisons = new();
+
+    /// <summary>Ends the wait for a silent node before <see cref="Patience"/>; null where nothing does.</summary>
+    internal BarrierDriver? Barriers { get; init; }
 
     /// <summary>Completes when every node has it on its disk that is there, and has answered within <see cref="Patience"/>.</summary>
     /// <remarks>A dead process refuses its port at once, so only a machine that is gone, or frozen, costs time, and that once: nobody waits for it again before it has answered something.</remarks>
@@ -196,8 +200,9 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
             .Select(node => (node.Id, IsAwaited: !_silent.ContainsKey(node.Id), Answer: call(node))).ToList();
         try
         {
-            await Task.WhenAll(calls.Where(each => each.IsAwaited).Select(each => each.Answer))
-                .WaitAsync(Patience, time);
+            var awaited = calls.Where(each => each.IsAwaited)
+                .Select(each => Barriers?.UnlessSilentAsync(each.Id, each.Answer) ?? (Task)each.Answer);
+            await Task.WhenAll(awaited).WaitAsync(Patience, time);
         }
         catch (TimeoutException)
         {

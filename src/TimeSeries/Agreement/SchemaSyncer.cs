@@ -36,12 +36,12 @@ public sealed class SchemaSyncer : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(time);
         (_here, _peers, _compared, _comparisons, _time) = (here, peers, compared, new SchemaComparisons(random), time);
-        _driver = new AntiEntropyDriver(maxSessions: int.MaxValue, time, faulted); // The plan allows one per peer.
+        _driver = new AntiEntropyDriver(time, faulted);
         _driver.Start(
             Update, now => _comparisons.Begin(now) is { } due ? () => CompareAsync(due) : null,
             isWoken ? _comparisons.NextUrgent : null);
 
-        void Update(TimeSpan now, bool wasAbsent)
+        void Update(TimeSpan now)
         {
             lock (_driver.Gate)
             {

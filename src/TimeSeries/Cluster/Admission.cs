@@ -39,7 +39,9 @@ internal sealed class Admission(TimeSeriesService service, PointPeers peers)
     {
         foreach (var owner in Others(part))
         {
-            if (await peers.AdmitAsync(owner, PointMessages.Write(database, policy, 0, part.Batch)) is { } refusals)
+            var asking = peers.AdmitAsync(owner, PointMessages.Write(database, policy, 0, part.Batch));
+            var isSilent = service.Barriers is { } barriers && !await barriers.UnlessSilentAsync(owner, asking);
+            if (!isSilent && await asking is { } refusals)
             {
                 return InWrite(part, refusals);
             }

@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Sharding.Routing;
 
 namespace Trefoil.TimeSeries.Cluster;
@@ -42,6 +43,10 @@ internal sealed class OwnerGroups
 
     /// <summary>One where all nodes keep everything.</summary>
     public IReadOnlyList<OwnerGroup> All { get; }
+
+    /// <summary>The fence of a write to one group.</summary>
+    public WriteFence FenceOf(OwnerGroup group) =>
+        new(Router.Ownership, Router.Ownership.Ranges.Where(range => All[IndexOf(range.Shard)] == group));
 
     /// <summary>The place in <see cref="All"/> of who keeps a shard.</summary>
     public int IndexOf(int shard) => _byShard[shard];

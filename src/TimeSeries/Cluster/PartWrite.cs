@@ -1,6 +1,8 @@
 using Google.Protobuf;
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Quorums;
+using Trefoil.Rpc.Barriers;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Store;
 
@@ -12,7 +14,11 @@ namespace Trefoil.TimeSeries.Cluster;
 /// <param name="Keep">Keeps bytes for a node that has not got them; true once they are durable.</param>
 /// <param name="Time">For deadlines.</param>
 internal sealed record WritePaths(
-    Func<BatchPart, PointWrite, Task<PointAnswer>> Store, Func<NodeId, PointWrite, Task<PointAnswer>> Send, Func<NodeId, ReadOnlyMemory<byte>, Task<bool>> Keep, TimeProvider Time);
+    Func<BatchPart, PointWrite, Task<PointAnswer>> Store, Func<NodeId, PointWrite, Task<PointAnswer>> Send, Func<NodeId, ReadOnlyMemory<byte>, Task<bool>> Keep, TimeProvider Time)
+{
+    /// <summary>Finds out whether an owner is silent; null where nothing does.</summary>
+    public BarrierDriver? Barriers { get; init; }
+}
 
 /// <summary>One part of a write on its way: does what a <see cref="QuorumWrite"/> says.</summary>
 internal sealed class PartWrite
@@ -35,6 +41,9 @@ internal sealed class PartWrite
     }
 
     public BatchPart Part { get; }
+
+    /// <summary>Has the answers that came before the decision.</summary>
+    public required WriteFence Fence { get; init; }
 
     /// <summary>Completes when the client may be told.</summary>
     public Task<ReplicationResult> Decided => _decided.Task;
@@ -95,9 +104,20 @@ internal sealed class PartWrite
 
     private async Task SendAsync(NodeId to)
     {
-        var answer = await (to == _self ? _paths.Store(Part, _message) : _paths.Send(to, _message));
+        var sending = to == _self ? _paths.Store(Part, _message) : _paths.Send(to, _message);
+        if (_write.Awaited.Contains(to) && _paths.Barriers is { } barriers && !await barriers.UnlessSilentAsync(to, sending))
+        {
+            Step(effects => _write.StopAwaiting(to, effects));
+        }
+
+        var answer = await sending;
         Step(effects =>
         {
+            if (!Decided.IsCompleted)
+            {
+                Fence.Acknowledged(answer.MapVersion);
+            }
+
             _stored = answer.Stored is { } stored && stored.Refused >= (_stored?.Refused ?? 0) ? stored : _stored;
             _write.Answered(Now, to, answer.Error, effects);
         });

@@ -111,6 +111,6 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
             _idle.Add(batch);
         }
 
-        return outcome;
+        return PointMessages.Journaled(write, outcome, service.Journal);
     }
 }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Hints;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster.Messages;
@@ -15,7 +16,7 @@ internal sealed class PointHintRoutes(Func<ShardRouter> router, Func<NodeId, boo
 
     /// <summary>The writes to send to a peer. Those of dropped databases are left out: it would refuse them forever.</summary>
     public static PointWrite[] ToSend(IReadOnlyList<ReadOnlyMemory<byte>> hints, TimeSeriesStore store) =>
-        [.. hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span))
+        [.. hints.Select(hint => AsHint(PointWrite.Parser.ParseFrom(hint.Span)))
             .Where(write => store.Find(write.Database, write.RetentionPolicy, out _) is not null)];
 
     /// <summary>Stores hints whose owner is now this node; true once they are durable, or their database was dropped.</summary>
@@ -62,6 +63,12 @@ internal sealed class PointHintRoutes(Func<ShardRouter> router, Func<NodeId, boo
         let points = new PointBatch()
         where write is not null && points.TryLoad(write.Points.Span)
         select (write, points);
+
+    private static PointWrite AsHint(PointWrite write)
+    {
+        write.Tag = UnsafeByteOperations.UnsafeWrap(WriteTag.ForHint(write.Tag.Memory));
+        return write;
+    }
 
     private static PointWrite? TryParse(ReadOnlySpan<byte> hint)
     {

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Quorums;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
@@ -15,6 +16,9 @@ internal readonly record struct PointAnswer(ReplicationError? Error, WriteResult
     /// <summary>Nothing is kept for it any more: it has them, or will never be able to read them. Clocks and settings that are wrong will be put right.</summary>
     public bool IsSettled => Error is null or ReplicationError.Serialization;
 
+    /// <summary>The owner's map version after it had stored them, for the <see cref="WriteFence"/>.</summary>
+    public ulong MapVersion { get; init; }
+
     public static implicit operator PointAnswer(ReplicationError error) => new(error, null);
 }
 
@@ -24,6 +28,38 @@ internal static class PointMessages
     /// <summary>Points as they are sent; they share their bytes with the batch.</summary>
     public static PointWrite Write(string database, string policy, ulong version, PointBatch batch) =>
         new() { Database = database, RetentionPolicy = policy, Version = version, Points = UnsafeByteOperations.UnsafeWrap(batch.Memory) };
+
+    public static PointWrite Tagged(PointWrite write, WriteTag? tag)
+    {
+        write.Tag = tag is null ? ByteString.Empty : UnsafeByteOperations.UnsafeWrap(tag.Encode());
+        return write;
+    }
+
+    /// <summary>
+    /// Enters a stored write into the journal (<see cref="BarrierRound.Stored"/>), and completes its outcome.
+    /// </summary>
+    public static PointOutcome Journaled(PointWrite write, PointOutcome outcome, Func<WriteTag?, ulong?> journal)
+    {
+        if (outcome.Status != PointStatus.Stored)
+        {
+            return outcome;
+        }
+
+        // Owners that have refused different points have not stored the same write. Expired points are no loss.
+        var tag = WriteTag.Decode(write.Tag.Span);
+        if (tag is not null && outcome.Refusals.Any(refusal => refusal.Reason != (uint)RefusalKind.TooOld))
+        {
+            tag = tag with { Id = outcome.Refusals.Aggregate(tag.Id + outcome.Refused, (id, each) => (31 * id) + each.Point) };
+        }
+
+        if (journal(tag) is not { } version)
+        {
+            return new PointOutcome { Status = PointStatus.Misaddressed };
+        }
+
+        outcome.MapVersion = version;
+        return outcome;
+    }
 
     public static VersionedPoints Read(PointWrite write) =>
         new(write.Database, write.RetentionPolicy, write.Version, write.Points.Memory);
@@ -53,7 +89,11 @@ internal static class PointMessages
     public static PointAnswer Read(PointOutcome outcome) => outcome.Status switch
     {
         PointStatus.Stored => new PointAnswer(null, new WriteResult.Stored(
-            (int)outcome.Written, (int)outcome.Refused, [.. outcome.Refusals.Select(refusal => new PointRefusal((int)refusal.Point, (RefusalKind)refusal.Reason, refusal.Error))])),
+            (int)outcome.Written, (int)outcome.Refused, [.. outcome.Refusals.Select(refusal => new PointRefusal((int)refusal.Point, (RefusalKind)refusal.Reason, refusal.Error))]))
+        {
+            MapVersion = outcome.MapVersion,
+        },
+        PointStatus.Misaddressed => new ReplicationError.ReplicationFailed("another node has its address"),
         PointStatus.NoDatabase => new ReplicationError.ReplicationFailed("it does not know the database yet"),
         PointStatus.NoPolicy => new ReplicationError.ReplicationFailed("it does not know the retention policy yet"),
         PointStatus.Busy => new ReplicationError.ReplicationFailed("its write queue or its disk is full"),

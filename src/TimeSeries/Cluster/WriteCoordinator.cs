@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Quorums;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
@@ -30,7 +31,7 @@ public sealed class WriteCoordinator
     {
         ArgumentNullException.ThrowIfNull(peers);
         (_service, _router, _clock) = (service, router, clock);
-        _paths = new WritePaths(StoreAsync, peers.SendAsync, keep, time);
+        _paths = new WritePaths(StoreAsync, peers.SendAsync, keep, time) { Barriers = service.Barriers };
         _admission = new Admission(service, peers);
     }
 
@@ -108,7 +109,7 @@ public sealed class WriteCoordinator
 
         var mayExceed = _service.Store.AdmitsOnce
             && (hasNewFields || _admission.IsNeeded(router.Self, request.Database, parts, request.Batch.Count));
-        return !mayExceed ? Send(request, router, parts, splitter.Refusals) : PendingWrite.After(
+        return !mayExceed ? Send(request, groups, parts, splitter.Refusals) : PendingWrite.After(
             _admission.DecideAsync(router.Self, request.Database, request.Policy, parts),
             excess => excess is null ? PendingWrite.Of(new WriteResult.Full()) : SendAllBut(request, excess));
     }
@@ -119,20 +120,35 @@ public sealed class WriteCoordinator
         var groups = GroupsOf(_router());
         var splitter = new BatchSplitter(groups);
         var parts = splitter.Split(request.Batch, excess);
-        return Refusal(groups.Router, parts, request.Level) ?? Send(request, groups.Router, parts, splitter.Refusals);
+        return Refusal(groups.Router, parts, request.Level) ?? Send(request, groups, parts, splitter.Refusals);
     }
 
-    private PendingWrite Send(Request request, ShardRouter router, IReadOnlyList<BatchPart> parts, List<PointRefusal> refusals)
+    private PendingWrite Send(
+        Request request, OwnerGroups groups, IReadOnlyList<BatchPart> parts, List<PointRefusal> refusals)
     {
-        var (database, policy, _, level, within) = request;
-        var version = _clock().Packed;
-        var hintsSuffice = (level ?? Consistencies.Of(router.Mode)) == Consistency.Any && router.MinCopies <= 1;
+        request = request with { Version = _clock().Packed, SentAt = _paths.Time.GetTimestamp() };
+        var writes = Begin(request, groups, parts);
+        var done = DecideAsync(request, writes, refusals);
+        return new PendingWrite(done, Task.WhenAll(writes.Select(write => write.Settled).Append(done)));
+    }
+
+    private PartWrite[] Begin(Request request, OwnerGroups groups, IReadOnlyList<BatchPart> parts)
+    {
+        var router = groups.Router;
+        var hintsSuffice = LevelOf(router, request.Level) == Consistency.Any && router.MinCopies <= 1;
         var paths = hintsSuffice && KeepOnlyCopy is { } keep ? _paths with { Keep = keep } : _paths;
-        var writes = parts.Select(part => new PartWrite(
-            paths, router.Self, part, PointMessages.Write(database, policy, version, part.Batch),
-            QuorumOf(router, part.Owners, level, IsUp, within))).ToArray();
+        var writes = parts.Select(part =>
+        {
+            var tag = _service.Barriers?.NewTag(router.Ownership, [.. part.Owners.Owners, .. part.Owners.Joining]);
+            var message = PointMessages.Write(request.Database, request.Policy, request.Version, part.Batch);
+            var quorum = QuorumOf(router, part.Owners, request.Level, IsUp, request.Within);
+            return new PartWrite(paths, router.Self, part, PointMessages.Tagged(message, tag), quorum)
+            {
+                Fence = groups.FenceOf(part.Owners),
+            };
+        }).ToArray();
         Array.ForEach(writes, write => write.Begin());
-        return new PendingWrite(DecideAsync(writes, refusals, within), Task.WhenAll(writes.Select(write => write.Settled)));
+        return writes;
     }
 
     /// <summary>The influx shell requests <c>all</c> by default. So that such writes survive a node failure, a managed
@@ -154,14 +170,15 @@ public sealed class WriteCoordinator
             ? Consistency.Quorum
             : asked ?? Consistencies.Of(router.Mode);
 
-    private async Task<WriteResult> DecideAsync(PartWrite[] writes, List<PointRefusal> refusals, TimeSpan within)
+    /// <summary>Null once every part has its copies on the current owners.</summary>
+    private async Task<WriteResult?> AwaitCopiesAsync(Request request, PartWrite[] writes)
     {
         var decided = Task.WhenAll(writes.Select(write => write.Decided));
         if (!decided.IsCompleted)
         {
             try
             {
-                await decided.WaitAsync(within, _paths.Time);
+                await decided.WaitAsync(TimeLeft(request), _paths.Time);
             }
             catch (TimeoutException)
             {
@@ -173,6 +190,45 @@ public sealed class WriteCoordinator
         if (results.Where(result => !result.IsQuorumReached).MinBy(result => result.Copies) is { } worst)
         {
             return TooFewCopies(worst.Problem!, worst.Acks.FirstOrDefault(ack => !ack.IsSuccess).Error?.Message ?? "the others did not answer in time");
+        }
+
+        var isFenced = _service.Barriers is not null && LevelOf(_router(), request.Level) >= Consistency.Quorum;
+        foreach (var write in isFenced ? writes : [])
+        {
+            var verdict = await _service.Barriers!.CheckAsync(write.Fence, TimeLeft(request));
+            if (verdict != FenceVerdict.Holds && await ResendAsync(request, write.Part) is { } failure)
+            {
+                return failure;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Sends a part to its new owners. It keeps its version, so an owner that has it changes nothing.
+    /// </summary>
+    private async Task<WriteResult?> ResendAsync(Request request, BatchPart part)
+    {
+        // Slow owners may hold on to these points after the client's batch was released.
+        var copy = new PointBatch();
+        copy.TryLoad(part.Batch.Bytes);
+        var groups = GroupsOf(_router());
+        var parts = new BatchSplitter(groups).Split(copy);
+        return TimeLeft(request) == TimeSpan.Zero || parts.Any(each => each.Owners.Owners.Count == 0)
+            ? TooFewCopies(new(0, 1), "the owners of a shard changed during the write")
+            : await AwaitCopiesAsync(request, Begin(request, groups, parts));
+    }
+
+    private TimeSpan TimeLeft(Request request) => request.Within == Timeout.InfiniteTimeSpan
+        ? request.Within
+        : TimeSpan.FromTicks(Math.Max(0, (request.Within - _paths.Time.GetElapsedTime(request.SentAt)).Ticks));
+
+    private async Task<WriteResult> DecideAsync(Request request, PartWrite[] writes, List<PointRefusal> refusals)
+    {
+        if (await AwaitCopiesAsync(request, writes) is { } failure)
+        {
+            return failure;
         }
 
         var (written, refused) = (0, refusals.Count);
@@ -192,14 +248,19 @@ public sealed class WriteCoordinator
         return new WriteResult.TooFewCopies(problem, reason);
     }
 
-    private async Task<PointAnswer> StoreAsync(BatchPart part, Messages.PointWrite write) =>
-        await _service.Pump.MergeAsync(write.Database, write.RetentionPolicy, part.Batch, write.Version) switch
-        {
-            WriteResult.Stored stored => new PointAnswer(null, stored),
-            var other => PointMessages.Read(PointMessages.Write(other)),
-        };
+    private async Task<PointAnswer> StoreAsync(BatchPart part, Messages.PointWrite write)
+    {
+        var result = await _service.Pump.MergeAsync(write.Database, write.RetentionPolicy, part.Batch, write.Version);
+        return PointMessages.Read(PointMessages.Journaled(write, PointMessages.Write(result), _service.Journal));
+    }
 
-    private sealed record Request(string Database, string Policy, PointBatch Batch, Consistency? Level, TimeSpan Within);
+    private sealed record Request(string Database, string Policy, PointBatch Batch, Consistency? Level, TimeSpan Within)
+    {
+        /// <summary>Set when the points are first sent, like <see cref="SentAt"/>.</summary>
+        public ulong Version { get; init; }
+
+        public long SentAt { get; init; }
+    }
 }
 
 /// <summary>A write in flight.</summary>

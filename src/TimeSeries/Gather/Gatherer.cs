@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
@@ -66,6 +67,9 @@ public sealed class Gatherer : IDisposable
     /// <inheritdoc cref="UnreachableNodes.IsCutOff"/>
     internal Func<NodeId, bool> IsCutOff { get => _unreachable.IsCutOff; init => _unreachable.IsCutOff = value; }
 
+    /// <summary>Null unless a node hosts this.</summary>
+    internal BarrierDriver? Barriers { get; init; }
+
     /// <summary>The queries that this node coordinates.</summary>
     internal RunningQueries Running { get; }
 
@@ -75,9 +79,37 @@ public sealed class Gatherer : IDisposable
     internal ClusterQueries Queries(CancellationToken stop) =>
         new(_router(), Running, HasQueryControl() ? _open : null, _time, stop);
 
+    /// <summary>Whether other nodes own points, but the feature level has no read barriers.</summary>
+    internal bool LacksBarriers => _router().Ownership.IsShared && Barriers?.IsEnabled != true;
+
+    /// <summary>
+    /// Call it before a statement opens the store. Null if the statement needs no barrier, or can have none.
+    /// </summary>
+    /// <param name="isStrict">See <see cref="StatementReaders"/>.</param>
+    /// <param name="readsPoints">The statement is sure to read points. Otherwise it passes barriers when it
+    /// does.</param>
+    /// <param name="stop">Ends the statement, which notices that by itself.</param>
+    internal async ValueTask<StatementReaders?> ReadersAsync(bool isStrict, bool readsPoints, CancellationToken stop)
+    {
+        var map = _router().Ownership;
+        if (!map.IsShared || Barriers?.IsEnabled != true)
+        {
+            return null;
+        }
+
+        var readers = new StatementReaders(Barriers, isStrict, stop);
+        if (readsPoints && map.ServesAll)
+        {
+            await readers.FindForAllAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return readers;
+    }
+
     /// <summary>A statement's view of the points; null if this node is the first choice for every shard, so that its
     /// store has the whole result.</summary>
-    internal IPoints? PointsOf(StoreReader reader, Budget budget, bool needsCaughtUp = false)
+    internal IPoints? PointsOf(
+        StoreReader reader, Budget budget, bool needsCaughtUp = false, StatementReaders? readers = null)
     {
         var map = _router();
         var hasCaughtUp = map.Nodes.Count == 1 || _hasCaughtUp();
@@ -85,8 +117,9 @@ public sealed class Gatherer : IDisposable
         {
             NeedsCaughtUp = needsCaughtUp,
             PrefersSelf = PrefersSelf && hasCaughtUp,
+            Readers = readers,
         };
-        if (hasCaughtUp
+        if (hasCaughtUp && readers?.IsLocal != false
             && map.Shards.All(shard => shard.TakesReads && (shard.Primary == map.Self || owners.IsHere(map, shard))))
         {
             return null;

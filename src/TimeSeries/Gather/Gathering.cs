@@ -9,6 +9,8 @@ namespace Trefoil.TimeSeries.Gather;
 /// <param name="budget">Of the query: what is gathered counts too.</param>
 internal sealed class Gathering(OwnerChoice owners, Func<NodeId, Messages.Question, Action, PartStream> open, Budget budget) : IDisposable
 {
+    private static readonly TimeSpan SilenceCheck = TimeSpan.FromMilliseconds(100);
+
     private readonly List<Lane> _lanes = [];
     private readonly ManualResetEventSlim _news = new();
     private int _series;
@@ -62,14 +64,17 @@ internal sealed class Gathering(OwnerChoice owners, Func<NodeId, Messages.Questi
                     owners.Defer(lane.Node);
                 }
 
-                _lanes.Remove(lane);
-                lane.Dispose();
-                Ask(lane.Rest(), lane.Shards.Select(shard => (int)shard));
+                Replace(lane);
                 _news.Set();
                 break;
             }
 
-            _news.Wait(budget.Stop);
+            if (!_news.Wait(SilenceCheck, budget.Stop)
+                && _lanes.Find(lane => isWanted(lane) && owners.ShouldSkip(lane.Node, lane.Shards)) is { } silent)
+            {
+                owners.Fail(silent.Node, "it is silent");
+                Replace(silent);
+            }
         }
 
         return null;
@@ -80,6 +85,13 @@ internal sealed class Gathering(OwnerChoice owners, Func<NodeId, Messages.Questi
     {
         _lanes.ForEach(lane => lane.Dispose());
         _news.Dispose();
+    }
+
+    private void Replace(Lane lane)
+    {
+        _lanes.Remove(lane);
+        lane.Dispose();
+        Ask(lane.Rest(), lane.Shards.Select(shard => (int)shard));
     }
 
     private Part Take(Lane lane, Part part)

@@ -20,6 +20,9 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unr
     /// <inheritdoc cref="Gatherer.PrefersSelf"/>
     public bool PrefersSelf { get; init; }
 
+    /// <summary>Limits the choice to owners that have all acknowledged points; null below that feature level.</summary>
+    public StatementReaders? Readers { get; init; }
+
     /// <summary>Whether the local copy is as good as the primary's. One that is cut off may get other writes.</summary>
     public bool IsHere(ShardRouter map, Shard shard) =>
         PrefersSelf && shard.Owners.Contains(map.Self) && !unreachable.IsCutOff(shard.Primary)
@@ -29,27 +32,16 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unr
     /// <exception cref="QueryFailure">A shard has no owner left to try.</exception>
     public SortedDictionary<NodeId, List<int>> Choose(IEnumerable<int> shards)
     {
-        var (map, chosen) = (router(), new SortedDictionary<NodeId, List<int>>());
         var ids = shards.ToList();
-        if (ids.Count > 0 && ids.TrueForAll(id => map.Shards[id] is { TakesReads: true } shard && IsHere(map, shard)))
+        var (map, chosen) = (MapWithReaders(ids), new SortedDictionary<NodeId, List<int>>());
+        if (ids.Count > 0 && ids.TrueForAll(id => IsHere(map, map.Shards[id]) && MayAsk(id, map.Self)))
         {
             return new() { [map.Self] = ids };
         }
 
         foreach (var id in ids)
         {
-            var shard = map.Shards[id];
-            if (!shard.TakesReads)
-            {
-                throw new QueryFailure($"shard {id} is offline: try again later");
-            }
-
-            var living = shard.Owners.Where(owner => !_failures.ContainsKey(owner)).OrderBy(owner => unreachable.Has(owner) ? 2 : _behind.Contains(owner) ? 1 : 0).ToList();
-            if (living.Count == 0)
-            {
-                throw new QueryFailure($"shard {id} is unavailable, no owner responds: {string.Join("; ", shard.Owners.Select(owner => $"{NameOf(owner)}: {_failures[owner]}"))}");
-            }
-
+            var living = map.Shards[id].Owners.Where(owner => MayAsk(id, owner)).OrderBy(owner => unreachable.Has(owner) ? 2 : _behind.Contains(owner) ? 1 : 0).ToList();
             if (!chosen.TryGetValue(living[0], out var own))
             {
                 chosen[living[0]] = own = [];
@@ -79,4 +71,45 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unr
     }
 
     public string NameOf(NodeId node) => router().Find(node)?.Name ?? node.ToString();
+
+    /// <summary>
+    /// Whether a node that keeps a query waiting is silent, while other owners of these shards are left.
+    /// </summary>
+    public bool ShouldSkip(NodeId node, IEnumerable<uint> shards) => Readers?.ShouldSkip(node) == true
+        && shards.All(id => router().Shards[(int)id].Owners.Any(owner => owner != node && !_failures.ContainsKey(owner)));
+
+    private bool MayAsk(int shard, NodeId owner) =>
+        !_failures.ContainsKey(owner) && Readers?.Allows(shard, owner) != false;
+
+    /// <summary>A map in which each of these shards has an owner that may be asked.</summary>
+    private ShardRouter MapWithReaders(List<int> shards)
+    {
+        while (true)
+        {
+            var map = router();
+            shards.ForEach(id => RequireOwner(map.Shards[id]));
+            Readers?.Find(shards, _failures.Keys);
+            var moved = shards.FindAll(id => !map.Shards[id].Owners.Any(owner => MayAsk(id, owner)));
+            if (moved.Count == 0 && (Readers is null || map == router()))
+            {
+                return map;
+            }
+
+            moved.ForEach(Readers!.Forget);
+        }
+    }
+
+    private void RequireOwner(Shard shard)
+    {
+        if (!shard.TakesReads)
+        {
+            throw new QueryFailure($"shard {shard.Id} is offline: try again later");
+        }
+
+        if (shard.Owners.All(_failures.ContainsKey))
+        {
+            var reasons = string.Join("; ", shard.Owners.Select(owner => $"{NameOf(owner)}: {_failures[owner]}"));
+            throw new QueryFailure($"shard {shard.Id} is unavailable, no owner responds: {reasons}");
+        }
+    }
 }

@@ -29,9 +29,10 @@ internal sealed class MessagePackResultWriter(PipeWriter to, TimePrecision? epoc
         }
         else
         {
-            _pack.Map(result.IsPartial ? 3 : 2);
+            _pack.Map(2 + (result.IsPartial ? 1 : 0) + (result.Warning is null ? 0 : 1));
             _pack.Text("statement_id");
             _pack.Integer(result.StatementId);
+            WriteWarning(result.Warning);
             _pack.Text("series");
             _pack.Array(result.Series.Count);
             foreach (var series in result.Series)
@@ -56,6 +57,20 @@ internal sealed class MessagePackResultWriter(PipeWriter to, TimePrecision? epoc
         }
 
         await to.FlushAsync(cancellation);
+    }
+
+    private void WriteWarning(string? warning)
+    {
+        if (warning is not null)
+        {
+            _pack.Text("messages");
+            _pack.Array(1);
+            _pack.Map(2);
+            _pack.Text("level");
+            _pack.Text("warning");
+            _pack.Text("text");
+            _pack.Text(warning);
+        }
     }
 
     private void Begin(int results)

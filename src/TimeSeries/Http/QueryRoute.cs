@@ -142,6 +142,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         HttpContext context, RequestIdentity identity, QueryParameters parameters, CancellationToken stop)
     {
         var (statements, text, refusal) = parameters.Json is { } json ? Read(json) : Read(parameters);
+        refusal ??= ReadConsistency.Check(parameters[IncompleteAnswer.Parameter], parameters["local"]);
         if (refusal is not null)
         {
             return refusal;
@@ -169,6 +170,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
             ChunkRows = !isChunked ? 0 : int.TryParse(parameters["chunk_size"], out var rows) && rows > 0 ? rows : ChunkRows,
             IsStreamed = format != AnswerFormat.MessagePack,
             IsLocal = parameters["local"] == "true",
+            NeedsQuorum = parameters[IncompleteAnswer.Parameter] == "true",
             Text = StatementRights.Shown(statements, text),
             ShowsDatabase = database =>
                 identity.User.MayOnDatabase(Rights.Read, database)
@@ -190,7 +192,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         using var owned = writer as IDisposable;
         await foreach (var result in service.Queries.RunAsync(statements, request, stop))
         {
-            await writer.WriteAsync(result, stop);
+            await writer.WriteAsync(ReadConsistency.Mark(response, result, format), stop);
         }
 
         await writer.CompleteAsync(stop);

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Trefoil.Http;
 using Trefoil.TimeSeries.Prometheus;
 using Trefoil.TimeSeries.Query;
 
@@ -19,6 +20,11 @@ internal static class RemoteReadRoute
             return new(StatusCodes.Status400BadRequest, "database is required");
         }
 
+        if (ReadConsistency.Check($"{parameters[IncompleteAnswer.Parameter]}", $"{parameters["local"]}") is { } invalid)
+        {
+            return invalid;
+        }
+
         IReadOnlyList<SeriesSelection> selections;
         try
         {
@@ -30,7 +36,7 @@ internal static class RemoteReadRoute
         }
 
         Refusal? missing = null;
-        async Task ReadAsync(IPoints points, Budget budget)
+        async Task ReadAsync(IPoints points, Budget budget, Func<string?> warning)
         {
             var found = points.Find(database);
             if (found?.Find(policyName) is not { } policy)
@@ -41,6 +47,7 @@ internal static class RemoteReadRoute
 
             var results = selections.Select(new SampleReader(points, policy, budget).Read).ToList();
             (response.ContentType, response.Headers.ContentEncoding) = ("application/x-protobuf", "snappy");
+            response.Headers[IncompleteAnswer.Header] = warning();
             await ReadAnswerWriter.WriteAsync(results, response.BodyWriter, budget.Stop);
         }
 
@@ -48,6 +55,7 @@ internal static class RemoteReadRoute
         {
             Database = database,
             IsLocal = parameters["local"] == "true",
+            NeedsQuorum = parameters[IncompleteAnswer.Parameter] == "true",
             Text = "remote read " + string.Join("; ", selections),
         };
         await engine.Lookup.AwaitAsync(database, policyName);

@@ -68,6 +68,7 @@ internal sealed class ResultWriter(PipeWriter to, TimePrecision? epoch, bool isC
             _json.WriteEndArray();
         }
 
+        WriteWarning(result.Warning);
         if (result.Error is not null)
         {
             _json.WriteString("error", result.Error);
@@ -100,6 +101,19 @@ internal sealed class ResultWriter(PipeWriter to, TimePrecision? epoch, bool isC
 
     /// <inheritdoc/>
     public void Dispose() => _json.Dispose();
+
+    private void WriteWarning(string? warning)
+    {
+        if (warning is not null)
+        {
+            _json.WriteStartArray("messages");
+            _json.WriteStartObject();
+            _json.WriteString("level", "warning");
+            _json.WriteString("text", warning);
+            _json.WriteEndObject();
+            _json.WriteEndArray();
+        }
+    }
 
     private void Begin()
     {

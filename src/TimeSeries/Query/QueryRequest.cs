@@ -20,6 +20,9 @@ public sealed record QueryRequest
     /// <summary>Only the points of this node's store are looked at, also where others have the rest.</summary>
     public bool IsLocal { get; init; }
 
+    /// <summary>A statement fails rather than give an answer that may miss acknowledged points.</summary>
+    internal bool NeedsQuorum { get; init; }
+
     /// <summary>The text, for SHOW QUERIES.</summary>
     public string Text { get; init; } = "";
 

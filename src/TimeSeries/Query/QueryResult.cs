@@ -7,7 +7,12 @@ namespace Trefoil.TimeSeries.Query;
 /// <param name="Series">None if there is nothing to show.</param>
 /// <param name="Error">Why the statement failed; null if it did not. A piece with an error is the last of its statement.</param>
 /// <param name="IsPartial">More of this statement comes.</param>
-public sealed record QueryResult(int StatementId, IReadOnlyList<ResultSeries> Series, string? Error = null, bool IsPartial = false);
+public sealed record QueryResult(
+    int StatementId, IReadOnlyList<ResultSeries> Series, string? Error = null, bool IsPartial = false)
+{
+    /// <summary>Why the answer may miss acknowledged points; null if it does not.</summary>
+    internal string? Warning { get; init; }
+}
 
 /// <summary>Rows that have a name and tags in common.</summary>
 /// <param name="name">Of the measurement; empty if there is none to show.</param>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Trefoil.Http;
 using Trefoil.TimeSeries.Downsampling;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.InfluxQl;
@@ -64,27 +65,30 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             await Lookup.AwaitAsync(statements[id], request);
             await AwaitPoliciesAsync(statements[id], request);
             using var budget = new Budget(limits, running.Token) { Random = new((ulong)(clock.GetTimestamp() + id)) };
+            var run = new Run(request, budget, await ReadersAsync(statements[id], request, running.Token));
             var results = statements[id] is Statement.Select select
-                ? select.Target is null ? Select(select, request, budget) : Into(select, request, budget)
-                : [await OtherAsync(statements[id], request, budget, running).ConfigureAwait(false)];
+                ? select.Target is null ? Select(select, run) : Into(select, run)
+                : [await OtherAsync(statements[id], run, running).ConfigureAwait(false)];
             foreach (var result in Guarded(results, running))
             {
                 failed |= result.Error is not null;
-                yield return result with { StatementId = id };
+                yield return result with { StatementId = id, Warning = result.Error is null ? run.Warning : null };
             }
         }
     }
 
     /// <summary>Reads points without InfluxQL, listed and limited like a statement. Returns an error or null.</summary>
+    /// <remarks>The last argument of <paramref name="read"/> gives the warning on what was read so far.</remarks>
     internal async Task<string?> ReadAsync(
-        QueryRequest request, Func<IPoints, Budget, Task> read, CancellationToken cancel)
+        QueryRequest request, Func<IPoints, Budget, Func<string?>, Task> read, CancellationToken cancel)
     {
         using var running = Running.Add(request, limits.Timeout, cancel);
         using var budget = new Budget(limits, running.Token);
+        var run = new Run(request, budget, await ReadersAsync(statement: null, request, running.Token));
         using var reader = store.Read();
         try
         {
-            await read(PointsOf(reader, request, budget), budget);
+            await read(PointsOf(reader, run), budget, () => run.Warning);
             return null;
         }
         catch (QueryFailure failure)
@@ -154,10 +158,11 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         }
     }
 
-    private IEnumerable<QueryResult> Select(Statement.Select select, QueryRequest request, Budget budget)
+    private IEnumerable<QueryResult> Select(Statement.Select select, Run run)
     {
+        var (request, budget, _) = run;
         using var reader = store.Read();
-        var points = PointsOf(reader, request, budget);
+        var points = PointsOf(reader, run);
         var plan = new Planner(points, request, NowNs(), budget).Plan(select);
         using var memory = new Lease(budget);
         IReadOnlyList<string> columns = [plan.TimeColumn, .. plan.Columns];
@@ -194,25 +199,25 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         yield return new QueryResult(0, piece);
     }
 
-    private IEnumerable<QueryResult> Into(Statement.Select select, QueryRequest request, Budget budget)
+    private IEnumerable<QueryResult> Into(Statement.Select select, Run run)
     {
         using var reader = store.Read();
         var sink = Sink ?? throw new QueryFailure("SELECT INTO needs a server that takes writes");
-        yield return SelectInto.Run(select, PointsOf(reader, request, budget), request, NowNs(), budget, sink);
+        yield return SelectInto.Run(select, PointsOf(reader, run), run.Request, NowNs(), run.Budget, sink);
     }
 
-    private async Task<QueryResult> OtherAsync(Statement statement, QueryRequest request, Budget budget, RunningQuery running)
+    private async Task<QueryResult> OtherAsync(Statement statement, Run run, RunningQuery running)
     {
         try
         {
-            if (statement is Statement.Foreign { Command: { } command } && request.Users is { } users)
+            if (statement is Statement.Foreign { Command: { } command } && run.Request.Users is { } users)
             {
                 return await users(command, running.Token).ConfigureAwait(false);
             }
 
             var isProvisional = await LacksMajorityAsync(statement).ConfigureAwait(false)
                 && statement is not Statement.WritePolicy { IsNew: false };
-            var (result, wanted) = Other(statement, request, budget);
+            var (result, wanted) = Other(statement, run);
             wanted = wanted is null ? null : wanted with { IsProvisional = isProvisional };
             return wanted is null ? result : new QueryResult(0, [], (await change(wanted).ConfigureAwait(false) as ChangeResult.Refused)?.Error);
         }
@@ -239,10 +244,11 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         };
 
     /// <summary>Returns a statement's result, or the change that it requests.</summary>
-    private (QueryResult Result, StoreChange? Wanted) Other(Statement statement, QueryRequest request, Budget budget)
+    private (QueryResult Result, StoreChange? Wanted) Other(Statement statement, Run run)
     {
+        var (request, budget, _) = run;
         using var reader = store.Read();
-        var schema = new SchemaQueries(reader, PointsOf(reader, request, budget), request, budget);
+        var schema = new SchemaQueries(reader, PointsOf(reader, run), request, budget);
         IReadOnlyList<ResultSeries> series;
         switch (statement)
         {
@@ -256,7 +262,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 series = [.. schema.Run(show, NowNs())];
                 break;
             case Statement.Explain explain:
-                var points = PointsOf(reader, request, budget);
+                var points = PointsOf(reader, run);
                 var planner = new Planner(points, request, NowNs(), budget);
                 series = [new QueryPlans(points, budget, clock).Explain(explain, planner)];
                 break;
@@ -288,7 +294,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             case Statement.Delete delete:
                 var deletion = Changes.Of(delete, schema, NowNs());
                 DeletionChecks.Policies(delete, schema.FindDatabase(""), HasPolicyDeletions());
-                DeletionChecks.Names(delete, schema.FindDatabase(""), PointsOf(reader, request, budget));
+                DeletionChecks.Names(delete, schema.FindDatabase(""), PointsOf(reader, run));
                 return (new QueryResult(0, []), deletion);
             default:
                 return (new QueryResult(0, []), Changes.Of(statement, schema, NowNs()));
@@ -297,9 +303,32 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         return (new QueryResult(0, series), null);
     }
 
-    private IPoints PointsOf(StoreReader reader, QueryRequest request, Budget budget) =>
-        (request.IsLocal ? null : cluster?.PointsOf(reader, budget, request.DueNs is not null))
-        ?? new StoredPoints(reader, budget);
+    /// <summary>A statement that stores or deletes by what it reads never takes a marked answer.</summary>
+    private ValueTask<StatementReaders?> ReadersAsync(
+        Statement? statement, QueryRequest request, CancellationToken stop)
+    {
+        var isStrict = request.NeedsQuorum || statement is Statement.Select { Target: not null } or Statement.Delete;
+        var readsPoints = statement is null or Statement.Select or Statement.ShowSchema or Statement.Explain;
+        return request.IsLocal || cluster is null ? default : cluster.ReadersAsync(isStrict, readsPoints, stop);
+    }
+
+    private IPoints PointsOf(StoreReader reader, Run run)
+    {
+        var (request, budget, readers) = run;
+        if (request.NeedsQuorum && readers is null && cluster is { LacksBarriers: true })
+        {
+            throw new QueryFailure(IncompleteAnswer.NeedsLevel);
+        }
+
+        return (request.IsLocal ? null : cluster?.PointsOf(reader, budget, request.DueNs is not null, readers))
+            ?? new StoredPoints(reader, budget);
+    }
 
     private long NowNs() => (clock.GetUtcNow().UtcTicks - DateTime.UnixEpoch.Ticks) * NsPerTick;
+
+    /// <summary>One statement's request, limits and readers.</summary>
+    private sealed record Run(QueryRequest Request, Budget Budget, StatementReaders? Readers)
+    {
+        public string? Warning => Readers is { IsMarked: true } ? IncompleteAnswer.Warning : null;
+    }
 }

@@ -1,4 +1,6 @@
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
@@ -52,6 +54,9 @@ public sealed class TimeSeriesService : IDisposable
     /// <summary>The current shards, whose states may forbid a deletion; null if they have none.</summary>
     internal Func<ShardRouter>? Shards { get; init; }
 
+    /// <summary>Null unless a node hosts this service.</summary>
+    internal BarrierDriver? Barriers { get; init; }
+
     /// <summary>The wall clock: nanoseconds since 1970.</summary>
     public long NowNs => (_time.GetUtcNow().UtcDateTime - DateTime.UnixEpoch).Ticks * NsPerTick;
 
@@ -78,6 +83,9 @@ public sealed class TimeSeriesService : IDisposable
             ? new ChangeResult.Refused("applied on this node only, since no other can be reached: repeat it later")
             : result;
     }
+
+    /// <inheritdoc cref="BarrierRound.Stored"/>
+    internal ulong? Journal(WriteTag? tag) => Barriers is null ? 0 : Barriers.Stored(tag);
 
     /// <summary>Commits pending writes and closes the store.</summary>
     public void Dispose()

@@ -31,7 +31,7 @@ internal sealed class GroupStage(Catalog catalog, TouchedSlices touched)
     /// <param name="stored">The store with everything that is staged.</param>
     public WriteResult.Stored? Take(in Intake intake, ReadOnlyMemory<byte> batch, Lazy<SeriesRows> stored)
     {
-        var (written, refused) = (0, 0);
+        var (written, refused, expired) = (0, 0, 0);
         _taken.Clear();
         for (_group.Open(batch); _group.MoveNext();)
         {
@@ -42,6 +42,12 @@ internal sealed class GroupStage(Catalog catalog, TouchedSlices touched)
             }
 
             var offered = CountValues();
+            if (_group.Rows.Times[0] < intake.Policy.CutoffNs)
+            {
+                _group.Rows.Remove(long.MinValue, intake.Policy.CutoffNs - 1);
+                expired += offered - CountValues();
+            }
+
             RemoveUnfit(intake.Policy);
             var fit = CountValues();
             (written, refused) = (written + fit, refused + offered - fit);
@@ -54,7 +60,8 @@ internal sealed class GroupStage(Catalog catalog, TouchedSlices touched)
             Add(intake, offered);
         }
 
-        return _group.Failed ? null : new WriteResult.Stored(written, refused, []);
+        PointRefusal[] reason = refused > 0 && refused == expired ? [new(0, RefusalKind.TooOld, "expired")] : [];
+        return _group.Failed ? null : new WriteResult.Stored(written, refused, reason);
     }
 
     /// <summary>Takes a batch of the WAL in again; false if it is malformed.</summary>
@@ -131,15 +138,10 @@ internal sealed class GroupStage(Catalog catalog, TouchedSlices touched)
         return count;
     }
 
-    /// <summary>Removes what has expired here, and values of another type than their field has here.</summary>
+    /// <summary>Removes values of another type than their field has here.</summary>
     private void RemoveUnfit(Policy policy)
     {
         var rows = _group.Rows;
-        if (rows.Times[0] < policy.CutoffNs)
-        {
-            rows.Remove(long.MinValue, policy.CutoffNs - 1);
-        }
-
         var measurement = policy.Find(Encoding.UTF8.GetString(SeriesKey.MeasurementOf(_group.Key)));
         var fields = measurement?.ByNumber.Length ?? 0;
         foreach (var column in rows.Columns)

@@ -1,6 +1,9 @@
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
+using Trefoil.Replication.Repair;
 using Trefoil.Sharding.Copies;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 
 namespace Trefoil.TimeSeries.Sync;
@@ -10,7 +13,11 @@ namespace Trefoil.TimeSeries.Sync;
 /// <param name="Peer">The other node.</param>
 /// <param name="Session">What to ask whom.</param>
 /// <param name="Began">When.</param>
-public sealed record ShardComparison(SyncPair Pair, ShardNode Peer, ShardSession Session, TimeSpan Began);
+public sealed record ShardComparison(SyncPair Pair, ShardNode Peer, ShardSession Session, TimeSpan Began)
+{
+    /// <summary>Reads may be waiting for it.</summary>
+    internal bool IsForBarriers { get; init; }
+}
 
 /// <summary>What follows from comparisons.</summary>
 public abstract record ShardOutcome
@@ -26,63 +33,54 @@ public abstract record ShardOutcome
     public sealed record LetGo(int Shard, ulong Digest) : ShardOutcome;
 }
 
-/// <summary>Decides what a node compares with whom, and what follows: owners become equal, new ones are confirmed, others give away what they have.</summary>
-/// <remarks>
-/// Each node takes from the others what it lacks, so two are equal after one session from either end. Synchronous, one owner, <c>now</c> since any fixed instant: the driver runs the sessions.
-/// </remarks>
-/// <param name="random">Spreads comparisons over time.</param>
-public sealed class ShardComparisons(Prng random)
+/// <summary>
+/// The anti-entropy repair of points: makes a <see cref="ShardSession"/> for each job of the repair round.
+/// </summary>
+/// <remarks>Each node takes from the others what it lacks, so two are equal after one session from either end.
+/// Synchronous, with one owner, who runs the sessions. <c>now</c> counts from any fixed instant.</remarks>
+public sealed class ShardComparisons
 {
-    /// <summary>Writes get to all owners that are there within this time. What is younger is not compared: it would differ everywhere, always.</summary>
+    /// <summary>
+    /// Writes get to all owners that are there within this time. Routine comparisons ignore younger ones.
+    /// </summary>
     public static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
 
     /// <summary>A comparison has so long for itself after each of its steps: what one owner gives need not come from
     /// the next one, too.</summary>
-    public static readonly TimeSpan Alone = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Alone = RepairRound.Exclusive;
 
-    /// <summary>While this node lacks a copy, a peer that has not answered yet is waited for no longer.</summary>
-    private static readonly TimeSpan FirstAnswer = TimeSpan.FromSeconds(1);
-
-    /// <summary>Comparing reads every series that was written to. With very many, routine ones are spaced out.</summary>
-    private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(10);
-
-    private const int RestPerWork = 20;
     private const ulong Taking = 0; // sets of the plan: each covers all shards that it is about
     private const ulong Giving = 1;
 
-    private readonly SyncPlan _plan = new(random);
-    private readonly Dictionary<SyncPair, TakenWindows> _taken = []; // looked up, never walked
-    private readonly SortedDictionary<int, Joining> _joining = [];
-    private readonly SortedDictionary<int, Given> _given = [];
-    private readonly RangeRefill _refill = new(CopyProgress.Points);
-    private readonly List<Running> _running = [];
+    /// <summary>Half of the owners include one of every majority.</summary>
+    private static readonly RepairRules Rules =
+        new(CopyProgress.Points, static owners => owners - (owners / 2)) { Settling = Settling, IsPerPeer = true };
+
+    private readonly Dictionary<SyncPair, TakenWindows> _taken = [];
+    private readonly Dictionary<ShardSession, Running> _running = [];
+    private Handoffs<ulong> _handoffs = new();
     private SortedDictionary<NodeId, SharedShards> _shared = [];
     private ShardRouter? _map;
-    private TimeSpan _since;
-    private TimeSpan? _again;
+
+    /// <param name="random">Spreads comparisons over time.</param>
+    public ShardComparisons(Prng random)
+        : this(random, barriers: null, isUp: static _ => false)
+    {
+    }
+
+    internal ShardComparisons(Prng random, BarrierRound? barriers, Func<NodeId, bool> isUp) =>
+        Round = new(Rules, barriers ?? new(new Prng(0)), random) { IsUp = isUp };
 
     /// <summary>This node has what was written while it was away, as far as the others that are there have it.</summary>
-    public bool HasCaughtUp => _map is not null && !_refill.IsBehind && _plan.IsCaughtUp(_since + (2 * Settling));
+    public bool HasCaughtUp => Round.HasCaughtUp;
+
+    internal RepairRound Round { get; }
 
     /// <inheritdoc cref="ShardSession.UsesGroups"/>
     internal Func<bool> UsesGroups { get; init; } = static () => false;
 
-    /// <inheritdoc cref="RangeRefill.IsLacking"/>
-    internal bool IsLacking => _refill.IsLacking;
-
-    /// <summary>Null if this node has all its shards.</summary>
-    internal CopyProgress? Progress => _refill.Progress();
-
-    /// <inheritdoc cref="SyncPlan.NextUrgent"/>
-    internal TimeSpan NextUrgent(TimeSpan now) =>
-        _plan.NextUrgent(now) is var next && _again is { } again && again < next ? again : next;
-
     /// <summary>This node was not there until now, or others may have thought so: they wrote without it.</summary>
-    public void Return(TimeSpan now)
-    {
-        _since = now;
-        CompareAll(now);
-    }
+    public void Return(TimeSpan now) => Round.Return(now);
 
     /// <summary>Takes in who keeps what.</summary>
     public void Follow(ShardRouter map, TimeSpan now)
@@ -93,14 +91,7 @@ public sealed class ShardComparisons(Prng random)
             Change(map, now);
         }
 
-        if (now >= _again)
-        {
-            _again = null;
-            _plan.Hurry(NodeId.None, now);
-        }
-
-        Assess();
-        _refill.Tick(now);
+        Round.Tick(now);
     }
 
     /// <summary>The comparison that is due longest, which begins now; null if none is.</summary>
@@ -108,85 +99,38 @@ public sealed class ShardComparisons(Prng random)
     /// <param name="clock">The time that versions are read from.</param>
     public ShardComparison? Begin(TimeSpan now, HybridTime clock)
     {
-        if (_running.Exists(running => IsAlone(running, now)) || _plan.Begin(now) is not { } pair)
+        if (Round.Begin(now) is not { } job)
         {
             return null;
         }
 
-        var shared = _shared[pair.Node];
-        if (!_taken.TryGetValue(pair, out var taken))
+        var shared = _shared[job.Pair.Node];
+        if (!_taken.TryGetValue(job.Pair, out var taken))
         {
-            _taken[pair] = taken = new TakenWindows();
+            _taken[job.Pair] = taken = new TakenWindows();
         }
 
         var settled = new HybridTime(clock.PhysicalMs - (long)Settling.TotalMilliseconds, 0, clock.Node).Packed;
-        var session = pair.Set == Taking
-            ? new ShardSession(shared.Takes, SyncSide.Remote, settled, taken) { UsesGroups = UsesGroups() }
-            : new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken) { UsesGroups = UsesGroups() };
-        _running.Add(new Running(session, now));
-        return new ShardComparison(pair, shared.Peer, session, now);
-    }
-
-    /// <summary>The session of a comparison has handled an answer.</summary>
-    internal void Advance(ShardComparison comparison, TimeSpan now)
-    {
-        var (report, source) = (comparison.Session.Report, comparison.Pair.Node);
-        if (_running.Find(running => running.Session == comparison.Session) is not { } running
-            || report.Failure is not null)
-        {
-            return;
-        }
-
-        (running.Stepped, running.IsAnswered) = (now, true);
-        if (comparison.Pair.Set != Taking)
-        {
-            return;
-        }
-
-        _refill.Advanced(report.Values - running.Values, report.Bytes - running.Bytes);
-        (running.Values, running.Bytes) = (report.Values, report.Bytes);
-        foreach (var (shard, size) in report.Sizes)
-        {
-            if (report.Complete.ContainsKey(shard))
-            {
-                _refill.Compared((ulong)shard, source, size.There);
-            }
-            else if (size.IsFarBehind)
-            {
-                _refill.Lacks((ulong)shard, source, size.There, size.Here);
-            }
-        }
+        var through = job.Mark is null ? settled : ulong.MaxValue;
+        var session = job.Target.IsHandoff
+            ? new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken) { UsesGroups = UsesGroups() }
+            : new ShardSession(shared.Takes, SyncSide.Remote, through, taken) { UsesGroups = UsesGroups() };
+        _running[session] = new(job, Values: 0, Bytes: 0);
+        return new ShardComparison(job.Pair, shared.Peer, session, now) { IsForBarriers = job.Mark is not null };
     }
 
     /// <summary>A comparison is over, or was broken off. Outcomes come again with later ones until the map, or what is here, has changed.</summary>
     public IReadOnlyList<ShardOutcome> End(ShardComparison comparison, TimeSpan now)
     {
         ArgumentNullException.ThrowIfNull(comparison);
-        var (pair, report) = (comparison.Pair, comparison.Session.Report);
-        var isComplete = report.Failure is null && comparison.Session.Next() is null;
-        Account(comparison, isComplete, now);
-        _plan.End(pair, isComplete, now);
-        _running.RemoveAll(running => running.Session == comparison.Session);
-        Assess();
-        if (pair.Set == Taking && !_refill.IsLacking && report.Batches == 0)
-        {
-            var rest = RestPerWork * (now - comparison.Began);
-            _plan.Postpone(pair, now + (rest < LongestRest ? rest : LongestRest));
-        }
-
-        return !_shared.TryGetValue(pair.Node, out var shared) ? []
-            : pair.Set == Taking ? [.. Taken(shared, pair.Node, report, isComplete, comparison.Began)]
-            : [.. Gave(shared, pair.Node, report)];
+        var drops = Finish(comparison, now);
+        return comparison.Pair.Set == Giving
+            ? drops
+            : [.. Round.Promotions.Ready.Select(range => new ShardOutcome.CaughtUp(range.Shard))];
     }
 
     /// <summary>Another node asks for what is here. A node that lacks a shard does not wait for it.</summary>
-    public void Asked(NodeId node, TimeSpan now)
-    {
-        if (!_refill.IsShort)
-        {
-            _plan.YieldTo(node, now);
-        }
-    }
+    public void Asked(NodeId node, TimeSpan now) => Round.Asked(node, now);
 
     /// <summary>What was refused may be taken now: types of fields or limits have changed.</summary>
     public void Forget()
@@ -197,36 +141,73 @@ public sealed class ShardComparisons(Prng random)
         }
     }
 
-    private bool IsAlone(Running running, TimeSpan now) =>
-        now - running.Stepped < (running.IsAnswered || !_refill.IsLacking ? Alone : FirstAnswer);
-
-    private void Account(ShardComparison comparison, bool isComplete, TimeSpan now)
+    /// <summary>The session of a comparison has handled an answer.</summary>
+    internal void Advance(ShardComparison comparison, TimeSpan now)
     {
-        var (pair, report) = (comparison.Pair, comparison.Session.Report);
-        Advance(comparison, now);
-        if (report.Failure is { } failure)
+        var (report, source) = (comparison.Session.Report, comparison.Pair.Node);
+        if (!_running.TryGetValue(comparison.Session, out var running) || report.Failure is not null)
         {
-            _refill.Failed(comparison.Peer.Name, failure);
+            return;
         }
-        else if (isComplete && pair.Set == Taking)
+
+        running.Job.SteppedAt = now;
+        if (running.Job.Target.IsHandoff)
         {
-            // The peer may have lost, since an earlier session, all its points of a shard.
-            foreach (var shard in _map!.Shards.Where(shard => comparison.Session.Has(shard.Id)))
+            return;
+        }
+
+        Round.Refill.Advanced(report.Values - running.Values, report.Bytes - running.Bytes);
+        _running[comparison.Session] = running with { Values = report.Values, Bytes = report.Bytes };
+        foreach (var (shard, size) in report.Sizes)
+        {
+            if (report.Complete.ContainsKey(shard))
             {
-                _refill.Compared((ulong)shard.Id, pair.Node, report.Sizes.GetValueOrDefault(shard.Id).There);
+                Round.Refill.Compared(RangeOf(shard).Id, source, size.There);
+            }
+            else if (size.IsFarBehind)
+            {
+                Round.Refill.Lacks(RangeOf(shard).Id, source, size.There, size.Here);
             }
         }
     }
 
-    private void Assess()
+    /// <summary>As <see cref="End"/>, for a driver that takes its promotions from the <see cref="Round"/>.</summary>
+    internal List<ShardOutcome> Finish(ShardComparison comparison, TimeSpan now)
     {
-        if (_plan.IsCaughtUp(TimeSpan.MinValue))
+        Advance(comparison, now);
+        if (!_running.Remove(comparison.Session, out var running))
         {
-            _refill.Checked();
+            return [];
         }
 
-        _plan.IsUrgent = _refill.IsLacking;
+        var (job, report) = (running.Job, comparison.Session.Report);
+        var isComplete = report.Failure is null && comparison.Session.Next() is null;
+        var copied = job.Target.Ranges.Where(range => isComplete || report.Complete.ContainsKey(range.Shard)).ToList();
+        if (report.Failure is { } failure)
+        {
+            Round.Refill.Failed(comparison.Peer.Name, failure);
+        }
+        else if (!job.Target.IsHandoff)
+        {
+            // The peer may have lost, since an earlier session, all its points of a shard.
+            copied.ForEach(range =>
+                Round.Refill.Compared(range.Id, job.Pair.Node, report.Sizes.GetValueOrDefault(range.Shard).There));
+        }
+
+        var result = new RepairResult(isComplete, copied)
+        {
+            Refused = [.. report.Refusing.Select(shard => RangeOf(shard).Id)],
+            MayRest = !job.Target.IsHandoff && report.Batches == 0,
+        };
+        Round.End(job, result, now);
+        return job.Target.IsHandoff ? [.. Drops(job.Pair.Node, report)] : [];
     }
+
+    private static bool IsSame(SortedDictionary<NodeId, SharedShards> before, SortedDictionary<NodeId, SharedShards> after, SyncPair pair) =>
+        after.TryGetValue(pair.Node, out var shared) && before[pair.Node] is var known
+        && (pair.Set == Taking ? shared.Takes.SetEquals(known.Takes) : shared.Gives.SetEquals(known.Gives));
+
+    private RangeDescriptor RangeOf(int shard) => _map!.Ownership.Ranges[shard];
 
     private void Change(ShardRouter map, TimeSpan now)
     {
@@ -237,106 +218,34 @@ public sealed class ShardComparisons(Prng random)
             _taken.Remove(pair);
         }
 
-        // New owners are confirmed shard by shard: the first of these comparisons must not be the only one for half a minute.
-        var more = shared.Keys.Where(node => _shared.TryGetValue(node, out var before) && !(before.Takes.IsSupersetOf(shared[node].Takes) && before.Gives.IsSupersetOf(shared[node].Gives))).ToList();
-        _given.Clear();
-        (_map, _shared) = (map, shared);
-        _plan.Update(_shared.Values.SelectMany(Targets), now);
-        more.ForEach(node => _plan.Hurry(node, now));
-        var joining = map.Shards.Where(shard => shard.Joining.Contains(map.Self)).ToDictionary(shard => shard.Id);
-        _refill.Follow(
-            map.LocalShards.Select(shard => shard.Id).Concat(joining.Keys).Select(shard => (ulong)shard),
-            joining.Keys.Select(shard => (ulong)shard), shared.ContainsKey);
-        foreach (var ended in _joining.Keys.Where(shard => !joining.ContainsKey(shard)).ToList())
-        {
-            _joining.Remove(ended);
-        }
-
-        foreach (var shard in joining.Keys.Where(shard => !_joining.ContainsKey(shard)).Order())
-        {
-            _joining.Add(shard, new Joining(now + (2 * Settling), []));
-            CompareAll(now);
-        }
+        (_map, _shared, _handoffs) = (map, shared, new());
+        Round.Follow(map.Ownership, [.. shared.Values.SelectMany(Targets).Where(target => target.Ranges.Count > 0)], now);
     }
 
-    private static bool IsSame(SortedDictionary<NodeId, SharedShards> before, SortedDictionary<NodeId, SharedShards> after, SyncPair pair) =>
-        after.TryGetValue(pair.Node, out var shared) && before[pair.Node] is var known
-        && (pair.Set == Taking ? shared.Takes.SetEquals(known.Takes) : shared.Gives.SetEquals(known.Gives));
+    private RepairTarget[] Targets(SharedShards shared) =>
+    [
+        new(new(new(Taking, shared.Peer.Id), IsServing: true), [.. shared.Takes.Select(RangeOf)], IsHandoff: false),
+        new(new(new(Giving, shared.Peer.Id), IsServing: false), [.. shared.Gives.Select(RangeOf)], IsHandoff: true),
+    ];
 
-    /// <summary>Now, for what there is; and once more when everything has settled that was under way meanwhile.</summary>
-    internal void CompareAll(TimeSpan now)
+    private IEnumerable<ShardOutcome> Drops(NodeId owner, ShardReport report)
     {
-        _plan.Hurry(NodeId.None, now);
-        _again = now + (2 * Settling);
-    }
-
-    private static IEnumerable<SyncTarget> Targets(SharedShards shared)
-    {
-        if (shared.Takes.Count > 0)
+        foreach (var (shard, digest) in report.Complete.Where(complete => !report.Refusing.Contains(complete.Key)))
         {
-            yield return new SyncTarget(new SyncPair(Taking, shared.Peer.Id), IsServing: true);
-        }
-
-        if (shared.Gives.Count > 0)
-        {
-            yield return new SyncTarget(new SyncPair(Giving, shared.Peer.Id), IsServing: false);
-        }
-    }
-
-    /// <summary>A write that was acknowledged is on a majority of the owners, so whoever has taken from all but a minority has it.</summary>
-    private IEnumerable<ShardOutcome> Taken(SharedShards shared, NodeId node, ShardReport report, bool isComplete, TimeSpan began)
-    {
-        foreach (var (shard, joining) in _joining)
-        {
-            if (began >= joining.Since && shared.Takes.Contains(shard) && (isComplete || report.Complete.ContainsKey(shard)))
+            var range = RangeOf(shard);
+            if (range.IsOwnedBy(_map!.Self) || !range.IsServedBy(owner))
             {
-                joining.From.Add(node);
+                continue;
             }
 
-            var owners = _map!.Shards[shard].Owners;
-            if (owners.Count(joining.From.Contains) >= owners.Count - (owners.Count / 2))
-            {
-                yield return new ShardOutcome.CaughtUp(shard);
-            }
-        }
-    }
-
-    private IEnumerable<ShardOutcome> Gave(SharedShards shared, NodeId node, ShardReport report)
-    {
-        foreach (var (shard, digest) in report.Complete.Where(complete => shared.Gives.Contains(complete.Key) && !report.Refusing.Contains(complete.Key)))
-        {
-            if (!_given.TryGetValue(shard, out var given) || given.Digest != digest)
-            {
-                _given[shard] = given = new Given(digest, []);
-            }
-
-            given.To.Add(node);
-            if (_map!.Shards[shard].Owners.All(given.To.Contains))
+            _handoffs.Confirmed(range, digest, owner);
+            if (_handoffs.IsWithAllOwners(range, digest))
             {
                 yield return new ShardOutcome.LetGo(shard, digest);
             }
         }
     }
 
-    /// <summary>A comparison under way, and what it had brought at its last step.</summary>
-    private sealed class Running(ShardSession session, TimeSpan began)
-    {
-        public ShardSession Session => session;
-
-        public TimeSpan Stepped { get; set; } = began;
-
-        public bool IsAnswered { get; set; }
-
-        public long Values { get; set; }
-
-        public long Bytes { get; set; }
-    }
-
-    /// <param name="Since">Sessions from then on have what was written by nodes that did not know of this one yet.</param>
-    /// <param name="From">Owners that all was taken from.</param>
-    private sealed record Joining(TimeSpan Since, SortedSet<NodeId> From);
-
-    /// <param name="Digest">Of what is here.</param>
-    /// <param name="To">Owners that have it.</param>
-    private sealed record Given(ulong Digest, SortedSet<NodeId> To);
+    /// <summary>A job in progress, and what its session had brought at its last step.</summary>
+    private sealed record Running(RepairJob Job, long Values, long Bytes);
 }

@@ -104,7 +104,11 @@ public abstract record ShardAnswer
 
     /// <summary>All but the refused points are durable.</summary>
     /// <param name="Rejected">Points that were too old for their retention policy, of another type than the field, or beyond a limit.</param>
-    public sealed record Stored(int Rejected) : ShardAnswer;
+    public sealed record Stored(int Rejected) : ShardAnswer
+    {
+        /// <summary>Points were rejected, but only because they have expired on that side.</summary>
+        internal bool AreExpired { get; init; }
+    }
 
     /// <summary>No answer now. The session ends; a later one may go better.</summary>
     /// <param name="Reason">What and why, in a sentence.</param>

@@ -124,7 +124,14 @@ internal static class ShardMessages
     public static ShardAnswer Read(StorePointsResponse answer) =>
         answer.Outcomes.FirstOrDefault(outcome => outcome.Status != PointStatus.Stored) is { } failed
             ? new ShardAnswer.Refused($"points cannot be stored now: {failed.Status}")
-            : new ShardAnswer.Stored((int)answer.Outcomes.Sum(outcome => (long)outcome.Refused));
+            : new ShardAnswer.Stored((int)answer.Outcomes.Sum(outcome => (long)outcome.Refused))
+            {
+                AreExpired = answer.Outcomes.Where(outcome => outcome.Refused > 0).ToList() is [_, ..] refusing
+                    && refusing.TrueForAll(RefusesOnlyExpired),
+            };
+
+    private static bool RefusesOnlyExpired(PointOutcome outcome) =>
+        outcome.Refusals.Count > 0 && outcome.Refusals.All(refusal => refusal.Reason == (uint)RefusalKind.TooOld);
 
     private static GroupPlace Write(GroupCursor place) => new() { Series = place.Series, TimeNs = place.TimeNs };
 

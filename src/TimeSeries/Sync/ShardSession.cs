@@ -292,7 +292,9 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
         Report.Bytes += _page.Sum(batch => (long)batch.Points.Length);
         Report.Values += _pageValues;
         Report.Refused += stored.Rejected;
-        _isWhole &= stored.Rejected == 0;
+
+        // No read misses what has expired here. But this node drops nothing because a peer thinks that it has expired.
+        _isWhole &= stored.Rejected == 0 || (stored.AreExpired && To == SyncSide.Local);
         _page = [];
         return true;
     }

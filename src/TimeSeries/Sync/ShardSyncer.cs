@@ -1,7 +1,10 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Replication.Repair;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding.Copies;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 
 namespace Trefoil.TimeSeries.Sync;
@@ -28,20 +31,30 @@ public sealed record SyncSurroundings(
 
     /// <inheritdoc cref="Storage.CopyGate.TakeLack"/>
     internal Func<bool> TakeLack { get; init; } = static () => false;
+
+    /// <inheritdoc cref="RepairRound.IsUp"/>
+    internal Func<NodeId, bool> IsUp { get; init; } = static _ => false;
+
+    internal BarrierDriver? Barriers { get; init; }
+
+    /// <summary>Fetches a peer's schema, without which some of its points could be refused here.</summary>
+    internal Func<ShardNode, CancellationToken, Task> PullSchema { get; init; } = static (_, _) => Task.CompletedTask;
+
+    /// <summary>
+    /// Proposes that this node serves one generation of a shard. If it is null, <see cref="Act"/> is told.
+    /// </summary>
+    internal Func<RangeDescriptor, CancellationToken, Task>? Promote { get; init; }
 }
 
 /// <summary>Keeps the shards of this node equal to what their other owners have: runs what <see cref="ShardComparisons"/> decides.</summary>
 /// <remarks>Whatever a write missed (an owner that was away, a lost call, a hint that expired) is found here, without anybody's hand.</remarks>
 public sealed class ShardSyncer : IAsyncDisposable
 {
-    /// <summary>Comparisons under way at once: one that moves much does not keep the others waiting, and none of them takes the machine.</summary>
-    private const int MaxAtOnce = 2;
-
     private readonly AntiEntropyDriver _driver;
     private readonly SyncSurroundings _surroundings;
     private readonly ShardComparisons _comparisons;
     private long _rules;
-    private bool _lacksRoom;
+    private (HybridTime Reading, TimeSpan At) _clock;
     private volatile bool _hasCaughtUp;
     private volatile CopyProgress? _progress;
 
@@ -61,14 +74,13 @@ public sealed class ShardSyncer : IAsyncDisposable
         SyncSurroundings surroundings, Prng random, TimeProvider time, Task after, Action<Exception> faulted, bool isWoken)
     {
         ArgumentNullException.ThrowIfNull(time);
-        (_surroundings, _comparisons) =
-            (surroundings, new ShardComparisons(random) { UsesGroups = surroundings.UsesGroups });
-        _progress = _comparisons.Progress;
-        _driver = new AntiEntropyDriver(MaxAtOnce, time, faulted) { IsUrgent = () => _comparisons.IsLacking };
-        _driver.Start(
-            Update,
-            now => !_lacksRoom && _comparisons.Begin(now, surroundings.Clock()) is { } due ? () => CompareAsync(due) : null,
-            isWoken ? _comparisons.NextUrgent : null, after);
+        _surroundings = surroundings;
+        _comparisons =
+            new(random, surroundings.Barriers?.Round, surroundings.IsUp) { UsesGroups = surroundings.UsesGroups };
+        _progress = Round.Refill.Progress();
+        _driver = new(time, faulted) { IsUrgent = () => Round.IsUrgent, Gate = surroundings.Barriers?.Gate ?? new() };
+        surroundings.Barriers?.RepairNeeded = _driver.Wake;
+        _driver.Start(Update, Next, isWoken ? Round.NextUrgent : null, after);
     }
 
     /// <summary>This node has what was written while it was away; false for seconds after a start or a pause: other owners know more until then.</summary>
@@ -76,6 +88,8 @@ public sealed class ShardSyncer : IAsyncDisposable
 
     /// <summary>The copy that this node lacks; null if it has all its shards.</summary>
     internal CopyProgress? Progress => _progress;
+
+    private RepairRound Round => _comparisons.Round;
 
     private TimeSpan Now => _driver.Now;
 
@@ -93,7 +107,7 @@ public sealed class ShardSyncer : IAsyncDisposable
     {
         lock (_driver.Gate)
         {
-            _comparisons.CompareAll(Now);
+            Round.CompareAll(Now);
         }
 
         Wake();
@@ -105,17 +119,15 @@ public sealed class ShardSyncer : IAsyncDisposable
     /// <summary>Ends comparisons where they are: the next begins with what still differs.</summary>
     public ValueTask DisposeAsync() => _driver.DisposeAsync();
 
-    private void Update(TimeSpan now, bool wasAbsent)
+    private void Update(TimeSpan now)
     {
+        // Reading the clock may wait for the disk, and reads and writes need the gate.
+        var clock = _surroundings.Clock();
+        _surroundings.Barriers?.Wake();
         lock (_driver.Gate)
         {
-            // A node that refuses points misses them as an absent one does.
-            _lacksRoom = _surroundings.TakeLack();
-            if (wasAbsent || _lacksRoom)
-            {
-                _comparisons.Return(now);
-            }
-
+            _clock = (clock, Now);
+            Round.Observe(_surroundings.TakeLack(), now);
             if (_surroundings.Rules() is var rules && rules != _rules)
             {
                 _rules = rules;
@@ -127,13 +139,39 @@ public sealed class ShardSyncer : IAsyncDisposable
         }
     }
 
-    private void Publish() => (_hasCaughtUp, _progress) = (!_lacksRoom && _comparisons.HasCaughtUp, _comparisons.Progress);
+    private void Publish() => (_hasCaughtUp, _progress) = (Round.HasCaughtUp, Round.Progress);
+
+    private Func<Task>? Next(TimeSpan now)
+    {
+        if (Round.Promotions.Next(now) is { } range)
+        {
+            return () => PromoteAsync(range);
+        }
+
+        var elapsedMs = (long)Math.Max(0, (now - _clock.At).TotalMilliseconds);
+        var clock = new HybridTime(_clock.Reading.PhysicalMs + elapsedMs, 0, _clock.Reading.Node);
+        return _comparisons.Begin(now, clock) is { } due ? () => CompareAsync(due) : null;
+    }
+
+    private async Task PromoteAsync(RangeDescriptor range)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(_driver.Stopping);
+        ended.CancelAfter(Promotions.Timeout);
+        var proposal = _surroundings.Promote?.Invoke(range, ended.Token)
+            ?? _surroundings.Act(new ShardOutcome.CaughtUp(range.Shard), ended.Token);
+        await proposal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private async Task CompareAsync(ShardComparison comparison)
     {
         var session = comparison.Session;
         await _driver.GuardAsync(async () =>
         {
+            if (comparison.IsForBarriers)
+            {
+                await _surroundings.PullSchema(comparison.Peer, _driver.Stopping);
+            }
+
             while (!_driver.Stopping.IsCancellationRequested && session.Next() is { } step)
             {
                 session.Handle(step.Side == SyncSide.Local
@@ -147,13 +185,14 @@ public sealed class ShardSyncer : IAsyncDisposable
             }
         });
 
-        IReadOnlyList<ShardOutcome> outcomes;
+        List<ShardOutcome> outcomes;
         lock (_driver.Gate)
         {
-            outcomes = _comparisons.End(comparison, Now);
+            outcomes = _comparisons.Finish(comparison, Now);
             Publish();
         }
 
+        _surroundings.Barriers?.Wake();
         _surroundings.Compared(comparison, Now - comparison.Began);
         for (var i = 0; i < outcomes.Count && !_driver.Stopping.IsCancellationRequested; i++)
         {

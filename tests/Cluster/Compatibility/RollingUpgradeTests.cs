@@ -47,7 +47,7 @@ public sealed class RollingUpgradeTests
             }
         }
 
-        Assert.EndsWith("feature level 4\n", (await UpgradeAsync()).Ok().Output);
+        Assert.EndsWith("feature level 5\n", (await UpgradeAsync()).Ok().Output);
         await ReplaceAsync(nodes[0], Tool.Trefoil);
 
         Task<ToolResult> UpgradeAsync(params string[] flags) =>

@@ -43,6 +43,9 @@ public sealed class ClusterSizeTests
         await RoundAsync();
         await StartAsync(nodes[5]);
         await RoundAsync();
+        await Eventually.See(
+            "the failover of the keys", "another primary", nodes[0].TopologyAsync,
+            topology => topology.OwnerOf(0) is { } primary && primary.Endpoints.RespPort != nodes[1].Port, Deadline);
         (await nodes[0].ClusterAsync("forget", nodes[1].Address, "--yes")).Ok();
         await nodes.AwaitCopiesAsync();
         await RoundAsync();

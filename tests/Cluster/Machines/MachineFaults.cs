@@ -43,4 +43,37 @@ internal sealed class MachineFaults(NetworkCluster cluster)
                 return () => cluster.StartAsync(node);
         }
     }
+
+    /// <summary>Makes each sync of a machine's disk take up to 200 ms, and returns what ends that.</summary>
+    public Func<Task> SlowDisk(int node)
+    {
+        var (disk, pulses) = (cluster.DiskOf(node), new PeriodicTimer(TimeSpan.FromMilliseconds(200)));
+        var pulsing = Task.Run(async () =>
+        {
+            while (await pulses.WaitForNextTickAsync())
+            {
+                disk.Freeze();
+                await pulses.WaitForNextTickAsync();
+                disk.Thaw();
+            }
+        });
+        return () =>
+        {
+            pulses.Dispose();
+            return pulsing;
+        };
+    }
+
+    /// <summary>
+    /// Replaces a machine by an empty one. The cluster removes the old member, and the new one joins.
+    /// </summary>
+    public Task ReplaceAsync(int node)
+    {
+        cluster.Kill(node);
+        var data =
+            new FileInfo(Directory.GetFiles(cluster.NodeDirectory(node), "identity", SearchOption.AllDirectories)[0]);
+        Array.ForEach(data.Directory!.GetDirectories(), folder => folder.Delete(recursive: true));
+        Array.ForEach(data.Directory.GetFiles(), file => file.Delete());
+        return cluster.StartAsync(node);
+    }
 }

@@ -4,12 +4,16 @@ using Trefoil.Cluster.Failover.Clusters;
 using Trefoil.Cluster.Failover.Load;
 using Trefoil.Cluster.Failover.Network;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Reads;
 using Trefoil.Sharding;
 using Xunit;
 
 namespace Trefoil.Cluster.Machines;
 
 /// <summary>The default cluster under overlapping faults. Each machine has clients, which enter through its node.</summary>
+/// <remarks>
+/// Keys must be linearizable, and every unmarked read of claims or points must see all earlier writes.
+/// </remarks>
 [Interop]
 [Trait(Soak.Trait, "yes")]
 [Collection(FaultLane.Name)]
@@ -24,7 +28,8 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
     public Task A_standalone_cluster_of_three_is_linearizable() => RunAsync(nodes: 3);
 
     [Fact]
-    public Task Five_nodes_with_a_shard_each_are_linearizable() => RunAsync(nodes: 5, "--shards", "auto");
+    public Task Five_nodes_with_a_shard_each_are_linearizable() => RunAsync(
+        nodes: 5, "--shards", "auto", "--assertion-replace-after", "2", "--timeseries-replace-after", "2");
 
     /// <summary>Hash tags for one slot of each shard.</summary>
     private static IEnumerable<string> TagsOf(Topology topology) => Enumerable.Range(0, 1000).Select(n => $"register{n}")
@@ -44,6 +49,7 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
         int[] all = [.. Enumerable.Range(1, nodes)];
         var topology = await ((TestCluster)cluster).SettledAsync();
         List<RegisterLoad> loads = [.. TagsOf(topology).Select(tag => new RegisterLoad(tag, SlowestPause))];
+        await using var reads = await JudgedReads.StartAsync(cluster);
         try
         {
             foreach (var (load, node) in from load in loads from node in all select (load, node))
@@ -52,14 +58,21 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
             }
 
             await AwaitWritesAsync(loads, all);
-            foreach (var kinds in Kinds().Take(Soak.Share(5, 20)))
+            foreach (var (round, kinds) in Kinds().Take(Soak.Share(5, 20)).Index())
             {
-                await BreakAsync(cluster, loads, kinds);
+                await BreakAsync(cluster, loads, kinds, slowsLink: round % 2 == 0);
                 await AwaitWritesAsync(loads, all);
+            }
+
+            if (nodes > 3)
+            {
+                await cluster.SettledAsync();
+                await new MachineFaults(cluster).ReplaceAsync(nodes);
             }
 
             await cluster.SettledAsync();
             await AwaitWritesAsync(loads, all);
+            output.WriteLine(await reads.JudgeAsync());
             Assert.Empty(cluster.EndedNodes);
             await Task.WhenAll(loads.Select(Judgement.IsLinearizableAsync));
         }
@@ -84,19 +97,31 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
     }
 
     /// <summary>The first fault hits a primary. It lasts until the second is over and the other nodes take writes.</summary>
-    private async Task BreakAsync(NetworkCluster cluster, List<RegisterLoad> loads, (FaultKind First, FaultKind Second) kinds)
+    /// <remarks>While both begin, a third machine has a slow link or a slow disk.</remarks>
+    private async Task BreakAsync(
+        NetworkCluster cluster, List<RegisterLoad> loads, (FaultKind First, FaultKind Second) kinds, bool slowsLink)
     {
         var first = await cluster.PrimaryOfAsync(loads[_random.Next(loads.Count)].Slot);
         int[] others = [.. Enumerable.Range(1, cluster.Addresses.Count).Where(node => node != first)];
         var second = others[_random.Next(others.Length)];
         output.WriteLine($"seed {Soak.Seed}: {kinds.First} of node {first}, then {kinds.Second} of node {second}");
         var faults = new MachineFaults(cluster);
+        var third = others.First(node => node != second);
 
-        var endFirst = await faults.BeginAsync(kinds.First, first);
-        await PassAsync();
-        var endSecond = await faults.BeginAsync(kinds.Second, second);
-        await PassAsync();
-        await endSecond();
+        var endSlowness = slowsLink ? await cluster.Lab.SlowDownAsync(third) : faults.SlowDisk(third);
+        Func<Task> endFirst;
+        try
+        {
+            endFirst = await faults.BeginAsync(kinds.First, first);
+            await PassAsync();
+            var endSecond = await faults.BeginAsync(kinds.Second, second);
+            await PassAsync();
+            await endSecond();
+        }
+        finally
+        {
+            await endSlowness();
+        }
 
         await AwaitWritesAsync(loads, others);
         await endFirst();

@@ -65,7 +65,7 @@ public sealed class AgreedShardsTests
     }
 
     [Fact]
-    public async Task A_new_owner_is_confirmed_once()
+    public async Task A_new_owner_serves_once_it_is_promoted_in_the_generation_of_its_map()
     {
         var cluster = new ScriptedCluster(2);
         var shards = Follow(cluster);
@@ -75,11 +75,12 @@ public sealed class AgreedShardsTests
         await cluster.ProposeAsync(id => new TopologyCommand.MoveRange(id, range.Id, range.Generation, cluster.Ids), TestContext.Current.CancellationToken);
         Assert.Equal([cluster.Self], shards.Current.Shards[0].Joining);
 
-        await shards.ConfirmAsync(0, TestContext.Current.CancellationToken);
-        var version = cluster.Topology.Version;
-        await shards.ConfirmAsync(0, TestContext.Current.CancellationToken);
+        var learned = shards.Current.Ownership.Owned.Single();
+        await cluster.ProposeAsync(
+            id => new TopologyCommand.RangeCaughtUp(id, learned.Id, learned.Generation, cluster.Self),
+            TestContext.Current.CancellationToken);
 
-        Assert.Equal((2, version), (shards.Current.Shards[0].Owners.Count, cluster.Topology.Version));
+        Assert.Equal(2, shards.Current.Shards[0].Owners.Count);
     }
 
     [Fact]

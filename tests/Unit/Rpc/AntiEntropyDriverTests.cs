@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
+using Trefoil.TimeSeries.Sync;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -76,9 +77,11 @@ public sealed class AntiEntropyDriverTests
     public async Task Urgent_sessions_follow_each_other_without_a_tick(bool isUrgent, int expected)
     {
         var (begun, ended) = (0, new TaskCompletionSource());
-        await using (var driver = new AntiEntropyDriver(1, _clock, fault => throw fault) { IsUrgent = () => isUrgent })
+        await using (var driver = new AntiEntropyDriver(_clock, fault => throw fault) { IsUrgent = () => isUrgent })
         {
-            driver.Start((_, _) => { }, _ => begun == 20 ? null : Begin(), urgent: null);
+            // The second question is still the first tick's, which may begin only one session.
+            var asked = 0;
+            driver.Start(_ => { }, _ => ++asked == 2 || begun == 20 ? null : Begin(), urgent: null);
             await ended.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
         }
 
@@ -101,24 +104,13 @@ public sealed class AntiEntropyDriverTests
         }
     }
 
-    [Fact]
-    public void A_set_may_be_compared_with_one_node_at_a_time()
-    {
-        SyncPair[] pairs = [Pair, Pair with { Node = new NodeId(0, 3) }, Pair with { Set = 2 }];
-        var plan = new SyncPlan(new Prng(1)) { IsOneNodeAtATime = true };
-        plan.Update(pairs.Select(pair => new SyncTarget(pair, IsServing: true)), Ms(0));
-
-        Assert.Equal((pairs[0], pairs[2], null), (plan.Begin(Ms(0)), plan.Begin(Ms(0)), plan.Begin(Ms(0))));
-        plan.End(pairs[0], isComplete: true, Ms(1));
-        Assert.Equal(pairs[1], plan.Begin(Ms(1)));
-    }
-
     private static TimeSpan Ms(double milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
     private AntiEntropyDriver Start(Func<TimeSpan, TimeSpan>? urgent)
     {
-        var driver = new AntiEntropyDriver(maxSessions: 1, _clock, fault => throw fault);
-        driver.Start((_, wasAbsent) => _wasAbsent.Enqueue(wasAbsent), _ => null, urgent);
+        var driver = new AntiEntropyDriver(_clock, fault => throw fault);
+        var round = new ShardComparisons(new Prng(1)).Round;
+        driver.Start(now => _wasAbsent.Enqueue(round.Observe(lacksRoom: false, now)), _ => null, urgent);
         return driver;
     }
 

@@ -22,7 +22,7 @@ public sealed class ArchitectureTests
         ["Aspire.Hosting"] = [],
         ["Claims"] = [],
         ["Http"] = ["Security"],
-        ["Rpc"] = ["Http", "Primitives", "Security", "Wire"],
+        ["Rpc"] = ["Http", "Primitives", "Replication", "Security", "Sharding", "Wire"],
         ["Storage.Files"] = ["Primitives"],
         ["Storage"] = ["Primitives", "Storage.Files"],
         ["Hosting"] = ["Consensus", "Membership", "Primitives", "Security", "Storage.Files", "Wire"],
@@ -64,12 +64,12 @@ public sealed class ArchitectureTests
         "Node: Cli",
         "Primitives: Assertions Backup Cli Client Consensus ControlPlane Gateway Hosting KeyValue.Engine Migration "
             + "Node Replication Sharding Storage.Files",
-        "Replication: Assertions ControlPlane Drivers KeyValue KeyValue.Engine Node Simulator TimeSeries",
+        "Replication: Assertions ControlPlane Drivers KeyValue KeyValue.Engine Node Rpc Simulator TimeSeries",
         "Rpc: Assertions Node TimeSeries",
         "Security: Assertions Cli Client Drivers Gateway Hosting Http KeyValue Node Rpc Sentinel TimeSeries",
         "Sentinel: Node",
         "Sharding: Admin Assertions Backup Cli Client ControlPlane Gateway KeyValue KeyValue.Engine Node "
-            + "Replication Sentinel Simulator TimeSeries",
+            + "Replication Rpc Sentinel Simulator TimeSeries",
         "Storage: Assertions KeyValue.Engine Node TimeSeries",
         "TimeSeries: Backup Cli Gateway Node Simulator",
         "Storage.Files: Assertions Backup Cli Consensus Hosting Hosting.Testing KeyValue KeyValue.Engine Node Replication Storage "

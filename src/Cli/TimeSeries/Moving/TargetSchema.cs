@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Output;
+using Trefoil.Http;
 using Trefoil.TimeSeries.InfluxQl;
 
 namespace Trefoil.Cli.TimeSeries.Moving;
@@ -21,6 +22,11 @@ internal sealed class TargetSchema(TsClient client, bool isDryRun, Action<string
         if (failure is not null)
         {
             throw new ImportStopped(failure);
+        }
+
+        if (QueryVerb.WarningsOf(answer).Contains(IncompleteAnswer.Warning))
+        {
+            throw new ImportStopped(CliFailure.Failed($"the target cannot be compared: {IncompleteAnswer.Refusal}"));
         }
 
         var rows = QueryVerb.SeriesOf(answer).SelectMany(series => series.Each("values"));

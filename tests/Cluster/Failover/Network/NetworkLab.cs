@@ -79,6 +79,18 @@ internal sealed class NetworkLab : IAsyncDisposable
         return AddAsync($"ip saddr {set} ip daddr {set} numgen random mod 100 < {percent} drop");
     }
 
+    /// <summary>
+    /// A host receives only 2 Mbit/s, through a long queue. Returns what ends that; healing does not.
+    /// </summary>
+    public async Task<Func<Task>> SlowDownAsync(int host)
+    {
+        await QueueAsync("add", "tbf", "rate", "2mbit", "burst", "16k", "latency", "400ms");
+        return () => QueueAsync("delete");
+
+        async Task QueueAsync(string verb, params string[] kind) =>
+            (await Tool.RunAsync("tc", ["-n", Switch, "qdisc", verb, "dev", $"port{host}", "root", .. kind])).Ok();
+    }
+
     /// <summary>Everything passes again.</summary>
     public Task HealAsync()
     {

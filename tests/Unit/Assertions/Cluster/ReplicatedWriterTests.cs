@@ -66,9 +66,9 @@ public sealed class ReplicatedWriterTests : IDisposable
         }, clock);
 
         var writing = writer.WriteAsync(map, AckLevel.Quorum, [write], Long, TestContext.Current.CancellationToken);
-        await Eventually.True("the write waits", () => clock.HasTimerIn(TimeSpan.FromSeconds(2)), Long);
+        await Eventually.True("the write waits", () => clock.HasTimerIn(TimeSpan.FromSeconds(1.5)), Long);
         Assert.False(hinted.Task.IsCompleted);
-        clock.Advance(TimeSpan.FromSeconds(2));
+        clock.Advance(TimeSpan.FromSeconds(1.5));
         Assert.Equal(Member(2), await hinted.Task.WaitAsync(Long, TestContext.Current.CancellationToken));
         answers[Member(first)].SetResult(true);
 

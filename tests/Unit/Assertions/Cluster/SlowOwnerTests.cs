@@ -78,7 +78,7 @@ public sealed class SlowOwnerTests : IAsyncLifetime
     {
         _cluster.RequestTimeout = TimeSpan.FromSeconds(24);
         var writing = await HoldAsync("/v1/assertions?ack=all", Claim, node: 3);
-        await Eventually.True("the owner waits", () => _clock.HasTimerIn(TimeSpan.FromSeconds(2)), Long);
+        await Eventually.True("the owner waits", () => _clock.HasTimerIn(TimeSpan.FromSeconds(1.5)), Long);
 
         // The owner must answer before node 3 gives up on it, after half of the timeout.
         _clock.Advance(TimeSpan.FromSeconds(9.6));

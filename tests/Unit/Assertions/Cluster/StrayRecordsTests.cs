@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
+using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding;
 using Trefoil.Unit.Assertions.Http;
@@ -11,15 +12,17 @@ using static Trefoil.Unit.Sharding.Cluster;
 
 namespace Trefoil.Unit.Assertions.Cluster;
 
-/// <summary>Node 1 has claims of a range that nodes 2 and 3 keep. Its owners are asked in the order 3, 2.</summary>
+/// <summary>Node 1 has claims of a range that nodes 2 and 3 keep. Its owners are asked in the order 2, 3.</summary>
 public sealed class StrayRecordsTests : IDisposable
 {
     private readonly AssertionService _here = LoneService.Open(TimeProvider.System, self: Member(1));
     private readonly AssertionService _owner = LoneService.Open(TimeProvider.System, self: Member(3));
     private readonly RangeCluster _cluster = new(3, [2, 3]);
-    private readonly StrayRecords _strays;
+    private readonly ClaimRepair _repair = new(barriers: null, new Prng(1));
+    private readonly SyncSides _sides;
     private readonly SortedSet<int> _refusing = [];
     private readonly List<int> _asked = []; // each node once in a row
+    private TimeSpan _now;
 
     public StrayRecordsTests()
     {
@@ -34,7 +37,7 @@ public sealed class StrayRecordsTests : IDisposable
             service.Ranges.Build();
         }
 
-        _strays = new StrayRecords(_here.Ranges, new SyncSides(new SyncTurns(Member(1), TimeProvider.System), _here.AnswerAsync, (peer, request, _) =>
+        _sides = new SyncSides(new SyncTurns(Member(1), TimeProvider.System), _here.AnswerAsync, (peer, request, _) =>
         {
             if (_asked.Count == 0 || _asked[^1] != peer.Port)
             {
@@ -42,7 +45,7 @@ public sealed class StrayRecordsTests : IDisposable
             }
 
             return _refusing.Contains(peer.Port) ? Task.FromResult<SyncAnswer>(new SyncAnswer.Refused("not now")) : _owner.AnswerAsync(request);
-        }));
+        });
     }
 
     public void Dispose()
@@ -57,7 +60,7 @@ public sealed class StrayRecordsTests : IDisposable
         await _here.Pump.PostAsync([Claim("a", "p", "v", 1)]);
         await GiveAsync();
         Assert.Equal((1, 1), (_owner.Counts.Claims, _here.Counts.Claims));
-        Assert.Equal([3], _asked);
+        Assert.Equal([2], _asked);
 
         _asked.Clear();
         await GiveAsync();
@@ -86,13 +89,13 @@ public sealed class StrayRecordsTests : IDisposable
         await _here.Pump.PostAsync([Claim("a", "p", "v", 1)]);
         _refusing.UnionWith([2, 3]);
         await GiveAsync();
-        await GiveAsync(dead: 3);
-        Assert.Equal([3, 2], _asked); // 2 was asked in both rounds
+        await GiveAsync(dead: 2);
+        Assert.Equal([2, 3], _asked); // 3 was asked in both rounds
 
         _refusing.Remove(2);
         await GiveAsync();
 
-        Assert.Equal([3, 2, 3, 2], _asked);
+        Assert.Equal([2, 3, 2], _asked);
         Assert.Equal(1, _owner.Counts.Claims);
     }
 
@@ -109,5 +112,17 @@ public sealed class StrayRecordsTests : IDisposable
         Assert.Empty(_asked);
     }
 
-    private Task GiveAsync(int dead = 0) => _strays.GiveAsync(MapOf(_cluster, 1, dead), CancellationToken.None);
+    /// <summary>Runs the handoffs that are due a minute later. Other comparisons find no difference.</summary>
+    private async Task GiveAsync(int dead = 0)
+    {
+        var map = MapOf(_cluster, 1, dead);
+        _repair.Follow(map, ClaimRepair.StraysIn(_here.Ranges, map), _now += TimeSpan.FromMinutes(1));
+        while (_repair.Begin(_now) is { } due)
+        {
+            var report = due.Job.Target.IsHandoff
+                ? await _sides.CompareAsync(due.Set, due.Peer, CancellationToken.None, givesOnly: true)
+                : new SyncReport { IsEqual = true };
+            _repair.End(due, report, _now);
+        }
+    }
 }

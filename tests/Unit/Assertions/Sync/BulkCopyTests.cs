@@ -40,7 +40,7 @@ public sealed class BulkCopyTests : IDisposable
     {
         var reports = Map.Ranges.Select(range => Run(_wiped, _full, range)).ToList();
 
-        Assert.All(reports, report => Assert.True(report.IsEqual && ClaimRefill.HasAll(report)));
+        Assert.All(reports, report => Assert.True(report.IsEqual && ClaimRepair.HasAll(report)));
         Assert.DoesNotContain(_steps, step => step.Request is SyncRequest.GetSubtree { Level: > 0 });
         Assert.InRange(
             _steps.Count(step => step.Side == SyncSide.Remote), 1, (3 * Map.Count) + (Records.Length / 2000));
@@ -57,7 +57,7 @@ public sealed class BulkCopyTests : IDisposable
         {
             using var wiped = Open();
             wiped.Store.Follow(Map);
-            Assert.False(ClaimRefill.HasAll(Run(wiped, _full, range, steps)));
+            Assert.False(ClaimRepair.HasAll(Run(wiped, _full, range, steps)));
             wiped.Crash(new Prng((ulong)steps), (CrashMode)(steps % 3));
             wiped.Start();
             wiped.Store.Follow(Map);
@@ -137,7 +137,7 @@ public sealed class BulkCopyTests : IDisposable
             _ => answer,
         });
 
-        Assert.Equal((true, false), (report.IsComplete, ClaimRefill.HasAll(report)));
+        Assert.Equal((true, false), (report.IsComplete, ClaimRepair.HasAll(report)));
     }
 
     /// <summary>Subjects have 30 claims each, and some claims a vote.</summary>

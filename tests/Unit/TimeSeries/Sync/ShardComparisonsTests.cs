@@ -48,7 +48,7 @@ public sealed class ShardComparisonsTests
         node.End(slow, _now);
 
         Assert.Null(node.Begin(_now + TimeSpan.FromSeconds(199), Clock));
-        node.CompareAll(_now);
+        node.Round.CompareAll(_now);
         Assert.NotNull(node.Begin(_now, Clock));
     }
 
@@ -84,8 +84,8 @@ public sealed class ShardComparisonsTests
         node.End(first, _now);
         Pass(node, map, 3, seconds: 120);
         Assert.False(node.HasCaughtUp);
-        Assert.Equal("copying 1 of 2 ranges", node.Progress?.Step);
-        Assert.Contains("failed: dead", node.Progress!.Obstacle, StringComparison.Ordinal);
+        Assert.Equal("copying 1 of 2 ranges", node.Round.Progress?.Step);
+        Assert.Contains("failed: dead", node.Round.Progress!.Obstacle, StringComparison.Ordinal);
 
         // No back-off has built up, and the peer's own comparison does not go first.
         _dead.Remove(2);
@@ -93,7 +93,7 @@ public sealed class ShardComparisonsTests
         node.Asked(Member(2), _now);
         Work(node, map, 3);
         Assert.Equal(_nodes[1].Points, _nodes[3].Points);
-        Assert.Null(node.Progress);
+        Assert.Null(node.Round.Progress);
     }
 
     [Fact]

@@ -4,12 +4,12 @@ using Trefoil.Assertions.Model;
 namespace Trefoil.Assertions.Http;
 
 /// <summary>Read-your-writes where no node holds all of a session's writes: waits until this node has every write to its
-/// ranges that was acknowledged so far. Any thread.</summary>
+/// ranges that was acknowledged so far, even below a quorum. Any thread.</summary>
 /// <remarks>
 /// Each live owner confirms that it has delivered what it accepted. Anti-entropy repair makes up for one that cannot. It also
 /// runs once for each map, for the writes of nodes that have died or given their ranges away.
 /// </remarks>
-internal sealed class ReadBarrier(AssertionCluster cluster)
+internal sealed class SessionBarrier(AssertionCluster cluster)
 {
     private volatile ClusterMap? _repaired;
 
@@ -47,8 +47,9 @@ internal sealed class ReadBarrier(AssertionCluster cluster)
 
     private async Task<bool> AreDeliveredAsync(Exchange exchange, ClusterMap map, List<ClusterPeer> owners)
     {
-        var answers = await Task.WhenAll(owners.Where(owner => owner.IsAlive).Select(
-            owner => cluster.Records.AwaitWritesAsync(owner.Rpc, map.Self, exchange.TimeLeft / 3, exchange.Aborted)));
+        var answers = await Task.WhenAll(owners.Where(owner => owner.IsAlive).Select(owner => cluster.UnlessSilentAsync(
+            owner.Id, stop =>
+                cluster.Records.AwaitWritesAsync(owner.Rpc, map.Self, exchange.TimeLeft / 3, stop), exchange.Aborted)));
         return !answers.Contains(false);
     }
 }

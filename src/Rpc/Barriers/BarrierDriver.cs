@@ -1,0 +1,234 @@
+using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
+using Trefoil.Sharding.Ranges;
+
+namespace Trefoil.Rpc.Barriers;
+
+/// <summary>Runs one data model's <see cref="BarrierRound"/> with a lock, a timer and gRPC. Thread-safe.</summary>
+internal sealed class BarrierDriver : IDisposable
+{
+    /// <summary>How long a read that must not be marked waits for its owners to catch up.</summary>
+    public static readonly TimeSpan StrictWait = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan SilenceCheck = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MapCheck = TimeSpan.FromMilliseconds(5);
+
+    private readonly Func<Ownership> _map;
+    private readonly BarrierClient _peers;
+    private readonly TimeProvider _time;
+    private readonly ITimer _timer;
+    private readonly List<BarrierEffect> _effects = []; // under the gate, like those below
+    private IReadOnlyList<RangeVersion>? _unreported;
+    private TimeSpan _armedFor = TimeSpan.MaxValue;
+    private bool _isStopped;
+
+    public BarrierDriver(Func<Ownership> map, BarrierClient peers, Prng random, TimeProvider time)
+    {
+        _map = map;
+        _peers = peers;
+        _time = time;
+        Round = new(random);
+        _timer = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Guards <see cref="Round"/>, and the repair round that shares it.</summary>
+    public Lock Gate { get; } = new();
+
+    public BarrierRound Round { get; }
+
+    /// <summary>How long a read waits before its answer is marked. A peer counts as silent a little sooner.</summary>
+    public required TimeSpan DefaultWait { get; init; }
+
+    /// <summary>See <see cref="BarrierEffect.Synced"/>. It must not block. After false it is called again.</summary>
+    public required Func<IReadOnlyList<RangeVersion>, bool> ReportSynced { get; init; }
+
+    /// <summary>Called when the repair round has work that reads may wait for. It must not block.</summary>
+    public Action? RepairNeeded { get; set; }
+
+    /// <inheritdoc cref="BarrierRound.Lag"/>
+    public TimeSpan Lag => Run(static round => round.Lag);
+
+    /// <inheritdoc cref="BarrierRound.IsEnabled"/>
+    public bool IsEnabled => Run(static round => round.IsEnabled);
+
+    private TimeSpan Now => _time.GetElapsedTime(0);
+
+    /// <summary>The map has changed, or the repair round has moved a cursor.</summary>
+    public void Wake() => Run(static _ => true);
+
+    /// <inheritdoc cref="BarrierRound.NewTag"/>
+    public WriteTag? NewTag(Ownership map, IReadOnlyList<NodeId> recipients)
+    {
+        lock (Gate)
+        {
+            return Round.NewTag(map, recipients);
+        }
+    }
+
+    /// <inheritdoc cref="BarrierRound.Stored"/>
+    public ulong? Stored(WriteTag? tag) => Run(round => round.Stored(tag));
+
+    public JournalPage Answer(JournalPoll poll) => Run(round => round.Answer(poll));
+
+    public bool IsSilent(NodeId node) => Run(round => round.IsSilent(node));
+
+    /// <summary>Call it repeatedly while a node keeps a call waiting. True once the call should be abandoned.</summary>
+    public bool ShouldSkip(NodeId node) => Run(round =>
+    {
+        round.Probe(node);
+        return round.IsSkippable(node);
+    });
+
+    /// <summary>Waits for a call to a node. False if that was given up because the node is silent.</summary>
+    public async Task<bool> UnlessSilentAsync(NodeId node, Task call)
+    {
+        do
+        {
+            await call.WaitAsync(SilenceCheck, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        while (!call.IsCompleted && !ShouldSkip(node));
+
+        return call.IsCompleted;
+    }
+
+    /// <summary>Checks a write's fence, and waits for a newer map if that is needed.</summary>
+    public async ValueTask<FenceVerdict> CheckAsync(WriteFence fence, TimeSpan within)
+    {
+        var deadline = Now + within;
+        FenceVerdict verdict;
+        while ((verdict = fence.Check(_map())) == FenceVerdict.AwaitsMap && Now < deadline)
+        {
+            await Task.Delay(MapCheck, _time).ConfigureAwait(false);
+        }
+
+        return verdict;
+    }
+
+    /// <summary>
+    /// Runs a <see cref="ReaderSearch"/> to its end. It never resumes on the caller's thread, which may block.
+    /// </summary>
+    public async Task<ReaderSearch> FindReadersAsync(ReadScope scope, TimeSpan within, CancellationToken ended)
+    {
+        var search = new ReaderSearch(scope, Now, within);
+        List<(BarrierRequest Request, Task<BarrierResult> Result)> asked = [];
+        while (!search.IsDone)
+        {
+            var (requests, self) = Run(round => (search.Step(round, Now), round.Map.Self));
+            foreach (var request in requests)
+            {
+                asked.Add((request, request.Owner == self ? PassHereAsync(request) : PassThereAsync(request)));
+            }
+
+            if (search.IsDone)
+            {
+                break;
+            }
+
+            Task any = asked is [var only] ? only.Result : Task.WhenAny(asked.Select(each => each.Result));
+            await any.WaitAsync(Until(search.NextStep), _time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ended.ThrowIfCancellationRequested();
+            foreach (var done in asked.FindAll(each => each.Result.IsCompleted))
+            {
+                asked.Remove(done);
+                search.Answered(done.Request, await done.Result.ConfigureAwait(false));
+            }
+        }
+
+        return search;
+    }
+
+    public Task<BarrierResult> PassHereAsync(BarrierRequest request) => Run(round =>
+    {
+        var released = new TaskCompletionSource<BarrierResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        round.Begin(request, released);
+        return released.Task;
+    });
+
+    public void Dispose()
+    {
+        lock (Gate)
+        {
+            _isStopped = true;
+        }
+
+        _timer.Dispose();
+        _peers.Dispose();
+    }
+
+    private Task<BarrierResult> PassThereAsync(BarrierRequest request) => Task.Run(() => _peers.PassAsync(request));
+
+    /// <summary>Gives the round one input, and starts its effects on the thread pool.</summary>
+    private T Run<T>(Func<BarrierRound, T> input)
+    {
+        lock (Gate)
+        {
+            Round.Follow(_map(), Now);
+            var result = input(Round);
+            Round.TakeEffects(_effects);
+            foreach (var effect in _effects)
+            {
+                Perform(effect);
+            }
+
+            _effects.Clear();
+            _unreported = _unreported is null || ReportSynced(_unreported) ? null : _unreported;
+            if (Round.NextTick < _armedFor && !_isStopped)
+            {
+                _armedFor = Round.NextTick;
+                _timer.Change(Until(_armedFor), Timeout.InfiniteTimeSpan);
+            }
+
+            return result;
+        }
+    }
+
+    private void Perform(BarrierEffect effect)
+    {
+        switch (effect)
+        {
+            case BarrierEffect.Poll poll when !_isStopped:
+                ThreadPool.UnsafeQueueUserWorkItem(each => _ = PollAsync(each), poll, preferLocal: true);
+                break;
+            case BarrierEffect.Release(var token, var result):
+                ((TaskCompletionSource<BarrierResult>)token).SetResult(result);
+                break;
+            case BarrierEffect.Synced(var ranges):
+                _unreported = ranges;
+                break;
+        }
+    }
+
+    private async Task PollAsync(BarrierEffect.Poll poll)
+    {
+        var (began, timeout) = (Now, DefaultWait * 0.8);
+        JournalPage? page = null;
+        try
+        {
+            page = await _peers.PollAsync(poll, timeout);
+        }
+        finally
+        {
+            Run(round =>
+            {
+                round.Polled(poll, page, hasTimedOut: Now - began > timeout / 2);
+                return true;
+            });
+        }
+    }
+
+    private void Tick()
+    {
+        var needsRepair = Run(round =>
+        {
+            _armedFor = TimeSpan.MaxValue;
+            return round.NeedsRepair;
+        });
+        if (needsRepair)
+        {
+            RepairNeeded?.Invoke();
+        }
+    }
+
+    private TimeSpan Until(TimeSpan instant) =>
+        TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling((instant - Now).TotalMilliseconds)));
+}
