@@ -1,0 +1,93 @@
+"""Measures what read barriers cost beside another release, and how long one silent node delays requests."""
+import argparse
+import itertools
+import json
+import signal
+import statistics
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import quote
+
+from servers import settle
+from sizing import LAUNCHED, Node, cluster
+
+LOADS = {
+    "queries of points": "timeseries --reads 100",
+    "queries of claims": "assertions --reads 100",
+    "ingest of points": "timeseries --reads 0 --batch 5000",
+    "ingest of claims": "assertions --reads 0",
+}
+CLAIM = '{"subject":"s/%d","predicate":"p","object":{"Text":"v"},"confidence":1}'
+REQUESTS = {
+    "query of points": ("line-protocol", "/query?db=d&q=" + quote("SELECT count(v) FROM m"), ""),
+    "write of points": ("line-protocol", "/write?db=d", "m,s=%d v=1"),
+    "write of a new field at consistency=all": ("line-protocol", "/write?db=d&consistency=all", "n f%d=1"),
+    "query of claims": ("api", "/v1/query?prefix=s", ""),
+    "write of a claim": ("api", "/v1/assertions", CLAIM),
+}
+FROZEN_SECONDS = 6
+
+
+def run_load(generator: str, nodes: list[Node], load: str, seconds: int) -> tuple[float, float]:
+    """Items per second, and the nodes' CPU microseconds per item, with the background work that follows."""
+    before = sum(node.cpu_seconds() for node in nodes)
+    command = f"bench {load} --clients 8 --duration {seconds} --yes -o json --node 127.0.0.1:{nodes[0].ports['resp']}"
+    report = subprocess.run([generator, *command.split()], capture_output=True, check=True).stdout
+    row = json.loads(report)["results"][0]
+    settle([node.process.pid for node in nodes])
+    return row["items_per_second"], 1e6 * (sum(node.cpu_seconds() for node in nodes) - before) / row["items"]
+
+
+def compare(programs: list[str], rounds: int, seconds: int) -> None:
+    runs: dict[tuple[str, str], list[tuple[float, float]]] = {}
+    for _, program in itertools.product(range(rounds), programs):
+        with cluster(program) as nodes:
+            time.sleep(10)  # A node that has just started prefers the other owners.
+            for name, load in LOADS.items():
+                runs.setdefault((name, program), []).append(run_load(programs[0], nodes, load, seconds))
+    for name in LOADS:
+        (rate, cpu), (other_rate, other_cpu) = (
+            [statistics.median(column) for column in zip(*runs[name, program], strict=True)] for program in programs)
+        print(f"{name}: {rate:.0f} and {other_rate:.0f} a second, ratio {rate / other_rate:.2f}; "
+              f"{cpu:.1f} and {other_cpu:.1f} CPU microseconds each")
+
+
+def slowest(node: Node, name: str, seconds: float) -> float:
+    port, path, body = REQUESTS[name]
+    longest, until = 0.0, time.monotonic() + seconds
+    while (began := time.monotonic()) < until:
+        status, answer = node.call(port, path, (body % time.time_ns()).encode() if body else None)
+        if status >= 300 or b'"error"' in answer or b"warning" in answer:
+            print(f"{name}: {status} {answer[:200]!r}")
+        longest = max(longest, time.monotonic() - began)
+        time.sleep(0.1)
+    return longest
+
+
+def freeze_one(program: str) -> None:
+    with cluster(program, count=5) as nodes, ThreadPoolExecutor(len(REQUESTS) * len(nodes)) as pool:
+        nodes[0].post("line-protocol", "/query?q=CREATE+DATABASE+d", b"")
+        time.sleep(15)  # The ranges spread to all five nodes.
+        clients = {name: [pool.submit(slowest, node, name, 2 + FROZEN_SECONDS) for node in nodes[1:]]
+                   for name in REQUESTS}
+        time.sleep(2)
+        nodes[0].process.send_signal(signal.SIGSTOP)
+        for name, results in clients.items():
+            print(f"{name} with one of five nodes frozen: at most {max(each.result() for each in results):.2f} s")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="./build.sh bench reads", description=__doc__)
+    parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
+    parser.add_argument("--beside", help="the executable of another release; without it, only delays are measured")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=4, help="of each load")
+    options = parser.parse_args()
+    if options.beside:
+        compare([options.program, options.beside], options.rounds, options.seconds)
+    freeze_one(options.program)
+
+
+if __name__ == "__main__":
+    main()
