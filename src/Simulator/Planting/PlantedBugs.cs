@@ -89,7 +89,7 @@ public static class PlantedBugs
             Scenario = "reads",
         },
         new("owners-not-fenced", "reads, writes and the leader do not wait for a change of owners",
-            "map versions and the leader, in scenario `reads`", "`ReadOracle`: a read sees all earlier quorum writes", 60, 1)
+            "map versions and the leader, in scenario `reads`", "`ReadOracle`: a read sees all earlier quorum writes", 60, 10)
         {
             Plant = _ => new BarrierBugs.OwnersNotFenced(),
             Scenario = "reads",
