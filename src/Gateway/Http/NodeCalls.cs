@@ -38,7 +38,8 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
     });
 
     private readonly Lock _lock = new();
-    private readonly Circuits _circuits = new(random); // these four under _lock
+    private readonly Circuits _circuits = new(random); // these five under _lock
+    private readonly Dictionary<HostPort, Task<ProbeResult>> _probes = [];
     private readonly AnswerTimes _times = new();
     private readonly ExtraBudget _retries = new(share: 0.2, first: 10, most: Circuit.MostPending); // all that is under way to a node may fail with it
     private readonly ExtraBudget _hedges = new(share: 0.05, first: 5, most: 5);
@@ -79,6 +80,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         lock (_lock)
         {
             _circuits.Keep(nodes, dead);
+            _probes.Clear();
         }
     }
 
@@ -201,7 +203,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         var began = deadlines.Now;
         Deadlines.Deadline? late = null;
         Note(attempt.Node, circuit => circuit.Begin());
-        using var watch = request.NeedsWatch ? Watch(attempt) : null;
+        using var watch = Watch(attempt);
         try
         {
             var message = request.To(attempt.Node, sent: () => late = deadlines.After(most, attempt.BeLate));
@@ -232,7 +234,18 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
     }
 
     /// <summary>Any status counts, since a frozen or partitioned node does not respond at all.</summary>
-    private async Task<bool> IsThereAsync(HostPort node) => (await ProbeAsync(node, probe)).Status is not null;
+    private async Task<bool> IsThereAsync(HostPort node) => (await SharedProbe(node)).Status is not null;
+
+    /// <summary>All requests that wait for a node share one probe, so probes do not add to its overload.</summary>
+    private Task<ProbeResult> SharedProbe(HostPort node)
+    {
+        lock (_lock)
+        {
+            return _probes.GetValueOrDefault(node) is { IsCompleted: false } running
+                ? running
+                : _probes[node] = Task.Run(() => ProbeAsync(node, probe));
+        }
+    }
 
     private void Note(HostPort node, Action<Circuit> what)
     {

@@ -35,9 +35,6 @@ internal sealed class NodeRequest(HttpContext context, string target, RequestBod
     /// <summary>The client waits no more.</summary>
     public CancellationToken Gone { get; } = context.RequestAborted;
 
-    /// <summary>How long it takes says nothing of the node, which is asked now and then whether it is there.</summary>
-    public bool NeedsWatch => IsLong || IsFlowing;
-
     /// <summary>What the client did wrong while its body flowed through.</summary>
     public Exception? ClientFault => body?.Fault;
 

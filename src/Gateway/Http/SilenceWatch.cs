@@ -3,8 +3,8 @@ namespace Trefoil.Gateway.Http;
 /// <summary>Tells a node that needs its time from one that is frozen or cut off: while it is silent it is asked something easy now and then. Dispose it when the node speaks.</summary>
 internal sealed class SilenceWatch : IDisposable
 {
-    /// <summary>Of a node, before it is asked.</summary>
-    public static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
+    /// <summary>The silence before a probe. With the probe's timeout and a retry, a request waits under 2 s.</summary>
+    public static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(500);
 
     private readonly Deadlines _deadlines;
     private readonly Func<Task<bool>> _isThere;

@@ -211,6 +211,37 @@ public sealed class HttpGatewayTests
         Assert.Contains("trefoil_gateway_pending_requests 0\n", metrics, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("/v1/assertions", "{}", 200)]
+    [InlineData("/write?db=d", "m v=1 1", 200)]
+    [InlineData("/write?db=d", "m v=1", 500)]
+    public async Task A_silent_node_is_given_up_within_two_seconds(string target, string body, int status)
+    {
+        var (clock, probes) = (new FakeClock(), 0);
+        await using var node = new ScriptedApi(request =>
+        {
+            var isProbe = request.StartsWith("GET ", StringComparison.Ordinal);
+            var playsOtherNode = Interlocked.Add(ref probes, isProbe ? 1 : 0) > 0 && !isProbe;
+            return playsOtherNode ? ScriptedApi.Answer("200 OK") : null;
+        });
+        await using var gateway = await ServedGateway.StartAsync([node.Port], time: clock);
+        var write = gateway.PostAsync(target, body);
+        await Eventually.True("the node is asked", () => node.Heard.Count == 1, TimeSpan.FromSeconds(20));
+
+        clock.Advance(TimeSpan.FromMilliseconds(600));
+        await Eventually.True("the node is probed", () => probes == 1, TimeSpan.FromSeconds(20));
+        clock.Advance(TimeSpan.FromMilliseconds(1100));
+        var leftMs = 300;
+        await Eventually.True("the client is answered", () =>
+        {
+            clock.Advance(TimeSpan.FromMilliseconds(leftMs-- > 0 ? 1 : 0));
+            return write.IsCompleted;
+        }, TimeSpan.FromSeconds(20));
+
+        using var answer = await write;
+        Assert.Equal(status, (int)answer.StatusCode);
+    }
+
     [Fact]
     public async Task An_answer_whose_node_freezes_in_the_middle_is_broken_off()
     {
@@ -235,7 +266,7 @@ public sealed class HttpGatewayTests
         using var answer = await gateway.GetAsync("/v1/query");
         var reading = answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
 
-        await clock.PassAsync(SilenceWatch.Longest * 3);
+        await clock.PassAsync(TimeSpan.FromSeconds(6));
         Assert.False(reading.IsCompleted);
         await node.SayAsync("whole");
 

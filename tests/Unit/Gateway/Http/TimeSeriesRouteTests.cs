@@ -167,7 +167,7 @@ public sealed class TimeSeriesRouteTests
         await using var gateway = await ServedGateway.StartAsync([slow.Port], time: clock);
         var query = gateway.GetAsync("/query?q=SELECT%20t%20FROM%20room");
 
-        await clock.PassAsync(SilenceWatch.Longest * 3);
+        await clock.PassAsync(TimeSpan.FromSeconds(6));
         Assert.False(query.IsCompleted);
         Assert.Single(slow.Heard);
 
