@@ -144,7 +144,7 @@ internal sealed class ClusterLifecycle(
             local.Identity = local.Identity with { Node = NodeId.Draw(local.Random) };
         }
 
-        proposals.Abandon("ERR This node has left the cluster");
+        proposals.Abandon("ERR This node has left the cluster, where the change may still take effect");
         _former = local.Machine;
         forgetCluster();
         members.ForgetHealth();

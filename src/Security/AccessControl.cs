@@ -14,6 +14,9 @@ internal delegate Task<string?> UserWriter(
 /// <summary>A node's users, logins and audit log, for all its ports. Any thread.</summary>
 internal sealed class AccessControl
 {
+    /// <summary>The problem of a change on a node that cannot tell whether its users are current.</summary>
+    internal const string NoMajority = "A majority of the voters cannot be reached, so nothing was changed. Try again";
+
     /// <summary>Password checks that may wait. They run one at a time, so a flood of logins takes one core.</summary>
     private const int MaxWaitingChecks = 256;
 

@@ -97,12 +97,15 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
     private async Task<PeerAnswer?> AskAsync(Exchange exchange, ClusterMap map, RangeDescriptor range, ClusterPeer? home, ReadOnlyMemory<byte> body)
     {
         PeerAnswer? last = null;
+        var mayBeStored = false;
         var request = RequestOf(exchange, new Passage(map.RangesVersion, []), body);
         var canAnswer = map.Answers(range) || (request.Method == HttpMethods.Get && HasCopy(map, range));
         IEnumerable<ClusterPeer> owners = home is null ? map.OwnersOf(range) : map.Answers(range) ? [home] : map.OwnersOf(range).Where(peer => peer != home).Prepend(home);
         foreach (var peer in owners)
         {
-            if (await cluster.AskAsync(peer, request, TurnOf(exchange), exchange.Aborted) is { } answer)
+            var answer = await cluster.AskAsync(peer, request, TurnOf(exchange), exchange.Aborted);
+            mayBeStored |= answer is null && peer.IsAlive && request.Method != HttpMethods.Get;
+            if (answer is not null)
             {
                 last = answer;
                 if (answer.Status != StatusCodes.Status503ServiceUnavailable)
@@ -116,6 +119,7 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
             }
         }
 
-        return canAnswer && last is { Status: StatusCodes.Status503ServiceUnavailable } ? null : last;
+        // A refusal says that nothing was stored, which an owner that did not answer may have done.
+        return (canAnswer || mayBeStored) && last is { Status: StatusCodes.Status503ServiceUnavailable } ? null : last;
     }
 }

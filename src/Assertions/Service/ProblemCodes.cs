@@ -56,7 +56,7 @@ public static class ProblemCodes
         (NotCaughtUp, 503, "This node has not caught up with the session."),
         (TooFewCopies, 503, "Too few nodes are up for the requested copies; nothing was stored."),
         (CopiesMissing, 504, "The write is stored, but timed out waiting for the requested copies."),
-        (OwnersUnreachable, 503, "No owner of the range is reachable; nothing was stored."),
+        (OwnersUnreachable, 503, "No owner of the range has answered; the outcome of a write is unknown."),
         (StaleRoute, 421, "This node does not own the range."),
         (NotAgreed, 409, "The cluster did not agree on the change."),
         (ClockOff, 503, "The node's clock differs from those of the others; nothing was stored."),

@@ -16,6 +16,8 @@ internal sealed class Forwarder(
     /// <summary>Nodes that one request is sent to at most, one after the other.</summary>
     public const int MostAttempts = 3;
 
+    private const string InDoubt = "; the outcome is unknown";
+
     private volatile Nodes _nodes = new(SeenCluster.Empty, []);
 
     public Route Route => route;
@@ -44,10 +46,17 @@ internal sealed class Forwarder(
         }
 
         context.RequestAborted.ThrowIfCancellationRequested();
+        if (request.IsInDoubt && attempt is { IsRefusal: true })
+        {
+            await route.RefuseAsync(context, Problem.NotReady, $"{attempt.Node} refused a second attempt{InDoubt}");
+            return;
+        }
+
         if (attempt?.Answer is null)
         {
             var problem = attempt is null || !attempt.WasSent ? Problem.NoNode : attempt.IsLate ? Problem.TimedOut : Problem.Unreachable;
-            await route.RefuseAsync(context, problem, attempt?.Failure ?? "the gateway has not discovered any node yet");
+            var detail = attempt?.Failure ?? "the gateway has not discovered any node yet";
+            await route.RefuseAsync(context, problem, request.IsInDoubt ? detail + InDoubt : detail);
             return;
         }
 
@@ -86,6 +95,7 @@ internal sealed class Forwarder(
             last = request.IsRead
                 ? await Calls.AskReadAsync(node, () => Untried(owners, tried), request, share)
                 : await Calls.AskAsync(node, request, share);
+            request.IsInDoubt |= !request.IsRead && last is { Answer: null, WasSent: true };
             if (last.Answer is { } answer && route.IsTooOld(context.Request, answer)
                 && tried.Count < Math.Min(MostAttempts, nodes.All.Count))
             {

@@ -32,6 +32,9 @@ internal sealed class NodeRequest(HttpContext context, string target, RequestBod
     /// <summary>What the client still waits at most; nodes are told.</summary>
     public TimeSpan Left { get; set; }
 
+    /// <summary>It is a write that a node may have received without answering.</summary>
+    public bool IsInDoubt { get; set; }
+
     /// <summary>The client waits no more.</summary>
     public CancellationToken Gone { get; } = context.RequestAborted;
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Trefoil.Client;
 using Trefoil.Wire.Resp;
 
@@ -19,7 +20,12 @@ internal static class ScriptAdministration
         }
 
         command = new([.. command.Arguments]) { IsRepeatable = name is "script|load" or "script|exists" or "function|list" };
-        return Merge(name, await cluster.ForwardOnceToAllAsync(command, cancellation));
+        var replies = await cluster.ForwardOnceToAllAsync(command, cancellation);
+        var (merged, applied) = (Merge(name, replies), replies.Count(reply => !IsError(reply)));
+        var changesLibraries = name is "function|load" or "function|delete" or "function|flush" or "function|restore";
+        return changesLibraries && IsError(merged) && applied > 0
+            ? [.. merged[..^2], .. Encoding.ASCII.GetBytes($" (applied on {applied} of {replies.Length} primaries)\r\n")]
+            : merged;
     }
 
     private static byte[] Merge(string name, byte[][] replies)

@@ -84,12 +84,14 @@ internal sealed class AclCommands(Guard guard)
         Change(context, async () =>
         {
             var (access, deleted) = (guard.Access, 0);
-            foreach (var name in names.Where(name => access.Users.Find(name) is not null))
+            foreach (var name in names)
             {
                 var refusal = await access.DeleteAsync(name, member.Stopping);
-                if (refusal is not null && access.Users.Find(name) is not null)
+                var mayRemain = refusal == AccessControl.NoMajority || access.Users.Find(name) is not null;
+                if (refusal is not null && mayRemain)
                 {
-                    return reply => reply.Error($"ERR {refusal}");
+                    var earlier = deleted > 0 ? $" ({deleted} users before this one were deleted)" : "";
+                    return reply => reply.Error($"ERR {refusal}{earlier}");
                 }
 
                 deleted += refusal is null ? 1 : 0;

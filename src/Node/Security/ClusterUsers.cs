@@ -62,6 +62,17 @@ internal sealed class ClusterUsers
             var old = topology.SettingOf(key);
             var (user, problem) = edit(old is null ? null : Read(name, old));
             var value = user is null ? "" : UserSettings.ValueOf(old, UserRules.Write(user));
+            var mayBeOutdated = problem is not null && topology.Machines.Count > 1 && Obstacle(topology, "") is null;
+            if (mayBeOutdated && !await CatchUpAsync(cancellation))
+            {
+                return AccessControl.NoMajority;
+            }
+
+            if (_cluster.Topology.SettingOf(key) != old && attempt < Attempts)
+            {
+                continue;
+            }
+
             if ((problem ?? Obstacle(topology, value)) is { } refusal)
             {
                 return refusal;
@@ -82,6 +93,10 @@ internal sealed class ClusterUsers
             await _cluster.ShowsAsync(topology.Version + 1, cancellation);
         }
     }
+
+    /// <summary>Commits a command without effect. Only then can this node say that a user or token does not exist.</summary>
+    private async Task<bool> CatchUpAsync(CancellationToken cancellation) => await _cluster.ProposeAsync(
+        id => new TopologyCommand.SetSetting(id, UserSettings.Prefix, ""), cancellation) is CommandResult.Done;
 
     private string? Obstacle(Topology topology, string value) =>
         !_cluster.AcceptsWrites ? "This node has not joined its cluster yet. Try again in a moment"

@@ -172,6 +172,19 @@ public sealed class HttpGatewayTests
     }
 
     [Fact]
+    public async Task A_refusal_after_an_unanswered_attempt_says_that_the_outcome_is_unknown()
+    {
+        var attempts = 0;
+        await using var node = new ScriptedApi(_ => ++attempts == 1 ? "" : ScriptedApi.Answer("503 Nothing Was Stored"));
+        await using var gateway = await ServedGateway.StartAsync([node.Port]);
+
+        using var answer = await gateway.PostAsync("/v1/assertions", "{}");
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.StatusCode);
+        Assert.Contains("the outcome is unknown", await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
     public async Task A_client_that_is_slow_to_send_does_not_use_up_the_time_of_the_nodes()
     {
         var clock = new FakeClock();

@@ -98,6 +98,7 @@ public sealed class KeyProxyTests
     [Theory]
     [InlineData("SCRIPT EXISTS x y z", "*3\r\n:1\r\n:1\r\n:0\r\n", "*3\r\n:0\r\n:1\r\n:1\r\n", "*3\r\n:0\r\n:1\r\n:0\r\n")]
     [InlineData("SCRIPT LOAD x", "$1\r\ns\r\n", "-BUSY now\r\n", "-BUSY now\r\n")]
+    [InlineData("FUNCTION DELETE x", "+OK\r\n", "-BUSY now\r\n", "-BUSY now (applied on 1 of 2 primaries)\r\n")]
     [InlineData("SCRIPT KILL", "-NOTBUSY no\r\n", "+OK\r\n", "+OK\r\n")]
     [InlineData("SCRIPT KILL", "-NOTBUSY no\r\n", "-UNKILLABLE it wrote\r\n", "-UNKILLABLE it wrote\r\n")]
     public async Task What_the_primaries_say_about_scripts_becomes_one_answer(
