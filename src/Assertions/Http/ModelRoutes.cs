@@ -184,6 +184,10 @@ internal sealed class ModelRoutes(AssertionService service, AssertionCluster clu
             }
 
             WriteRoutes.WriteStored(json, copies, stored.At, isRetracted: false);
+            if (exchange.Map.Ranges.Ranges.Any(range => 2 * range.ServingNodes.Count(copies.Contains) < range.Serving))
+            {
+                json.WriteBoolean("quorum", false); // The other owners of that range can pass a barrier without it.
+            }
         }));
     }
 }

@@ -67,6 +67,18 @@ public sealed class ModelRouteTests
     }
 
     [Fact]
+    public async Task A_version_that_the_owners_of_a_range_lack_says_that_reads_may_miss_it()
+    {
+        await using var cluster = await StartAsync([1], [2]);
+        Assert.False((await AskAsync(cluster, 1, Learn, "")).TryGetProperty("quorum", out _));
+        await cluster.StopAsync(2);
+
+        var forgotten = await AskAsync(cluster, 1, "/v1/models/forget?prefix=crowd", "");
+
+        Assert.False(forgotten.GetProperty("quorum").GetBoolean());
+    }
+
+    [Fact]
     public async Task Nothing_is_learned_at_level_1_past_a_key_with_too_many_claims_or_twice_at_once()
     {
         await using var cluster = await StartAsync([2]);
