@@ -1,7 +1,8 @@
-"""Measures what read barriers cost beside another release, and how long one silent node delays requests."""
+"""Measures read barriers and new fields beside another release, and how long one silent node delays requests."""
 import argparse
 import itertools
 import json
+import re
 import signal
 import statistics
 import subprocess
@@ -27,6 +28,7 @@ REQUESTS = {
     "write of a claim": ("api", "/v1/assertions", CLAIM),
 }
 FROZEN_SECONDS = 6
+NEW_FIELDS = 5000
 
 
 def run_load(generator: str, nodes: list[Node], load: str, seconds: int) -> tuple[float, float]:
@@ -39,13 +41,37 @@ def run_load(generator: str, nodes: list[Node], load: str, seconds: int) -> tupl
     return row["items_per_second"], 1e6 * (sum(node.cpu_seconds() for node in nodes) - before) / row["items"]
 
 
+def write_new_fields(nodes: list[Node]) -> list[float]:
+    """The milliseconds of a collector's first batch, in a new database each time and through every node in turn."""
+    batch = "".join(f"m{m} " + ",".join(f"f{f}=1" for f in range(10)) + "\n" for m in range(NEW_FIELDS // 10)).encode()
+    before, took = elections(nodes), []
+    for number, node in enumerate(nodes * 3):
+        node.post("line-protocol", f"/query?q=CREATE+DATABASE+first{number}", b"")
+        began = time.monotonic()
+        node.post("line-protocol", f"/write?db=first{number}", batch)
+        took.append(1000 * (time.monotonic() - began))
+    if elections(nodes) != before:
+        print("there was an election during the batches with new fields")
+    return took
+
+
+def elections(nodes: list[Node]) -> list[bytes]:
+    """Every node's Raft term, and whether it is the primary of the keys."""
+    metrics = b"".join(node.call("api", "/metrics")[1] for node in nodes)
+    return re.findall(rb"^trefoil_(?:raft_term|keys_is_primary)\b.*", metrics, re.MULTILINE)
+
+
 def compare(programs: list[str], rounds: int, seconds: int) -> None:
     runs: dict[tuple[str, str], list[tuple[float, float]]] = {}
+    first_batches: dict[str, list[float]] = {program: [] for program in programs}
     for _, program in itertools.product(range(rounds), programs):
         with cluster(program) as nodes:
             time.sleep(10)  # A node that has just started prefers the other owners.
             for name, load in LOADS.items():
                 runs.setdefault((name, program), []).append(run_load(programs[0], nodes, load, seconds))
+            first_batches[program] += write_new_fields(nodes)
+    took, other_took = (statistics.median(first_batches[program]) for program in programs)
+    print(f"a batch with {NEW_FIELDS} new fields: {took:.0f} and {other_took:.0f} ms, {took / other_took:.2f} times as long")
     for name in LOADS:
         (rate, cpu), (other_rate, other_cpu) = (
             [statistics.median(column) for column in zip(*runs[name, program], strict=True)] for program in programs)

@@ -4,7 +4,11 @@ namespace Trefoil.ControlPlane;
 /// <param name="capacity">Entries kept; a peer further behind gets a whole topology instead.</param>
 internal sealed class DeltaWindow(int capacity)
 {
+    /// <summary>All entries must fit into one message, and those of the schema can be large.</summary>
+    private const int MaxBytes = 4 << 20;
+
     private readonly Queue<Delta> _entries = new();
+    private int _bytes;
     private Delta? _last;
     private ulong _first = 1;
 
@@ -13,21 +17,26 @@ internal sealed class DeltaWindow(int capacity)
     {
         if (delta.Index != _first + (ulong)_entries.Count)
         {
-            _entries.Clear();
+            Clear();
             _first = delta.Index;
         }
 
         _entries.Enqueue(delta);
         _last = delta;
-        if (_entries.Count > capacity)
+        _bytes += delta.Command.Length;
+        while (_entries.Count > capacity || _bytes > MaxBytes)
         {
-            _entries.Dequeue();
+            _bytes -= _entries.Dequeue().Command.Length;
             _first++;
         }
     }
 
     /// <summary>Forgets everything: the topology was replaced as a whole.</summary>
-    public void Clear() => _entries.Clear();
+    public void Clear()
+    {
+        _entries.Clear();
+        _bytes = 0;
+    }
 
     /// <summary>All entries after <paramref name="version"/>, or null when the window does not reach back that far.</summary>
     public IReadOnlyList<Delta>? After(ulong version)

@@ -17,6 +17,9 @@ namespace Trefoil.Rpc;
 /// <remarks>A peer that is away is a status (<see cref="GrpcCode.Unavailable"/>), and so is a deadline that ends; only who cancels gets an exception.</remarks>
 public sealed class RpcClient : IDisposable
 {
+    /// <summary>Carries the id of the node that calls.</summary>
+    internal const string CallerHeader = "trefoil-node";
+
     /// <summary>Channels kept; one more empties the table. They share the handler's connections and own none.</summary>
     private const int MaxChannels = 4096;
 
@@ -63,6 +66,9 @@ public sealed class RpcClient : IDisposable
         }))
         { Timeout = Timeout.InfiniteTimeSpan };
     }
+
+    /// <summary>The node that makes the calls; null for a program that is no node.</summary>
+    internal Func<NodeId>? Caller { get; init; }
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
@@ -226,6 +232,11 @@ public sealed class RpcClient : IDisposable
         if (_proof.Of(path, new ReadOnlySequence<byte>(message)) is { } shown)
         {
             headers.Add(CallProof.Header, shown);
+        }
+
+        if (Caller is not null)
+        {
+            headers.Add(CallerHeader, Caller().ToString());
         }
 
         return (message, headers);

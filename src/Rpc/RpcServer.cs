@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Http;
+using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Wire.Grpc;
 
@@ -54,6 +55,9 @@ public sealed class RpcServer : IAsyncDisposable
 
     /// <summary>Why every call gets <see cref="GrpcCode.Unavailable"/> now; null if calls are answered.</summary>
     internal Func<string?> Refusal { get; set; } = static () => null;
+
+    /// <summary>The same for one call, by its path and by the node that it names as its caller, if any.</summary>
+    internal Func<string, NodeId?, string?> CallRefusal { get; set; } = static (_, _) => null;
 
     /// <summary>Starts to answer what is added; it binds nothing.</summary>
     /// <param name="port">Where the sockets that it is given are accepted: for messages only.</param>
@@ -136,6 +140,9 @@ public sealed class RpcServer : IAsyncDisposable
         }
     }
 
+    private static NodeId? CallerOf(HttpContext context) =>
+        NodeId.TryParse(context.Request.Headers[RpcClient.CallerHeader].ToString(), out var node) ? node : null;
+
     private async Task HandleAsync(HttpContext context)
     {
         if (!HttpMethods.IsPost(context.Request.Method) || context.Request.ContentType?.StartsWith(ContentType, StringComparison.Ordinal) != true)
@@ -161,7 +168,8 @@ public sealed class RpcServer : IAsyncDisposable
 
         try
         {
-            var refusal = !isStandard && Refusal() is { } reason ? new GrpcStatus(GrpcCode.Unavailable, reason)
+            var reason = isStandard ? null : Refusal() ?? CallRefusal(path, CallerOf(context));
+            var refusal = reason is not null ? new GrpcStatus(GrpcCode.Unavailable, reason)
                 : _routes.Find(path) is var (endpoint, right) ? await AnswerAsync(context, endpoint, right, isStandard)
                 : new GrpcStatus(GrpcCode.Unimplemented, $"there is no {context.Request.Path} here");
             if (refusal is { } status)

@@ -108,6 +108,9 @@ internal static class FeatureLevel
     /// </summary>
     public const int ReadBarriers = 5;
 
+    /// <summary>The schema log, a store's position in it, and fields for the values of a conflicting type.</summary>
+    public const int OrderedSchema = 5;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 5;
 

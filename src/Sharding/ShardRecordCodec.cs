@@ -54,10 +54,10 @@ internal static class ShardRecordCodec
         }
     }
 
-    public static NodeId[] ReadReplicaSet(ref ByteReader reader)
+    public static NodeId[] ReadReplicaSet(ref ByteReader reader, int limit = ShardRecord.MaxMembers)
     {
         var set = new List<NodeId>();
-        for (var left = reader.Count(ShardRecord.MaxMembers); left > 0 && !reader.Failed; left--)
+        for (var left = reader.Count(limit); left > 0 && !reader.Failed; left--)
         {
             set.Add(reader.Node());
         }

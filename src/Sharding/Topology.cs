@@ -85,6 +85,8 @@ public sealed record Topology
     /// <summary>The id that the next range of any kind gets: above every id ever given.</summary>
     internal ulong NextRangeId { get; init; } = 1;
 
+    internal SchemaLog Schema { get; init; } = SchemaLog.Empty;
+
     /// <summary>The nodes that are processes: <see cref="Nodes"/> without the hosted key members.</summary>
     internal IReadOnlyList<NodeRecord> Machines { get; private init; } = [];
 
@@ -242,6 +244,13 @@ public sealed record Topology
 
         return null;
     }
+
+    /// <summary>Whether a member runs the time-series model, or still owns a shard of it.</summary>
+    internal bool HasPointsOn(NodeRecord node) =>
+        node.KeepsTimeSeries || TimeSeries.Ranges.Any(shard => shard.IsOwnedBy(node.Id));
+
+    /// <summary>The topology for tools and gateways, which may be of an older release and need no schema.</summary>
+    internal Topology WithoutSchema() => this with { Schema = SchemaLog.Empty };
 
     /// <summary>The whole snapshot as bytes.</summary>
     public byte[] Encode()

@@ -33,10 +33,19 @@ internal static class TopologyCodec
     /// <summary>The hosted key members, then a topology in one of the formats above.</summary>
     private const byte FormatWithKeyMembers = 7;
 
-    public const byte NewestFormat = FormatWithKeyMembers;
+    /// <summary>The <see cref="SchemaLog"/>, then a topology in one of the formats above.</summary>
+    private const byte FormatWithSchema = 8;
+
+    public const byte NewestFormat = FormatWithSchema;
 
     public static void Write(ByteWriter writer, Topology topology)
     {
+        if (!topology.Schema.IsEmpty)
+        {
+            writer.Byte(FormatWithSchema);
+            topology.Schema.Write(writer);
+        }
+
         if (topology.HasHostedMembers())
         {
             writer.Byte(FormatWithKeyMembers);
@@ -95,6 +104,8 @@ internal static class TopologyCodec
     {
         topology = null;
         var format = reader.Byte();
+        var schema = format == FormatWithSchema ? SchemaLog.Read(ref reader) : SchemaLog.Empty;
+        format = format == FormatWithSchema ? reader.Byte() : format;
         var hosted = format == FormatWithKeyMembers ? KeyMemberCodec.Read(ref reader) : [];
         format = format == FormatWithKeyMembers ? reader.Byte() : format;
         if (format is < Format or > FormatWithTimeSeries)
@@ -111,6 +122,7 @@ internal static class TopologyCodec
             CurrentEpoch = reader.Varint(),
             NextMemberId = reader.Varint(),
             Members = ReadNodes(ref reader),
+            Schema = schema,
         };
         read = read with { Slots = ReadSlots(ref reader, read.Members.Length) };
         read = read with { Removed = ReadRemoved(ref reader) };

@@ -163,6 +163,13 @@ public abstract record TopologyCommand(RequestId Request)
 
     /// <summary>Makes a replica the primary of a new, empty shard. It then deletes its keys.</summary>
     internal sealed record Detach(RequestId Request, NodeId Node) : TopologyCommand(Request);
+
+    /// <summary>Appends to the <see cref="SchemaLog"/>, unless its index is no longer the one given.</summary>
+    internal sealed record ChangeSchema(RequestId Request, ulong BasedOn, byte[] Entry) : TopologyCommand(Request);
+
+    /// <summary>Raises <see cref="SchemaLog.Horizon"/>, unless a member with points has not confirmed it.</summary>
+    internal sealed record ForgetDeletions(RequestId Request, ulong Through, IReadOnlyList<NodeId> ConfirmedBy)
+        : TopologyCommand(Request);
 }
 
 /// <summary>Slots that go to one node.</summary>

@@ -51,6 +51,8 @@ public static class TopologyCommandCodec
         EndStandalone = 33,
         HostMember = 34,
         Detach = 35,
+        ChangeSchema = 36,
+        ForgetDeletions = 37,
     }
 
     /// <summary>The command as bytes of their own.</summary>
@@ -256,6 +258,16 @@ public static class TopologyCommandCodec
                 Start(writer, Kind.Detach, detach);
                 writer.Node(detach.Node);
                 break;
+            case TopologyCommand.ChangeSchema change:
+                Start(writer, Kind.ChangeSchema, change);
+                writer.Varint(change.BasedOn);
+                writer.Bytes(change.Entry);
+                break;
+            case TopologyCommand.ForgetDeletions forget:
+                Start(writer, Kind.ForgetDeletions, forget);
+                writer.UInt64(forget.Through);
+                ShardRecordCodec.WriteReplicaSet(writer, forget.ConfirmedBy);
+                break;
             default:
                 WriteMigrationCommand(writer, command);
                 break;
@@ -395,6 +407,10 @@ public static class TopologyCommandCodec
         Kind.HostMember => new TopologyCommand.HostMember(
             request, reader.Node(), reader.Byte(), reader.Node(), reader.UInt16()),
         Kind.Detach => new TopologyCommand.Detach(request, reader.Node()),
+        Kind.ChangeSchema => new TopologyCommand.ChangeSchema(
+            request, reader.Varint(), reader.Bytes(SchemaLog.MaxEntryBytes).ToArray()),
+        Kind.ForgetDeletions => new TopologyCommand.ForgetDeletions(
+            request, reader.UInt64(), ShardRecordCodec.ReadReplicaSet(ref reader, Topology.MaxNodes)),
         _ => ReadMigrationCommand(kind, request, ref reader),
     };
 

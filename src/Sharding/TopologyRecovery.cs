@@ -25,6 +25,7 @@ public sealed record TopologyRecovery(TopologyMachine Machine, IReadOnlyList<str
             string.Create(CultureInfo.InvariantCulture, $"changes of the topology after version {topology.Version}, the newest that this node knows"),
         };
         var next = topology with { ClusterId = cluster, Version = topology.Version + 1, Marks = SlotMarks.None };
+        next = next with { Schema = SchemaLog.Empty with { Horizon = topology.Schema.Horizon } };
         next = MigrationRules.Ended(next, "the cluster was recovered from what was left of it");
         foreach (var shard in topology.Shards)
         {

@@ -66,6 +66,8 @@ internal static class TopologyRules
             TopologyCommand.RangeCaughtUp told => RangeRules.CaughtUp(topology, told),
             TopologyCommand.DefineTimeSeries define => RangeRules.Define(topology, define),
             TopologyCommand.MarkAway mark => RangeRules.MarkAway(topology, mark),
+            TopologyCommand.ChangeSchema change => SchemaLog.Append(topology, change),
+            TopologyCommand.ForgetDeletions forget => SchemaLog.Forget(topology, forget),
             _ => throw new ArgumentException($"Not a command of these rules: {command.GetType().Name}", nameof(command)),
         };
     }

@@ -50,6 +50,7 @@ internal sealed class Healing(Simulation world)
         if (world.Options.Points)
         {
             world.Points.Oracle.AwaitAgreement();
+            world.Schema?.Oracle.CheckEnd();
         }
 
         if (!world.Churns && LivingClusters().All(CanAgree))

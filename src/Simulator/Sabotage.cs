@@ -9,6 +9,8 @@ using Trefoil.Replication.Hints;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Nodes;
 using Trefoil.Storage;
+using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Store;
 using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Simulator;
@@ -100,6 +102,14 @@ internal class Sabotage
     public virtual void Wanted(SimulatedNode node, List<MigrationEffect> effects)
     {
     }
+
+    /// <summary>Called when a node is about to refuse a change of the schema.</summary>
+    public virtual void RefusedChange(SimulatedNode node, StoreChange change)
+    {
+    }
+
+    /// <summary>The position that a node stores with its schema.</summary>
+    public virtual SchemaPosition StoredPosition(SimulatedNode node, SchemaPosition position) => position;
 
     public virtual IReplicatedLog Log(SimulatedNode node, IReplicatedLog log) => log;
 

@@ -64,6 +64,9 @@ public sealed record Scenario
     /// <summary>With a lifecycle, the founder's setting <c>shards</c>.</summary>
     internal string? Shards { get; init; }
 
+    /// <summary>Clients also change the time-series schema and delete points.</summary>
+    internal bool ChangesSchema { get; init; }
+
     internal IReadOnlyList<PlanSetting> Faults { get; init; } = [];
 
     /// <summary>The options of one seed of this scenario.</summary>

@@ -53,6 +53,7 @@ public sealed class Simulation
         Claims = new ClaimTraffic(this, new Prng(options.Seed + (1UL << 41)));
         TimeSeries = new ShardOperators(this, new Prng(options.Seed + (1UL << 42)));
         Points = new PointTraffic(this, new Prng(options.Seed + (1UL << 44)));
+        Schema = options.Scenario is { ChangesSchema: true } ? new SchemaTraffic(this) : null;
         var settings = Points.Map is TopologyPointMap map ? map.Settings
             : options.TimeSeries ? ShardOperators.Settings : [];
 
@@ -107,6 +108,9 @@ public sealed class Simulation
     internal ShardOperators TimeSeries { get; }
 
     internal PointTraffic Points { get; }
+
+    /// <summary>Null unless the scenario changes the schema.</summary>
+    internal SchemaTraffic? Schema { get; }
 
     /// <summary>Replaces the operators who meet nodes and place slots by hand; null in most scenarios.</summary>
     internal ClusterLifecycle? Lifecycle { get; }
@@ -237,6 +241,7 @@ public sealed class Simulation
         if (Options.Points)
         {
             Points.Start();
+            Schema?.Start();
             new ReadTraffic(this, RangeKind.TimeSeries).Start();
         }
 

@@ -165,6 +165,13 @@ public sealed class SimulationCounts
         public const string ReadsJudged = "claims and points: unmarked reads judged";
         public const string ReadsMarked = "claims and points: reads marked";
         public const string WritesFenced = "claims and points: writes held by a change of owners";
+        public const string SchemaChanges = "schema: statements acknowledged";
+        public const string SchemaRefusals = "schema: statements refused without effect";
+        public const string SchemaDoubts = "schema: statements with an unknown outcome";
+        public const string SchemaWrites = "schema: writes acknowledged";
+        public const string SchemaConflicts = "schema: writes refused for their type";
+        public const string SchemaRepeats = "schema: writes repeated after a change";
+        public const string SchemaHorizons = "schema: times that a store forgot deletions";
         public const string PointsAny = "points: values acknowledged, any";
         public const string PointsOne = "points: values acknowledged, one";
         public const string PointsQuorum = "points: values acknowledged, quorum";

@@ -138,6 +138,10 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
         Severity.Warning, "writes-may-be-lost", "Too many copies of a shard lost unsynced writes at once.",
         "[Compare the newest writes](durability.md#after-a-power-failure-with-received) with their source.");
 
+    public static readonly FindingKind TypeConflict = new(
+        Severity.Warning, "type-conflict", "Nodes have accepted two types for a field of a time series.",
+        "[Copy the measurement with one type](../guides/time-series.md#conflicting-types), and drop the original.");
+
     public static readonly FindingKind ShardsReadOnly = new(
         Severity.Warning, "shards-read-only", "An operator has made time-series shards read-only.",
         "Run `trefoil ts set-shards active` for them, or change the cluster file.");

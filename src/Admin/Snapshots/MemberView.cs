@@ -21,6 +21,11 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     /// <summary>Those for <see cref="DiskSpare"/>, <see cref="RangeBytes"/> and <see cref="MemberPorts"/>.</summary>
     public const string SpareField = "disk-spare", RangeBytesField = "range-bytes", PortsField = "member-ports";
 
+    public const string ConflictsField = "type-conflicts";
+
+    /// <summary>The first few time-series fields that have values of two types on it; null if none has.</summary>
+    public string? TypeConflicts { get; init; }
+
     /// <summary>The bytes that its disk takes before it refuses writes; null if it does not say.</summary>
     public long? DiskSpare { get; init; }
 
@@ -90,6 +95,7 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
         DiskSpare = NumberIn(PeerField(peer, SpareField)),
         RangeBytes = NumberIn(PeerField(peer, RangeBytesField)) ?? 0,
         MemberPorts = [.. (PeerField(peer, PortsField)?.Split(',') ?? []).Select(port => (int)(NumberIn(port) ?? 0))],
+        TypeConflicts = PeerField(peer, ConflictsField),
         CutOffFrom = PeerField(peer, CutOffField)?.Split(',') ?? [],
     };
 

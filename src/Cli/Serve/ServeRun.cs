@@ -33,25 +33,34 @@ internal static class ServeRun
         using var logs = Logs(config);
         var systemd = new SystemdStatus(time);
         systemd.Starting();
-        var (host, failure) = await NodeHost.StartAsync(config, logs, time, cancellation);
-        if (host is null)
+        var stopRequested = StopRequestedAsync(stopWithStdin, cancellation);
+        while (true)
         {
-            return new CliFailure(failure!.ExitCode, failure.Message);
+            var (host, failure) = await NodeHost.StartAsync(config, logs, time, cancellation);
+            if (host is null)
+            {
+                return new CliFailure(failure!.ExitCode, failure.Message);
+            }
+
+            // Key commands allocate so little that the first GC would run under load and copy all startup objects.
+            GC.Collect(1);
+            GC.Collect(1);
+
+            using var trimmer = new HeapTrimmer(time);
+            var stop = Task.WhenAny(host.StopRequested, stopRequested);
+            await using (host)
+            {
+                await systemd.ServeUntilAsync(
+                    stop,
+                    () => host.Status.Unready() is [_, ..] reasons ? $"not ready: {string.Join("; ", reasons)}" : "ready",
+                    host.Status.Damage.RestartWanted);
+            }
+
+            if (stop.IsCompleted)
+            {
+                return null;
+            }
         }
-
-        // Key commands allocate so little that the first GC would run under load and copy all startup objects.
-        GC.Collect(1);
-        GC.Collect(1);
-
-        using var trimmer = new HeapTrimmer(time);
-        await using (host)
-        {
-            await systemd.ServeUntilAsync(
-                Task.WhenAny(host.StopRequested, StopRequestedAsync(stopWithStdin, cancellation)),
-                () => host.Status.Unready() is [_, ..] reasons ? $"not ready: {string.Join("; ", reasons)}" : "ready");
-        }
-
-        return null;
     }
 
     public static async Task StopRequestedAsync(bool stopWithStdin, CancellationToken cancellation)

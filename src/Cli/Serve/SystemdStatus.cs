@@ -17,17 +17,19 @@ internal sealed class SystemdStatus(TimeProvider time)
     public void Starting() => Send("STATUS=starting");
 
     /// <summary>Sends READY, each change of <paramref name="status"/>, and STOPPING when the task ends.</summary>
-    public async Task ServeUntilAsync(Task stop, Func<string> status)
+    /// <remarks>A restart within the process ends it too, but systemd is not told that the service stops.</remarks>
+    public async Task ServeUntilAsync(Task stop, Func<string> status, Task? restart = null)
     {
+        Task end = Task.WhenAny(stop, restart ?? stop);
         if (!_notifier.IsEnabled)
         {
-            await stop;
+            await end;
             return;
         }
 
         var sent = status();
         Send($"READY=1\n{Line(sent)}");
-        while (await Task.WhenAny(stop, Task.Delay(Interval, time)) != stop)
+        while (await Task.WhenAny(end, Task.Delay(Interval, time)) != end)
         {
             if (status() is var current && current != sent)
             {
@@ -35,7 +37,7 @@ internal sealed class SystemdStatus(TimeProvider time)
             }
         }
 
-        Send("STOPPING=1\nSTATUS=stopping");
+        Send(stop.IsCompleted ? "STOPPING=1\nSTATUS=stopping" : Line("restarting"));
     }
 
     // A reason may quote a peer, and a line break would begin another assignment.

@@ -103,6 +103,15 @@ internal sealed class ClockFile : IAsyncDisposable
         }
     }
 
+    /// <summary>Advances the clock to a time even if that is far ahead. The caller has checked it.</summary>
+    public void Follow(HybridTime remote)
+    {
+        lock (_gate)
+        {
+            _clock.TryObserve(wallMs: remote.PhysicalMs, remote);
+        }
+    }
+
     /// <summary>Afterwards the file is written only while a reader waits for it.</summary>
     public async ValueTask DisposeAsync()
     {

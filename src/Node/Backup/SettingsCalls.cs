@@ -16,7 +16,7 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
 
     public void Register()
     {
-        node.Backup.Reads["cluster/topology"] = (_, _) => Answer(node.Cluster.Topology.Encode());
+        node.Backup.Reads["cluster/topology"] = (_, _) => Answer(node.Cluster.Topology.WithoutSchema().Encode());
         node.Backup.Reads["cluster/mark"] = (_, _) =>
             Answer(Encoding.UTF8.GetBytes(node.Cluster.Topology.SettingOf(PortableSettings.RestoreKey) ?? _mark));
         node.Backup.Writes["cluster/settings"] = RestoreAsync;

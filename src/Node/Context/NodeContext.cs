@@ -33,6 +33,9 @@ internal sealed record NodeContext(
 
     public BarrierService Barriers { get; } = new();
 
+    /// <summary>Whether the time-series store may have missed deletions, so that peers must get nothing from it.</summary>
+    public Func<bool> WithholdsPoints { get; set; } = static () => false;
+
     public required NodeSecurity Security { get; init; }
 
     /// <summary>Shared by both HTTP ports, so that a client has one rate limit on the node.</summary>

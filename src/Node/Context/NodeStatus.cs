@@ -15,6 +15,8 @@ namespace Trefoil.Node.Context;
 /// <summary>Whether a node may serve claims and points, and whether it is ready. Any thread.</summary>
 internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
 {
+    private const int MaxConflictsShown = 5;
+
     private volatile bool _isStopping;
     private volatile Checked? _checked;
 
@@ -70,6 +72,11 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
         if (Copies is [_, ..] copies)
         {
             yield return new(CopyField.Name, CopyField.Write(copies));
+        }
+
+        if (Models?.SelectMany(model => model.TypeConflicts()).Take(MaxConflictsShown).ToList() is [_, ..] conflicts)
+        {
+            yield return new(MemberView.ConflictsField, string.Join(", ", conflicts));
         }
 
         if (Disk.Stall is { } stall)

@@ -5,6 +5,7 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Rpc.Barriers;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Node.Context;
@@ -20,12 +21,14 @@ internal static class PeerCalls
             node.Endpoint(node.Config.RpcPort), guard, node.Time, fault => NodeLog.CallFaulted(node.Log, fault), cancellation);
         node.Stops.Push(server.DisposeAsync);
         server.Add(node.Barriers.Handlers);
+        server.CallRefusal = (path, caller) => Refusal(node, path, caller);
         transport.Http2Accepted = server.Accept;
         return server;
     }
 
     /// <summary>A client with its own connections, which the caller disposes.</summary>
-    public static RpcClient NewClient(NodeContext node) => new(ProofOf(node), node.Time, node.Security.Peers);
+    public static RpcClient NewClient(NodeContext node) =>
+        new(ProofOf(node), node.Time, node.Security.Peers) { Caller = () => node.Cluster.Self };
 
     /// <summary>The read barriers of a data model, which the caller opens and disposes.</summary>
     /// <remarks>The lease says how long a healthy node may pause, so reads wait for as long.</remarks>
@@ -38,6 +41,20 @@ internal static class PeerCalls
             DefaultWait = TimeSpan.FromMilliseconds(Math.Max(node.Config.LeaseMs, ClusterLease.DefaultMs)),
             ReportSynced = ranges => node.Control?.Control.Post(new ControlInput.RangesSynced(model, ranges)) ?? true,
         };
+    }
+
+    /// <summary>A removed node keeps calling until it learns of its removal, and its data may be outdated.</summary>
+    private static string? Refusal(NodeContext node, string path, NodeId? caller)
+    {
+        var topology = node.Cluster.Topology;
+        var isForPoints = path.StartsWith("/trefoil.timeseries.", StringComparison.Ordinal);
+
+        // Older releases do not name themselves, and cannot be members at this level.
+        var mustBeNamed = isForPoints && node.Control is not null && FeatureLevel.Of(topology) >= FeatureLevel.OrderedSchema;
+        var isStranger = caller is { } id ? topology.Find(id) is null : mustBeNamed;
+        return isStranger ? "the caller is not a member of this node's cluster"
+            : isForPoints && node.WithholdsPoints() ? "this node's points may be outdated"
+            : null;
     }
 
     private static CallProof ProofOf(NodeContext node) =>

@@ -17,4 +17,7 @@ internal interface IDataModel
 
     /// <summary>The copies that this node lacks and is regaining. Any thread; it must not block.</summary>
     IEnumerable<CopyProgress> Copies() => [];
+
+    /// <summary>The fields that have values of two types here. Any thread.</summary>
+    IEnumerable<string> TypeConflicts() => [];
 }

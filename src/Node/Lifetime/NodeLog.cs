@@ -132,7 +132,8 @@ internal static partial class NodeLog
     [LoggerMessage(54, LogLevel.Debug, "time series: anti-entropy: schema repair with {Peer} failed: {Failure}")]
     public static partial void SchemaNotCompared(ILogger log, string peer, string failure);
 
-    [LoggerMessage(55, LogLevel.Warning, "time series: field {Field} of {Measurement} in {Database} is {Type} in the cluster; values that this node accepted as {Was} are now hidden")]
+    [LoggerMessage(55, LogLevel.Warning, "time series: field {Field} of {Measurement} in {Database} is {Type} in the cluster; "
+        + "values that this node accepted as {Was} move to a field of their own, or are hidden below feature level 5")]
     public static partial void TypeReplaced(ILogger log, string field, string measurement, string database, string type, string was);
 
     [LoggerMessage(56, LogLevel.Information, "time series: anti-entropy: {Shards} shards differed from those of {Peer}: {Bytes} bytes {Direction}, {Refused} points were refused, {Ms} ms")]

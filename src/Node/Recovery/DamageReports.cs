@@ -11,6 +11,11 @@ internal sealed class DamageReports(NodeConfig config)
     private readonly ConcurrentDictionary<ModelStore, bool> _found =
         new(ModelStore.All.Where(store => store.IsMarked(config.DataDir)).ToDictionary(store => store, _ => true));
 
+    private readonly TaskCompletionSource _restartWanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when the node should start again at once, to replace a store.</summary>
+    public Task RestartWanted => _restartWanted.Task;
+
     public IReadOnlyList<string> Reasons => _found.IsEmpty ? [] :
     [
         .. ModelStore.All.Where(_found.ContainsKey).Select(store =>
@@ -29,16 +34,36 @@ internal sealed class DamageReports(NodeConfig config)
     /// <summary>Accepts any failure, but records only corruption.</summary>
     public void Notice(ModelStore store, Exception failure)
     {
-        if (failure is OrderedStoreFailure { IsCorruption: true } && _found.TryAdd(store, true))
+        if (failure is OrderedStoreFailure { IsCorruption: true })
         {
-            try
-            {
-                File.WriteAllText(store.MarkerIn(config.DataDir), failure.Message);
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-            {
-                // The disk is failing. The damage is found again after a restart.
-            }
+            TryMark(store, failure.Message);
+        }
+    }
+
+    /// <summary>Asks for a restart that replaces a store, unless the last start has already failed to.</summary>
+    public void Replace(ModelStore store, string reason)
+    {
+        if (TryMark(store, reason))
+        {
+            _restartWanted.TrySetResult();
+        }
+    }
+
+    private bool TryMark(ModelStore store, string reason)
+    {
+        if (!_found.TryAdd(store, true))
+        {
+            return false;
+        }
+
+        try
+        {
+            File.WriteAllText(store.MarkerIn(config.DataDir), reason);
+            return true;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return false; // The disk is failing. The damage is found again after a restart.
         }
     }
 }

@@ -3,6 +3,7 @@ using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.Node.TimeSeries;
 
@@ -18,6 +19,8 @@ internal sealed class AgreedShards
     private readonly IClusterSource _cluster;
     private readonly Action<bool, ShardPlacement?> _announce;
     private readonly Func<bool> _hasPoints;
+    private readonly Func<SchemaPosition?> _position;
+    private readonly TaskCompletionSource _outdated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<ShardPlacement> _placed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<ShardPlacement> _displaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -33,8 +36,12 @@ internal sealed class AgreedShards
     /// <param name="placement">How the points here are placed; null if they have no shards yet.</param>
     /// <param name="hasPoints">Whether there are any by now.</param>
     /// <param name="endpoints">Of this node.</param>
-    public AgreedShards(IClusterSource cluster, Action<bool, ShardPlacement?> announce, ShardPlacement? placement, Func<bool> hasPoints, NodeEndpoints endpoints)
+    /// <param name="position">Of the store's schema.</param>
+    public AgreedShards(
+        IClusterSource cluster, Action<bool, ShardPlacement?> announce, ShardPlacement? placement, Func<bool> hasPoints,
+        NodeEndpoints endpoints, Func<SchemaPosition?> position)
     {
+        _position = position;
         (_cluster, _announce, _placement, _hasPoints) = (cluster, announce, placement, hasPoints);
         _current = ShardRouter.Alone(cluster.Self, endpoints);
         if (placement is not null)
@@ -55,10 +62,28 @@ internal sealed class AgreedShards
     /// <summary>Completes when this node has come into a cluster that places points in another way than its store has them.</summary>
     public Task<ShardPlacement> Displaced => _displaced.Task;
 
+    /// <summary>Completes when the cluster turns out to have forgotten deletions that the store has missed.</summary>
+    public Task Outdated => _outdated.Task;
+
     /// <summary>The newest map. A node that has always been alone keeps everything; between two clusters nobody keeps anything.</summary>
     public ShardRouter Current => _current;
 
     public bool IsAlone => _cluster.Topology.Machines.Count <= 1;
+
+    /// <summary>
+    /// Whether the store is outdated, or could still become so: the cluster forgets deletions without a former member
+    /// until it counts that node again.
+    /// </summary>
+    public bool Withholds(Topology topology)
+    {
+        if (_position() is not { } position || position.Cluster != topology.ClusterId)
+        {
+            return false;
+        }
+
+        var isCounted = topology.Find(_cluster.Self) is { } self && topology.HasPointsOn(self);
+        return !isCounted || position.IsOutdatedIn(topology);
+    }
 
     /// <summary>Has shards defined if there are none: this node has points.</summary>
     public void Join() => Announce(keeps: true);
@@ -104,11 +129,17 @@ internal sealed class AgreedShards
                 _needed.TrySetResult();
             }
 
+            if (_position()?.IsOutdatedIn(topology) == true)
+            {
+                _hasLeft = true;
+                _outdated.TrySetResult();
+            }
+
             var seen = (topology.TimeSeries, topology.Machines, topology.Settings, self);
             if (_needed.Task.IsCompleted && seen != _seen)
             {
                 _seen = seen;
-                Follow(ShardRouter.Of(topology, self), self);
+                Follow(Withholds(topology) ? null : ShardRouter.Of(topology, self), self);
             }
 
             if (topology.Placement is not null || _needed.Task.IsCompleted)

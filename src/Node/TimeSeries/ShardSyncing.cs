@@ -27,12 +27,24 @@ internal sealed class ShardSyncing(
     /// <summary>The failure detector's verdict on a peer.</summary>
     public required Func<NodeId, bool> IsUp { get; init; }
 
-    /// <summary>Starts and serves anti-entropy repair of databases, policies, field types and deletions.</summary>
-    public SchemaSyncer StartSchema(SchemaPeers peers)
+    /// <summary>Starts the ordering and the anti-entropy repair of databases, policies, field types and deletions.</summary>
+    public SchemaSyncer StartSchema(SchemaPeers peers, Func<long> hintBytes)
     {
-        var answers = new SchemaAnswers(service, clock.Observe, Tell);
-        node.Calls.Add(new SchemaCalls(answers).Handlers);
-        peers.Advise(service.Queries, answers);
+        var answers = new SchemaAnswers(service, clock.Follow, Tell);
+        var driver = service.Schema = new(service, node.Time)
+        {
+            View = () => new(map(), node.Cluster.Topology, IsStatic: node.Control is null),
+            Peers = peers,
+            Here = answers,
+            Clock = clock.Read,
+            HintBytes = hintBytes,
+            Raft = node.Cluster.ProposeAsync,
+            Faulted = Tell,
+        };
+        stops.Push(Shutdown.Step(driver.Dispose));
+        WakeOnNewMap(driver.Wake);
+        node.Calls.Add([.. new SchemaCalls(answers).Handlers, driver.Handler]);
+        peers.Advise(service.Queries, answers, within => driver.IsOrdered ? driver.RefreshAsync(within) : null);
         _askSchema = (peer, step, ended) =>
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request) : peers.AskAsync(peer, step.Request, ended);
         var syncer = new SchemaSyncer(map, answers, peers, Tell, NewPrng(), node.Time, Tell, isWoken: true);

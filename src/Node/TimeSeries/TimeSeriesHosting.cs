@@ -90,6 +90,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
 
     public IEnumerable<CopyProgress> Copies() => _syncer?.Progress is { } progress ? [progress] : [];
 
+    public IEnumerable<string> TypeConflicts() => _service?.Store.TypeConflicts ?? [];
+
     /// <summary>Speeds up anti-entropy repair, which hands a shard to its owners and then drops it here.</summary>
     public string? Drain()
     {
@@ -195,14 +197,15 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
 
         var agreed = _staticPeers is not null ? null : new AgreedShards(
             node.Cluster, Announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0,
-            Announcement.Of(_config));
+            Announcement.Of(_config), () => store.Position);
+        node.WithholdsPoints = () => agreed?.Withholds(node.Cluster.Topology) == true;
         Func<ShardRouter> shards = () => agreed?.Current ?? node.StaticShards!.Router;
         Connect(store, shards, clock);
         store.Backlog = new ChangeBacklog(time);
         store.Removed = _reclaimer!.Request;
         _service = new TimeSeriesService(
             store, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, _peers,
-            new() { MaxWaitingBytes = _api.Limits.QueueBytes })
+            new() { MaxWaitingBytes = _api.Limits.QueueBytes, WallMs = () => time.GetUtcNow().ToUnixTimeMilliseconds() })
         {
             Shards = shards,
             Barriers = _barriers,
@@ -243,6 +246,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         _calls = PeerCalls.NewClient(node);
         _barriers =
             PeerCalls.NewBarriers(node, RangeKind.TimeSeries, () => shards().Ownership, id => shards().Find(id)?.Rpc);
+        _barriers.SchemaIndex = () => store.SchemaIndex;
+        _barriers.ReachesSchema = (index, within) => _service?.ReachesSchemaAsync(index, within) ?? new(false);
         _gatherer = NewGatherer(store, shards);
         _peers = new SchemaPeers(_calls, shards, clock.Observe, node.Time) { Barriers = _barriers };
     }
@@ -285,15 +290,19 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         {
             await ServeAloneAsync(shards, time);
             _api.Hold();
-            await Task.WhenAny(shards.Placed, shards.Displaced, stopped);
+            await Task.WhenAny(shards.Placed, shards.Displaced, shards.Outdated, stopped);
             if (shards.Placed.IsCompleted && !stopped.IsCompleted && await JoinAsync(await shards.Placed, () => shards.Current, share, time) is { } refusal)
             {
                 Close(shards, refusal);
                 return;
             }
 
-            await Task.WhenAny(shards.Displaced, stopped);
-            if (shards.Displaced.IsCompleted && !stopped.IsCompleted)
+            await Task.WhenAny(shards.Displaced, shards.Outdated, stopped);
+            if (shards.Outdated.IsCompleted && !stopped.IsCompleted)
+            {
+                Close(shards, OutdatedStore.Handle(node));
+            }
+            else if (shards.Displaced.IsCompleted && !stopped.IsCompleted)
             {
                 Close(shards, await _service!.Pump.PlaceAsync(await shards.Displaced) ?? "this node has joined a cluster with a different shard layout: restart it");
             }
@@ -412,7 +421,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         node.Calls.Add([.. PointService.Handlers(service, placement, clock.Observe), .. _gatherer!.Handlers]);
         _stops.Push(node.Calls.DisposeAsync);
         node.Barriers.Open(RangeKind.TimeSeries, _barriers!);
-        _looked = syncing.StartSchema(_peers!).Looked;
+        _looked = syncing.StartSchema(_peers!, _replication.Coordinator.HintBytes).Looked;
         _syncer = syncing.Start(_looked);
         var probe = node.Probes.TimeSeries;
         (probe.LagOf, probe.HintBytes) = (_replication.LagOf, _replication.Coordinator.HintBytes);

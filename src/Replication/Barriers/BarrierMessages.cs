@@ -24,6 +24,12 @@ internal sealed record JournalPage(
     /// <see cref="OwnedRange.SyncedEarlier"/> of each range. Sent only if the version or epoch is new.
     /// </summary>
     public IReadOnlyList<RangeVersion> SyncedEarlier { get; init; } = [];
+
+    /// <summary>The index of the node's time-series schema.</summary>
+    public ulong SchemaIndex { get; init; }
+
+    /// <summary>The page counts only once the polling node's store has reached this index.</summary>
+    public ulong SchemaNeededBy(Ownership map) => Cluster == map.Cluster ? Math.Max(SchemaIndex, map.SchemaIndex) : 0;
 }
 
 /// <summary>

@@ -41,6 +41,7 @@ internal static class BarrierCodec
             Start = page.Start,
             Ids = { page.Ids },
             SyncedEarlier = { Write(page.SyncedEarlier) },
+            SchemaIndex = page.SchemaIndex,
         };
     }
 
@@ -55,6 +56,7 @@ internal static class BarrierCodec
         return new(node, cluster, page.Version, page.Epoch, page.Start, page.Ids)
         {
             SyncedEarlier = Read(page.SyncedEarlier),
+            SchemaIndex = page.SchemaIndex,
         };
     }
 

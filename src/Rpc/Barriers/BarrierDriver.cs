@@ -45,6 +45,12 @@ internal sealed class BarrierDriver : IDisposable
     /// <summary>Called when the repair round has work that reads may wait for. It must not block.</summary>
     public Action? RepairNeeded { get; set; }
 
+    /// <summary>See <see cref="JournalPage.SchemaIndex"/>.</summary>
+    public Func<ulong> SchemaIndex { get; set; } = static () => 0;
+
+    /// <summary>Whether this node's schema has an index, or reaches it within a time.</summary>
+    public Func<ulong, TimeSpan, ValueTask<bool>> ReachesSchema { get; set; } = static (_, _) => new(true);
+
     /// <inheritdoc cref="BarrierRound.Lag"/>
     public TimeSpan Lag => Run(static round => round.Lag);
 
@@ -68,7 +74,7 @@ internal sealed class BarrierDriver : IDisposable
     /// <inheritdoc cref="BarrierRound.Stored"/>
     public ulong? Stored(WriteTag? tag) => Run(round => round.Stored(tag));
 
-    public JournalPage Answer(JournalPoll poll) => Run(round => round.Answer(poll));
+    public JournalPage Answer(JournalPoll poll) => Run(round => round.Answer(poll)) with { SchemaIndex = SchemaIndex() };
 
     public bool IsSilent(NodeId node) => Run(round => round.IsSilent(node));
 
@@ -202,15 +208,18 @@ internal sealed class BarrierDriver : IDisposable
     {
         var (began, timeout) = (Now, DefaultWait * 0.8);
         JournalPage? page = null;
+        var hasTimedOut = false;
         try
         {
-            page = await _peers.PollAsync(poll, timeout);
+            var answer = await _peers.PollAsync(poll, timeout);
+            hasTimedOut = Now - began > timeout / 2;
+            page = answer is not null && await ReachesSchema(answer.SchemaNeededBy(_map()), StrictWait) ? answer : null;
         }
         finally
         {
             Run(round =>
             {
-                round.Polled(poll, page, hasTimedOut: Now - began > timeout / 2);
+                round.Polled(poll, page, hasTimedOut);
                 return true;
             });
         }

@@ -44,6 +44,9 @@ internal sealed class Ownership
     /// <summary>The highest generation. It is 0 without barriers, and in a static cluster.</summary>
     public ulong Version { get; }
 
+    /// <summary>The <see cref="SchemaLog.Index"/> when this map was made. It is 0 for claims.</summary>
+    public ulong SchemaIndex { get; private init; }
+
     /// <summary>Whether any other node owns a range.</summary>
     public bool IsShared { get; }
 
@@ -65,6 +68,7 @@ internal sealed class Ownership
         new(self, ranges.Ranges, FeatureLevel.Of(topology) >= FeatureLevel.ReadBarriers)
         {
             Cluster = topology.ClusterId,
+            SchemaIndex = kind == RangeKind.TimeSeries ? topology.Schema.Index : 0,
             HasCommonSet = kind == RangeKind.Assertions,
             ReplaceAfter = RangeSettings.Of(topology, kind).ReplaceAfter,
             Withdrawn = [.. topology.Machines.Where(node => !node.Keeps(kind)).Select(node => node.Id)],

@@ -108,7 +108,7 @@ public sealed class ShardRouter
             placement,
             PointSettings.ModeOf(topology),
             topology.Machines
-                .Where(node => node.KeepsTimeSeries || node.Id == self || topology.TimeSeries.Ranges.Any(shard => shard.IsOwnedBy(node.Id)))
+                .Where(node => node.Id == self || topology.HasPointsOn(node))
                 .Select(node => new ShardNode(node.Id, new HostPort(node.Endpoints.Host, node.Endpoints.RespPort).ToString(), endpointsOf(node))),
             topology.TimeSeries.Ranges.Select(shard => ShardOf(topology, shard, states[shard.Shard])))
         {

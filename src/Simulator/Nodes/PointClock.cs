@@ -53,4 +53,7 @@ internal sealed class PointClock(SimulatedNode node, Simulation world, IDisk dis
 
     /// <summary>Advances the clock to a version assigned by another node.</summary>
     public void Observe(ulong version) => _clock.TryObserve(WallMs, HybridTime.Unpack(version, NodeId.None));
+
+    /// <summary>The same for a time of the schema, which counts even if it is far ahead.</summary>
+    public void Follow(HybridTime remote) => _clock.TryObserve(wallMs: remote.PhysicalMs, remote);
 }

@@ -13,6 +13,7 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
     private ShardComparisons _comparisons = new(random);
     private ShardContents? _contents;
     private ShardRouter? _followed;
+    private long _rules;
 
     public void Start()
     {
@@ -29,6 +30,12 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
         var map = _followed = node.Points.Map;
         node.Points.Barriers.Wake();
         _comparisons.Round.Observe(lacksRoom: false, now);
+        if (node.Points.Schema is not null && _rules != node.Points.Store.Rules)
+        {
+            _rules = node.Points.Store.Rules;
+            _comparisons.Forget();
+        }
+
         _comparisons.Follow(map, now);
         while (_comparisons.Round.Promotions.Next(now) is { } range)
         {
@@ -39,7 +46,14 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
 
         while (_comparisons.Begin(now, node.Points.Clock.Read()) is { } comparison)
         {
-            Continue(comparison);
+            if (comparison.IsForBarriers && node.Points.Schema is { } schema)
+            {
+                schema.Exchange(comparison.Peer, _ => Continue(comparison));
+            }
+            else
+            {
+                Continue(comparison);
+            }
         }
     }
 

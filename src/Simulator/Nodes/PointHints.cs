@@ -57,6 +57,7 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
     {
         var (map, (to, hints)) = (node.Points.Map, send.Parcel);
         var request = new StorePointsRequest { Placement = PlacementCodec.Describe(map.Placement) };
+        request.SchemaIndex = node.Points.Store.SchemaIndex;
         request.Writes.Add(PointHintRoutes.ToSend(hints, node.Points.Store));
         if (to == map.Self)
         {
@@ -74,7 +75,8 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
     private void End(HintSend send, ShardRouter sentBy, StorePointsResponse? answer)
     {
         var isStored = answer is not null && answer.Outcomes.All(outcome => PointMessages.Read(outcome).IsSettled);
-        var writes = send.Batch.Hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span));
+        var writes = send.Batch.Hints.Select(hint => PointWrite.Parser.ParseFrom(hint.Span))
+            .Where(write => write.Database == SimulatedPoints.Database);
         _keeper!.Answered(
             send, world.Sabotage.HasPoints(node, isStored),
             () => world.Points.Oracle.GivenUp(node, send.Batch.Target, sentBy, writes));

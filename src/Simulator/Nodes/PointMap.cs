@@ -20,7 +20,9 @@ internal abstract class PointMap
     {
         World = world;
         Placement = new ShardPlacement(Strategies[random.Below(Strategies.Length)], Shards);
-        Mode = (ReplicationMode)random.Below(Enum.GetValues<ReplicationMode>().Length);
+        Mode = world.Options.Scenario is { ChangesSchema: true }
+            ? ReplicationMode.Quorum
+            : (ReplicationMode)random.Below(Enum.GetValues<ReplicationMode>().Length);
     }
 
     public ShardPlacement Placement { get; }

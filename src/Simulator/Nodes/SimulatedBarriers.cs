@@ -140,8 +140,8 @@ internal sealed class SimulatedBarriers(SimulatedNode node, RangeKind kind, Prng
                 break;
             case BarrierEffect.Poll poll:
                 Call<JournalPage>(
-                    poll.Peer, PollTimeout, (peer, reply) => reply(peer.Run(round => round.Answer(poll.Request))),
-                    (page, hasTimedOut) => Polled(poll, page, hasTimedOut));
+                    poll.Peer, PollTimeout, (peer, reply) => reply(peer.Answer(poll.Request)),
+                    (page, hasTimedOut) => Receive(poll, page, hasTimedOut));
                 break;
             case BarrierEffect.Release(var token, var result):
                 ((Action<BarrierResult>)token)(result);
@@ -150,6 +150,22 @@ internal sealed class SimulatedBarriers(SimulatedNode node, RangeKind kind, Prng
                 After(TimeSpan.Zero, () => node.Post(new ControlInput.RangesSynced(kind, ranges)));
                 break;
         }
+    }
+
+    private JournalPage Answer(JournalPoll poll) => Run(round => round.Answer(poll)) with
+    {
+        SchemaIndex = kind == RangeKind.TimeSeries ? node.Points.Store.SchemaIndex : 0,
+    };
+
+    private void Receive(BarrierEffect.Poll poll, JournalPage? page, bool hasTimedOut)
+    {
+        if (page is null || kind == RangeKind.Assertions)
+        {
+            Polled(poll, page, hasTimedOut);
+            return;
+        }
+
+        node.Points.ReachSchema(page.SchemaNeededBy(Map), isReached => Polled(poll, isReached ? page : null, hasTimedOut));
     }
 
     private void Polled(BarrierEffect.Poll poll, JournalPage? page, bool hasTimedOut) => Run(round =>

@@ -9,6 +9,7 @@ using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Simulator.Nodes;
@@ -29,7 +30,7 @@ internal sealed class SimulatedPoints
 
     private static readonly TimeSpan TurnEvery = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>All nodes have the same database from the start. Schema agreement is not simulated.</summary>
+    /// <summary>All nodes have this database from the start. Only <see cref="SchemaTraffic"/> uses others.</summary>
     private static readonly HybridTime Always = new(1, 0, NodeId.None);
 
     private readonly SimulatedNode _node;
@@ -61,6 +62,9 @@ internal sealed class SimulatedPoints
 
     /// <summary>The read barriers of the current process.</summary>
     public SimulatedBarriers Barriers { get; private set; } = null!;
+
+    /// <summary>Null unless the scenario changes the schema.</summary>
+    public SimulatedSchema? Schema { get; private set; }
 
     public PointHints Hints { get; }
 
@@ -107,6 +111,7 @@ internal sealed class SimulatedPoints
         _world.Points.Oracle.Started(_node);
         Hints.Start(disk);
         Barriers = new(_node, RangeKind.TimeSeries, _random.Fork());
+        Schema = _world.Schema is null ? null : new(_node, _random.Fork());
         Comparisons.Start();
         After(TurnEvery * _random.Fraction(), Turn);
     }
@@ -118,9 +123,31 @@ internal sealed class SimulatedPoints
         _ordered.Crash();
     }
 
-    /// <summary>Stores points from another node and replies once they are durable.</summary>
-    public void Take(StorePointsRequest request, Action<StorePointsResponse> taken)
+    /// <summary>Reports whether the store has the schema log up to an index, or gets it in time.</summary>
+    public void ReachSchema(ulong index, Action<bool> reached)
     {
+        if (SchemaRound.IsBehind(Store, index))
+        {
+            Schema!.Run(round => round.Await(index, Patience, isReached => After(TimeSpan.Zero, () => reached(isReached))));
+        }
+        else
+        {
+            reached(true);
+        }
+    }
+
+    /// <summary>Stores points from another node and replies once they are durable.</summary>
+    public void Take(StorePointsRequest request, Action<StorePointsResponse> taken) =>
+        ReachSchema(request.SchemaIndex, hasSchema => Take(request, hasSchema, taken));
+
+    private void Take(StorePointsRequest request, bool hasSchema, Action<StorePointsResponse> taken)
+    {
+        if (!hasSchema || request.Writes.Count == 0)
+        {
+            taken(new() { Outcomes = { request.Writes.Select(_ => new PointOutcome { Status = PointStatus.Busy }) } });
+            return;
+        }
+
         var (outcomes, waiting) = (new PointOutcome[request.Writes.Count], request.Writes.Count);
         for (var i = 0; i < outcomes.Length; i++)
         {
@@ -143,6 +170,7 @@ internal sealed class SimulatedPoints
 
         void Done(int place, PointOutcome outcome)
         {
+            outcome.SchemaIndex = Store.SchemaIndex;
             outcomes[place] = outcome;
             if (--waiting == 0)
             {
@@ -154,7 +182,7 @@ internal sealed class SimulatedPoints
     /// <summary>Merges points into the store and reports the outcome once they are durable.</summary>
     public void Merge(PointWrite write, PointBatch batch, Action<PointOutcome> merged)
     {
-        _unsynced.AddRange(PointValues.Of(batch, write.Version, Map.Placement));
+        _unsynced.AddRange(write.Database == Database ? PointValues.Of(batch, write.Version, Map.Placement) : []);
         var result = Store.Merge(write.Database, write.RetentionPolicy, batch, _world.Sabotage.PointVersion(_node, write.Version));
         AfterSync(() => merged(PointMessages.Journaled(write, PointMessages.Write(result), Barriers.Stored)));
     }
@@ -226,12 +254,13 @@ internal sealed class SimulatedPoints
         }
 
         Clock.Observe(write.Version);
-        _unsynced.AddRange(PointValues.OfGroups(write.Points.Memory, Map.Placement));
+        _unsynced.AddRange(write.Database == Database ? PointValues.OfGroups(write.Points.Memory, Map.Placement) : []);
         var result = Store.MergeGroups(PointMessages.Read(write));
         AfterSync(() => merged(PointMessages.Write(result)));
     }
 
-    private void AfterSync(Action then)
+    /// <summary>Commits what is staged with the next sync, and then runs an action.</summary>
+    public void AfterSync(Action then)
     {
         _staged.Add(then);
         if (_staged.Count == 1)
@@ -258,6 +287,7 @@ internal sealed class SimulatedPoints
     private void Turn()
     {
         After(TurnEvery, Turn);
+        Schema?.Turn();
         Hints.Turn();
         Comparisons.Turn();
         HandOver.Check();

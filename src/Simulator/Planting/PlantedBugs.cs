@@ -94,6 +94,18 @@ public static class PlantedBugs
             Plant = _ => new BarrierBugs.OwnersNotFenced(),
             Scenario = "reads",
         },
+        new("refused-change-applied", "a node applies a change of the schema that it has refused",
+            "the coordinator, in scenario `schema`", "`ReadOracle`: no acknowledged point is hidden", 20, 1)
+        {
+            Plant = _ => new SchemaBugs.AppliesRefused(),
+            Scenario = "schema",
+        },
+        new("deletion-forgotten-early", "a node forgets deletions that an absent member lacks",
+            "the schema's position, in scenario `schema`", "`ReadOracle`: nothing deleted returns", 20, 1)
+        {
+            Plant = _ => new SchemaBugs.ForgetsEarly(),
+            Scenario = "schema",
+        },
         new("claim-before-sync", "an owner acknowledges a claim that its disk can still lose",
             "disk of the assertions, in scenario `ranges`",
             "`SimulatedClaims`: what an owner said it keeps is there after a crash", 40, 35)

@@ -20,7 +20,7 @@ public abstract record ScenarioResult
 /// <summary>Parses a scenario file. Strict, because an unknown key would be a fault that never happens.</summary>
 public sealed class ScenarioReader
 {
-    private static readonly string[] Keys = ["about", "nodes", "seconds", "mode", "ack", "churn", "ranges", "timeseries", "points", "lifecycle", "shards", "unnamed_faults", "faults", "regression"];
+    private static readonly string[] Keys = ["about", "nodes", "seconds", "mode", "ack", "churn", "ranges", "timeseries", "points", "schema", "lifecycle", "shards", "unnamed_faults", "faults", "regression"];
     private static readonly string[] RegressionKeys = ["seed", "nodes", "what"];
     private static readonly string[] Modes = ["asynchronous", "quorum", "synchronous"];
     private static readonly string[] Acks = ["received", "durable"];
@@ -75,6 +75,7 @@ public sealed class ScenarioReader
             Ranges = root.Boolean("ranges", _errors),
             TimeSeries = root.Boolean("timeseries", _errors),
             Points = root.Boolean("points", _errors),
+            ChangesSchema = root.Boolean("schema", _errors) == true,
             Lifecycle = Word(root, "lifecycle", Lifecycles),
             Shards = Word(root, "shards", ShardCounts),
             Mode = Word(root, "mode", Modes),
@@ -83,6 +84,12 @@ public sealed class ScenarioReader
             Faults = Faults(root),
             Regressions = [.. (root.Tables("regression", _errors) ?? []).Select(RegressionOf)],
         };
+        if (scenario.ChangesSchema
+            && scenario is not { Points: true, TimeSeries: true, Lifecycle: ClusterLifecycle.Operations })
+        {
+            Complain(root, "schema", "'schema' needs points = true, timeseries = true and lifecycle = \"operations\"");
+        }
+
         return _errors.Count == 0
             ? new ScenarioResult.Read(scenario)
             : new ScenarioResult.Refused([.. _errors.OrderBy(error => (error.At.Line, error.At.Column)).Select(error => $"{name}: {error}")]);

@@ -16,7 +16,7 @@ internal sealed record TakenSchema(int Changed, IReadOnlyList<SchemaRecord> Newe
 /// Any thread.</summary>
 /// <param name="service">Stores and applies the schema.</param>
 /// <param name="observe">Receives remote timestamps, so that later local changes and writes supersede them.</param>
-/// <param name="replaced">Called for each field type change that hides this node's values.</param>
+/// <param name="replaced">Called for each field whose type here has lost a conflict.</param>
 public sealed class SchemaAnswers(TimeSeriesService service, Action<HybridTime> observe, Action<ReplacedType> replaced)
 {
     private static readonly SyncAnswer.Refused Busy = new("the write queue is full, or the server is shutting down: try again");
@@ -38,17 +38,16 @@ public sealed class SchemaAnswers(TimeSeriesService service, Action<HybridTime> 
     /// <summary>Merges records from other nodes; null if that is not possible now.</summary>
     internal async Task<TakenSchema?> TakeAsync(IReadOnlyList<ReadOnlyMemory<byte>> records)
     {
-        var (good, errors, latestMs) = (new List<SchemaRecord>(), new List<string>(), (service.NowNs / 1_000_000) + PointCalls.MaxAheadMs);
+        var (good, errors) = (new List<SchemaRecord>(), new List<string>());
         foreach (var bytes in records)
         {
             var record = SchemaCodec.TryRead(bytes.Span);
-            if (record is null || record.At.PhysicalMs > latestMs)
+            if (record is null || !TryObserve(record.At))
             {
                 errors.Add(record is null ? "this version knows no such record" : "the clocks of the nodes are more than ten minutes apart");
                 continue;
             }
 
-            observe(record.At);
             good.Add(record);
         }
 
@@ -59,6 +58,27 @@ public sealed class SchemaAnswers(TimeSeriesService service, Action<HybridTime> 
 
         answer.Replaced.ToList().ForEach(replaced);
         return new TakenSchema(answer.Changed, answer.Newer, [.. errors, .. Enumerable.Repeat("this version knows no such condition on series", answer.Refused)]);
+    }
+
+    /// <summary>Applies committed records; null if the server is shutting down.</summary>
+    internal async Task<SchemaAnswer?> AdvanceAsync(List<SchemaRecord> records, SchemaPosition position)
+    {
+        records.ForEach(record => TryObserve(record.At));
+        var answer = await service.Pump.RunAsync(at => service.Store.Schema.Advance(records, position, at));
+        answer?.Replaced.ToList().ForEach(replaced);
+        return answer;
+    }
+
+    /// <summary>Advances this node's clock to a peer's time. False if that is too far ahead.</summary>
+    internal bool TryObserve(HybridTime remote)
+    {
+        if (remote.PhysicalMs > (service.NowNs / 1_000_000) + PointCalls.MaxAheadMs)
+        {
+            return false;
+        }
+
+        observe(remote);
+        return true;
     }
 
     /// <summary>Serves a request from registers that the caller owns exclusively.</summary>

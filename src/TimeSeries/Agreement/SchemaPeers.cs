@@ -52,8 +52,16 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
     }
 
     /// <summary>Lets a node's statements and writes ask these peers for the schema that it may have missed.</summary>
-    internal void Advise(QueryEngine queries, SchemaAnswers here) =>
-        (queries.CatchUp, queries.Lookup.Refresh) = (() => CatchUpAsync(here), () => RefreshAsync(here));
+    /// <param name="queries">Runs the statements.</param>
+    /// <param name="here">Answers for this node.</param>
+    /// <param name="refreshOrdered">Catches up within a time where Raft orders the schema; null elsewhere.</param>
+    internal void Advise(QueryEngine queries, SchemaAnswers here, Func<TimeSpan, Task<bool>?>? refreshOrdered = null)
+    {
+        var briefly = Barriers?.DefaultWait ?? Patience;
+        queries.Confirm = isStrict => refreshOrdered?.Invoke(isStrict ? Within : briefly);
+        queries.CatchUp = () => CatchUpAsync(here);
+        queries.Lookup.Refresh = () => queries.Confirm(false) ?? RefreshAsync(here);
+    }
 
     /// <summary>Compares with the nodes that answer, so that a statement is judged by what they know too.</summary>
     /// <param name="here">Answers for this node.</param>
@@ -121,6 +129,14 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
         }
     }
 
+    /// <summary>Asks a peer to reach a position of the schema; null if it does not answer.</summary>
+    internal async Task<SchemaState?> AwaitAsync(ShardNode peer, SchemaState wanted, CancellationToken ended)
+    {
+        var within = Patience + (Barriers?.DefaultWait ?? Patience);
+        return peer.Rpc.Port == 0 ? null
+            : (await calls.CallAsync(peer.Rpc, PointMethods.AwaitSchema, wanted, within, ended)).Message;
+    }
+
     /// <summary>Asks a node what a <see cref="SyncSession"/> wants to know of it.</summary>
     /// <param name="peer">The node.</param>
     /// <param name="request">The question.</param>
@@ -177,7 +193,7 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
     }
 
     /// <summary>True if this node and the peer know the same afterwards.</summary>
-    private async Task<bool> CompareAsync(ShardNode peer, SchemaAnswers here)
+    internal async Task<bool> CompareAsync(ShardNode peer, SchemaAnswers here)
     {
         var session = new SyncSession(default);
         while (session.Next() is { } step)
@@ -187,7 +203,7 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
                 : AskAsync(peer, step.Request, CancellationToken.None)));
         }
 
-        return session.Report.Failure is null;
+        return session.Report is { Failure: null, Refused: 0 };
     }
 
     /// <summary>

@@ -16,10 +16,11 @@ internal sealed class NewFields(Policy policy)
     private readonly HashSet<(int Measurement, int Shape)> _seen = [];
     private readonly Dictionary<(int Measurement, string Field), FieldType> _found = [];
 
-    /// <summary>In the order in which they come, each with the type that it has first.</summary>
-    public static IReadOnlyList<NewField> In(Policy policy, PointBatch batch) => new NewFields(policy).Find(batch);
+    /// <summary>Whether <see cref="Find"/> has met a point with a field of the wrong type.</summary>
+    public bool HasConflict { get; private set; }
 
-    private IReadOnlyList<NewField> Find(PointBatch batch)
+    /// <summary>In the order in which they come, each with the type that it has first. Call it once.</summary>
+    public IReadOnlyList<NewField> Find(PointBatch batch)
     {
         var reader = new PointReader(batch.Bytes);
         while (reader.MoveNext())
@@ -78,6 +79,7 @@ internal sealed class NewFields(Policy policy)
             }
             else if ((agreed?.Type ?? _found[key]) != reader.Type)
             {
+                HasConflict = true;
                 added?.ForEach(each => _found.Remove(each));
                 return;
             }

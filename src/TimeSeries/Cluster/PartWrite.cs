@@ -45,6 +45,12 @@ internal sealed class PartWrite
     /// <summary>Has the answers that came before the decision.</summary>
     public required WriteFence Fence { get; init; }
 
+    /// <summary>The highest schema index in those answers.</summary>
+    public ulong SchemaIndex { get; private set; }
+
+    /// <summary>See <see cref="Model.PointBatch.HasAcceptedTypes"/>.</summary>
+    public bool HasAcceptedTypes { get; init; }
+
     /// <summary>Completes when the client may be told.</summary>
     public Task<ReplicationResult> Decided => _decided.Task;
 
@@ -116,6 +122,7 @@ internal sealed class PartWrite
             if (!Decided.IsCompleted)
             {
                 Fence.Acknowledged(answer.MapVersion);
+                SchemaIndex = Math.Max(SchemaIndex, answer.SchemaIndex);
             }
 
             _stored = answer.Stored is { } stored && stored.Refused >= (_stored?.Refused ?? 0) ? stored : _stored;
@@ -126,7 +133,8 @@ internal sealed class PartWrite
 
     private async Task KeepAsync(NodeId target)
     {
-        var isKept = await _paths.Keep(target, _message.ToByteArray());
+        var hint = new PointWrite(_message) { HasAcceptedTypes = HasAcceptedTypes };
+        var isKept = await _paths.Keep(target, hint.ToByteArray());
         Step(effects => _write.Kept(target, isKept, effects));
         Leave();
     }

@@ -17,6 +17,7 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
     public const long MaxAheadMs = 10 * 60 * 1000;
 
     private const int MostKept = 64;
+    private static readonly TimeSpan SchemaWait = TimeSpan.FromSeconds(8); // within the sender's timeout
     private readonly string _placement = PlacementCodec.Describe(placement);
     private readonly ConcurrentBag<PointBatch> _idle = []; // MostKept, about
 
@@ -26,6 +27,11 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
         if (request.Placement != _placement)
         {
             return new GrpcStatus(GrpcCode.FailedPrecondition, $"the sender has {request.Placement}, this node {_placement}: they must be the same on all nodes");
+        }
+
+        if (!await service.ReachesSchemaAsync(request.SchemaIndex, SchemaWait))
+        {
+            return new GrpcStatus(GrpcCode.Aborted, "it has not applied the newest change of the schema yet");
         }
 
         var answer = new StorePointsResponse();
@@ -75,7 +81,7 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
     /// <paramref name="nowMs"/> is the wall clock.</summary>
     public static PointStatus Load(PointWrite write, long nowMs, PointBatch batch) =>
         IsAhead(write, nowMs) ? PointStatus.ClockAhead
-        : batch.TryLoad(write.Points.Span) ? PointStatus.Stored
+        : PointMessages.TryLoad(write, batch) ? PointStatus.Stored
         : PointStatus.Malformed;
 
     private async Task<PointOutcome> StoreGroupsAsync(PointWrite write)
@@ -104,6 +110,7 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
 
         observe(HybridTime.Unpack(write.Version, NodeId.None));
         var outcome = PointMessages.Write(await service.Pump.MergeAsync(write.Database, write.RetentionPolicy, batch, write.Version));
+        outcome.SchemaIndex = service.Store.SchemaIndex;
         outcome.Room = service.Store.AdmitsOnce ? (uint)service.Store.RoomIn(write.Database) : 0;
         if (_idle.Count < MostKept)
         {

@@ -48,8 +48,9 @@ internal sealed class PointHintRoutes(Func<ShardRouter> router, Func<NodeId, boo
                     return null;
                 }
 
-                ReadOnlyMemory<byte> hint =
-                    PointMessages.Write(write.Database, write.RetentionPolicy, write.Version, part.Batch).ToByteArray();
+                var redirected = PointMessages.Write(write.Database, write.RetentionPolicy, write.Version, part.Batch);
+                redirected.HasAcceptedTypes = write.HasAcceptedTypes;
+                ReadOnlyMemory<byte> hint = redirected.ToByteArray();
                 parcels.AddRange(part.Owners.Owners.Concat(part.Owners.Joining).Select(owner => (owner, hint)));
             }
         }
@@ -61,7 +62,7 @@ internal sealed class PointHintRoutes(Func<ShardRouter> router, Func<NodeId, boo
         from hint in hints
         let write = TryParse(hint.Span)
         let points = new PointBatch()
-        where write is not null && points.TryLoad(write.Points.Span)
+        where write is not null && PointMessages.TryLoad(write, points)
         select (write, points);
 
     private static PointWrite AsHint(PointWrite write)

@@ -19,6 +19,9 @@ internal readonly record struct PointAnswer(ReplicationError? Error, WriteResult
     /// <summary>The owner's map version after it had stored them, for the <see cref="WriteFence"/>.</summary>
     public ulong MapVersion { get; init; }
 
+    /// <summary>The owner's schema index at that time.</summary>
+    public ulong SchemaIndex { get; init; }
+
     public static implicit operator PointAnswer(ReplicationError error) => new(error, null);
 }
 
@@ -61,6 +64,14 @@ internal static class PointMessages
         return outcome;
     }
 
+    /// <summary>Copies a write's points into a batch; false if they are malformed.</summary>
+    public static bool TryLoad(PointWrite write, PointBatch batch)
+    {
+        var isLoaded = batch.TryLoad(write.Points.Span);
+        batch.HasAcceptedTypes = write.HasAcceptedTypes;
+        return isLoaded;
+    }
+
     public static VersionedPoints Read(PointWrite write) =>
         new(write.Database, write.RetentionPolicy, write.Version, write.Points.Memory);
 
@@ -92,6 +103,7 @@ internal static class PointMessages
             (int)outcome.Written, (int)outcome.Refused, [.. outcome.Refusals.Select(refusal => new PointRefusal((int)refusal.Point, (RefusalKind)refusal.Reason, refusal.Error))]))
         {
             MapVersion = outcome.MapVersion,
+            SchemaIndex = outcome.SchemaIndex,
         },
         PointStatus.Misaddressed => new ReplicationError.ReplicationFailed("another node has its address"),
         PointStatus.NoDatabase => new ReplicationError.ReplicationFailed("it does not know the database yet"),

@@ -14,6 +14,7 @@ internal static class PointMethods
     public static readonly RpcMethod<GetPointsRequest, GetPointsResponse> GetPoints = new(Service, "GetPoints", RpcRight.Peer);
     public static readonly RpcMethod<GetGroupsRequest, GetGroupsResponse> GetGroups =
         new(Service, "GetGroups", RpcRight.Peer);
+    public static readonly RpcMethod<SchemaState, SchemaState> AwaitSchema = new(Service, "AwaitSchema", RpcRight.Peer);
     public static readonly RpcMethod<MergeSchemaRequest, MergeSchemaResponse> MergeSchema = new(Service, "MergeSchema", RpcRight.Peer);
     public static readonly RpcMethod<GetSchemaDigestsRequest, GetSchemaDigestsResponse> GetSchemaDigests = new(Service, "GetSchemaDigests", RpcRight.Peer);
     public static readonly RpcMethod<GetSchemaRequest, GetSchemaResponse> GetSchema = new(Service, "GetSchema", RpcRight.Peer);

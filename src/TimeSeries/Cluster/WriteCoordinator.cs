@@ -4,6 +4,7 @@ using Trefoil.Replication.Quorums;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Cluster;
@@ -12,6 +13,8 @@ namespace Trefoil.TimeSeries.Cluster;
 /// node is one. Any thread.</summary>
 public sealed class WriteCoordinator
 {
+    private const string SchemaChanged = "the schema changed during the write";
+
     private readonly TimeSeriesService _service;
     private readonly Func<ShardRouter> _router;
     private readonly Func<HybridTime> _clock;
@@ -57,25 +60,48 @@ public sealed class WriteCoordinator
     public PendingWrite Write(string database, string policy, PointBatch batch, Consistency? level, TimeSpan within)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        if (_service.Store.Find(database, policy, out var missing) is not { } target)
+        return Prepare(new(database, policy, batch, level, within));
+    }
+
+    /// <summary>Finds the write's policy, and has the types of its new fields agreed.</summary>
+    private PendingWrite Prepare(Request request, bool hasRegistered = false)
+    {
+        if (_service.Store.Find(request.Database, request.NamedPolicy, out var missing) is not { } target)
         {
             return PendingWrite.Of(missing!);
         }
 
-        var request = new Request(database, target.Settings.Name, batch, level, within);
-        if (NewFields.In(target, batch) is not { Count: > 0 } fields)
+        var fence = request.Fence ?? new(_service.Store, target, request.NamedPolicy);
+        var types = new NewFields(target);
+        var fields = types.Find(request.Batch);
+        var mayMeetOtherTypes = _service.Store.Position is not null && _router().MinCopies == 1;
+        request = request with
         {
-            return Admit(request, hasNewFields: false);
-        }
+            Policy = target.Settings.Name,
+            Fence = fence,
+            HasAcceptedTypes = mayMeetOtherTypes && !types.HasConflict,
+        };
+        return fields.Count == 0 || hasRegistered
+            ? Admit(request, hasNewFields: fields.Count > 0)
+            : Register(request, fields);
+    }
 
+    private PendingWrite Register(Request request, IReadOnlyList<NewField> fields)
+    {
         // A write that a shard's state or full disks refuse must not fix the types of its fields.
         var groups = GroupsOf(_router());
-        return groups.All.Any(group => group.Closed is { Owners.Count: > 0 } || group.Owners.Any(LacksRoom))
-            && Refusal(groups.Router, new BatchSplitter(groups).Split(batch), level) is { } refused
-            ? refused
-            : PendingWrite.After(
-                _service.ChangeAsync(new StoreChange.KeepFields(database, request.Policy, fields)),
-                _ => Admit(request, hasNewFields: NewFields.In(target, batch).Count > 0));
+        var mayBeRefused = groups.All.Any(group => group.Closed is { Owners.Count: > 0 } || group.Owners.Any(LacksRoom));
+        if (mayBeRefused
+            && Refusal(groups.Router, new BatchSplitter(groups).Split(request.Batch), request.Level) is { } refused)
+        {
+            return refused;
+        }
+
+        return PendingWrite.After(
+            _service.ChangeAsync(new StoreChange.KeepFields(request.Database, request.Policy, fields)),
+            result => result is ChangeResult.Refused(var error)
+                ? PendingWrite.Of(TooFewCopies(new(0, groups.Router.MinCopies), $"the write has new fields, and {error}"))
+                : Prepare(request, hasRegistered: true));
     }
 
     private OwnerGroups GroupsOf(ShardRouter router) =>
@@ -145,6 +171,7 @@ public sealed class WriteCoordinator
             return new PartWrite(paths, router.Self, part, PointMessages.Tagged(message, tag), quorum)
             {
                 Fence = groups.FenceOf(part.Owners),
+                HasAcceptedTypes = request.HasAcceptedTypes,
             };
         }).ToArray();
         Array.ForEach(writes, write => write.Begin());
@@ -189,7 +216,14 @@ public sealed class WriteCoordinator
         var results = await decided;
         if (results.Where(result => !result.IsQuorumReached).MinBy(result => result.Copies) is { } worst)
         {
-            return TooFewCopies(worst.Problem!, worst.Acks.FirstOrDefault(ack => !ack.IsSuccess).Error?.Message ?? "the others did not answer in time");
+            var error = worst.Acks.FirstOrDefault(ack => !ack.IsSuccess).Error;
+            return Unconfirmed(worst.Problem!, error?.Message ?? "the others did not answer in time");
+        }
+
+        var schemaIndex = writes.Length == 0 ? 0 : writes.Max(write => write.SchemaIndex);
+        if (!await _service.ReachesSchemaAsync(schemaIndex, TimeLeft(request)))
+        {
+            return Unconfirmed(new(0, 1), SchemaChanged);
         }
 
         var isFenced = _service.Barriers is not null && LevelOf(_router(), request.Level) >= Consistency.Quorum;
@@ -216,7 +250,7 @@ public sealed class WriteCoordinator
         var groups = GroupsOf(_router());
         var parts = new BatchSplitter(groups).Split(copy);
         return TimeLeft(request) == TimeSpan.Zero || parts.Any(each => each.Owners.Owners.Count == 0)
-            ? TooFewCopies(new(0, 1), "the owners of a shard changed during the write")
+            ? Unconfirmed(new(0, 1), "the owners of a shard changed during the write")
             : await AwaitCopiesAsync(request, Begin(request, groups, parts));
     }
 
@@ -231,6 +265,11 @@ public sealed class WriteCoordinator
             return failure;
         }
 
+        if (!request.IsRepeated && request.Fence!.IsOutdated(request.Version))
+        {
+            return await RepeatAsync(request);
+        }
+
         var (written, refused) = (0, refusals.Count);
         foreach (var write in writes)
         {
@@ -241,6 +280,21 @@ public sealed class WriteCoordinator
 
         return new WriteResult.Stored(written, refused, [.. refusals.OrderBy(refusal => refusal.Point).Take(TimeSeriesOptions.MaxRefusals)]);
     }
+
+    /// <summary>Writes again with a new version. Any change that is still unknown here overlaps the write.</summary>
+    private async Task<WriteResult> RepeatAsync(Request request)
+    {
+        var copy = new PointBatch();
+        copy.TryLoad(request.Batch.Bytes);
+        var result = await Prepare(request with { Batch = copy, Within = TimeLeft(request), IsRepeated = true }).Done;
+
+        // The first attempt may have stored points that this one refuses.
+        var isClear = result is WriteResult.Stored { Refused: 0 } or WriteResult.NoDatabase or WriteResult.NoPolicy;
+        return isClear ? result : Unconfirmed(new(0, 1), SchemaChanged);
+    }
+
+    private WriteResult.TooFewCopies Unconfirmed(ReplicationError.QuorumNotReached problem, string reason) =>
+        TooFewCopies(problem, $"{reason}; the outcome is unknown, and the points may still be stored");
 
     private WriteResult.TooFewCopies TooFewCopies(ReplicationError.QuorumNotReached problem, string reason)
     {
@@ -254,8 +308,17 @@ public sealed class WriteCoordinator
         return PointMessages.Read(PointMessages.Journaled(write, PointMessages.Write(result), _service.Journal));
     }
 
-    private sealed record Request(string Database, string Policy, PointBatch Batch, Consistency? Level, TimeSpan Within)
+    private sealed record Request(string Database, string NamedPolicy, PointBatch Batch, Consistency? Level, TimeSpan Within)
     {
+        /// <summary>The policy's name, also if the client has named none.</summary>
+        public string Policy { get; init; } = "";
+
+        public SchemaFence? Fence { get; init; }
+
+        public bool HasAcceptedTypes { get; init; }
+
+        public bool IsRepeated { get; init; }
+
         /// <summary>Set when the points are first sent, like <see cref="SentAt"/>.</summary>
         public ulong Version { get; init; }
 

@@ -11,13 +11,13 @@ public sealed class Field
     internal Field(int number, string name, FieldType type) => (Number, Name, Type) = (number, name, type);
 
     /// <summary>Unique in its measurement.</summary>
-    public string Name { get; }
+    public string Name { get; private set; }
 
     /// <summary>For as long as the measurement is there.</summary>
     public FieldType Type { get; }
 
     /// <summary>Its name as clients send it.</summary>
-    internal ReadOnlySpan<byte> Utf8 => _utf8 ??= Encoding.UTF8.GetBytes(Name);
+    internal ReadOnlySpan<byte> Utf8 => _utf8 ?? Encode();
 
     /// <summary>All nodes agree on its type. Any thread may ask.</summary>
     internal bool IsAgreed { get; set; }
@@ -31,8 +31,14 @@ public sealed class Field
     /// <summary>Writes its type and name as <see cref="FieldsReader"/> reads them.</summary>
     internal void Write(ByteWriter writer)
     {
+        var name = Utf8;
         writer.Byte((byte)Type);
-        writer.UInt16((ushort)Utf8.Length);
-        writer.Raw(Utf8);
+        writer.UInt16((ushort)name.Length);
+        writer.Raw(name);
     }
+
+    /// <summary>Heads and blocks refer to this object or its number, so their values follow it.</summary>
+    internal void Rename(string name) => (Name, _utf8, IsAgreed) = (name, Encoding.UTF8.GetBytes(name), false);
+
+    private byte[] Encode() => Interlocked.CompareExchange(ref _utf8, Encoding.UTF8.GetBytes(Name), null) ?? _utf8;
 }

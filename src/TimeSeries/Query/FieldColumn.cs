@@ -39,6 +39,9 @@ internal sealed class FieldColumn : IDisposable
         _ => Cell.Of(Encoding.UTF8.GetString(_cursor.Text(_index))),
     };
 
+    /// <summary>A further column of the same name, whose type has lost a conflict. This disposes it.</summary>
+    public FieldColumn? Conflicting { get; init; }
+
     /// <summary>Whether a field of a type can be taken for another: numbers can, for each other.</summary>
     public static bool CanBe(FieldType field, DataType type) => type switch
     {
@@ -66,13 +69,14 @@ internal sealed class FieldColumn : IDisposable
             Next();
         }
 
-        return !IsAtEnd && Time == time ? Value : default;
+        return !IsAtEnd && Time == time ? Value : Conflicting?.At(time) ?? default;
     }
 
     public void Dispose()
     {
         _budget.ReturnPoints(_left);
         _cursor.Dispose();
+        Conflicting?.Dispose();
     }
 
     private void NextBlock()

@@ -44,6 +44,11 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
     public override bool TryAdd(PointRead read, PartialWindows partials)
     {
         var wanted = read.Request.References[0];
+        if (ConflictsOf(wanted).Any())
+        {
+            return false;
+        }
+
         if (series.Measurement.Find(wanted.Name) is not { } field || !FieldColumn.CanBe(field.Type, wanted.Type))
         {
             return true; // nothing is nothing
@@ -110,12 +115,8 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
         for (var i = 0; i < cells.Length; i++)
         {
             var reference = request.References[i];
-            if (reference.Type != DataType.Tag && series.Measurement.Find(reference.Name) is { } field && FieldColumn.CanBe(field.Type, reference.Type))
-            {
-                var cursor = access.Reader.Open(series, field, windows.From, windows.To, Descending);
-                columns[i] = new FieldColumn(cursor, reference.Type, Descending, Budget);
-            }
-            else if (reference.Type is DataType.Tag or DataType.Unknown)
+            columns[i] = reference.Type == DataType.Tag ? null : Open(reference, windows);
+            if (columns[i] is null && reference.Type is DataType.Tag or DataType.Unknown)
             {
                 // A tag that is missing shows as nothing, and compares as the empty text.
                 var value = series[reference.Name];
@@ -134,9 +135,41 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
         }
     }
 
+    /// <summary>The fields with the values of this name whose type has lost a conflict, and can be cast.</summary>
+    private IEnumerable<Field> ConflictsOf(Expression.Reference wanted)
+    {
+        return series.Measurement.Conflicting is [_, ..] fields ? Matching(fields, wanted) : [];
+
+        static IEnumerable<Field> Matching(Field[] fields, Expression.Reference wanted) => fields.Where(field =>
+            ConflictNames.OriginalOf(field) == wanted.Name && FieldColumn.CanBe(field.Type, wanted.Type));
+    }
+
+    private FieldColumn? Open(Expression.Reference wanted, Windows windows)
+    {
+        FieldColumn? column = null;
+        foreach (var conflicting in ConflictsOf(wanted))
+        {
+            column = Before(column, conflicting);
+        }
+
+        var own = series.Measurement.Find(wanted.Name);
+        return own is not null && FieldColumn.CanBe(own.Type, wanted.Type) ? Before(column, own) : column;
+
+        FieldColumn Before(FieldColumn? rest, Field field)
+        {
+            var cursor = access.Reader.Open(series, field, windows.From, windows.To, Descending);
+            return new(cursor, wanted.Type, Descending, Budget) { Conflicting = rest };
+        }
+    }
+
     private void Read(ReadRequest request, Cell[] cells, FieldColumn?[] columns, long maxRows, RowTable rows)
     {
         var drivers = columns.AsSpan(0, request.HasDriver ? 1 : request.Width);
+        for (var i = 0; i < drivers.Length; i++)
+        {
+            drivers = drivers[i]?.Conflicting is { } further ? (FieldColumn?[])[.. drivers, further] : drivers;
+        }
+
         var added = 0L;
         while (NextTime(drivers) is { } time && (maxRows == 0 || added < maxRows) && !rows.IsFull)
         {

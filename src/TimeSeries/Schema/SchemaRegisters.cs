@@ -12,14 +12,14 @@ public readonly record struct SchemaMerge(bool IsNews, SchemaRecord? Newer);
 /// <summary>What this node knows of all that nodes must agree on: databases, retention policies, types of fields, and what was dropped.</summary>
 /// <remarks>
 /// A set of records that converges (a state-based CRDT; Shapiro et al. 2011): nodes that have had the same records, in any order and any number of
-/// times, hold the same. So every node may say something new at any time, without a leader and without a majority. One owner.
+/// times, hold the same. A managed cluster puts only committed records into it. One owner.
 /// </remarks>
 public sealed class SchemaRegisters
 {
-    /// <summary>Drops are known for so many days. A node that was away for longer could bring back what it missed the drop of: it has to be emptied first.</summary>
+    /// <summary>An older drop is forgotten. From feature level 5, every member must have confirmed it first.</summary>
     public const int KeptDays = 10;
 
-    /// <summary>Drops that are known at most; one more, and the oldest is forgotten.</summary>
+    /// <summary>The oldest drops beyond this number are forgotten, on the same condition.</summary>
     public const int MaxDrops = 10_000;
 
     private const long DayMs = 24 * 3_600_000;
@@ -37,6 +37,9 @@ public sealed class SchemaRegisters
 
     /// <summary>All records, in one order on all nodes.</summary>
     public IEnumerable<SchemaRecord> Records => _databases.Values.SelectMany(records => records.Values);
+
+    /// <summary>Null below feature level 5, where drops are forgotten by their age and number alone.</summary>
+    internal SchemaPosition? Position { get; private set; }
 
     /// <summary>The continuous queries. Unlike the rest, any thread may read them.</summary>
     internal IEnumerable<SchemaRecord.KeepQuery> Queries => _queries.Values;
@@ -89,7 +92,7 @@ public sealed class SchemaRegisters
             }
         }
 
-        while (_drops.Count > MaxDrops)
+        while (Position is null && _drops.Count > MaxDrops)
         {
             Forget(_drops.Min.Key);
         }
@@ -99,14 +102,29 @@ public sealed class SchemaRegisters
 
     /// <summary>What <see cref="SchemaRecord.KeepField.Since"/> is for a field of this measurement that is registered now.</summary>
     public ulong SinceOf(string database, string policy, string measurement) =>
-        DropsOver(database, policy, measurement).Select(drop => drop.At.Packed).DefaultIfEmpty().Max();
+        DropsOver(database, policy, measurement).Select(drop => drop.At.Packed).Append(Position?.Confirmed ?? 0).Max();
 
     /// <summary>Lets go of drops that are older than <see cref="KeptDays"/>, and takes no more of these.</summary>
     /// <param name="nowMs">Milliseconds since 1970.</param>
     public void Forget(long nowMs)
     {
         _forgottenMs = Math.Max(_forgottenMs, nowMs - (KeptDays * DayMs));
-        while (_drops.Count > 0 && _drops.Min.At.PhysicalMs < _forgottenMs)
+        while (Position is null && _drops.Count > 0 && _drops.Min.At.PhysicalMs < _forgottenMs)
+        {
+            Forget(_drops.Min.Key);
+        }
+    }
+
+    /// <summary>The time of the newest drop that is too old or beyond <paramref name="kept"/>; 0 if none is.</summary>
+    internal ulong LastOverdue(long nowMs, int kept) => _drops
+        .TakeWhile((drop, i) => i < _drops.Count - kept || drop.At.PhysicalMs < nowMs - (KeptDays * DayMs))
+        .LastOrDefault().At.Packed;
+
+    /// <summary>Takes a new position, and forgets the drops up to its horizon.</summary>
+    internal void Advance(SchemaPosition position)
+    {
+        Position = position;
+        while (_drops.Count > 0 && _drops.Min.At.Packed <= position.Horizon)
         {
             Forget(_drops.Min.Key);
         }
@@ -119,7 +137,8 @@ public sealed class SchemaRegisters
     /// <summary>Everything is saved, or was loaded.</summary>
     internal void Saved() => _unsaved.Clear();
 
-    private bool IsForgotten(HybridTime drop) => drop.PhysicalMs < _forgottenMs || (_drops.Count == MaxDrops && drop < _drops.Min.At);
+    private bool IsForgotten(HybridTime drop) =>
+        Position is null && (drop.PhysicalMs < _forgottenMs || (_drops.Count == MaxDrops && drop < _drops.Min.At));
 
     private void Forget(SchemaKey drop) => Put(drop, Find(drop), null);
 

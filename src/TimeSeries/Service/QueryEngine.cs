@@ -3,6 +3,7 @@ using Trefoil.Http;
 using Trefoil.TimeSeries.Downsampling;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.InfluxQl;
+using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Query;
@@ -37,6 +38,9 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
 
     /// <summary>Fetches the peers' schema. Returns whether a majority replied and whether one is required.</summary>
     internal Func<Task<(bool HasMajority, bool NeedsMajority)>>? CatchUp { get; set; }
+
+    /// <summary>See <see cref="SchemaRound.Refresh"/>. It waits longer if strict, and is null without a schema log.</summary>
+    internal Func<bool, Task<bool>?> Confirm { get; set; } = static _ => null;
 
     /// <summary>For writes and remote reads too.</summary>
     internal SchemaLookup Lookup { get; } = new(store);
@@ -215,7 +219,8 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 return await users(command, running.Token).ConfigureAwait(false);
             }
 
-            var isProvisional = await LacksMajorityAsync(statement).ConfigureAwait(false)
+            var isProvisional = !await ConfirmSchemaAsync(statement, run).ConfigureAwait(false)
+                && await LacksMajorityAsync(statement).ConfigureAwait(false)
                 && statement is not Statement.WritePolicy { IsNew: false };
             var (result, wanted) = Other(statement, run);
             wanted = wanted is null ? null : wanted with { IsProvisional = isProvisional };
@@ -231,15 +236,32 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         }
     }
 
+    /// <summary>Brings an ordered schema up to date for a statement that reads it. False if there is none.</summary>
+    private async Task<bool> ConfirmSchemaAsync(Statement statement, Run run)
+    {
+        var isChange = statement is Statement.CreateDatabase or Statement.WritePolicy or Statement.DropPolicy
+            or Statement.CreateContinuous;
+        var isList = !run.Request.IsLocal
+            && statement is Statement.ShowDatabases or Statement.ShowPolicies or Statement.ShowContinuous;
+        var isStrict = isChange || run.Request.NeedsQuorum;
+        if (!(isChange || isList) || Confirm(isStrict) is not { } confirmation)
+        {
+            return false;
+        }
+
+        run.MayLackSchema = !await confirmation.ConfigureAwait(false);
+        return run.MayLackSchema && isStrict
+            ? throw new QueryFailure(isChange ? SchemaCoordinator.NoMajority.Error : IncompleteAnswer.Refusal)
+            : true;
+    }
+
     /// <summary>CREATE and ALTER depend on the current schema, and this node may have missed changes to it.</summary>
     private async Task<bool> LacksMajorityAsync(Statement statement) =>
         CatchUp is not null
         && statement is Statement.CreateDatabase or Statement.WritePolicy or Statement.CreateContinuous
         && await CatchUp().ConfigureAwait(false) switch
         {
-            (HasMajority: false, NeedsMajority: true) => throw new QueryFailure(
-                "a majority of the nodes cannot be reached, and they may have another schema: "
-                + "nothing was changed, repeat it later"),
+            (HasMajority: false, NeedsMajority: true) => throw new QueryFailure(SchemaCoordinator.NoMajority.Error),
             var (hasMajority, _) => !hasMajority,
         };
 
@@ -329,6 +351,8 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     /// <summary>One statement's request, limits and readers.</summary>
     private sealed record Run(QueryRequest Request, Budget Budget, StatementReaders? Readers)
     {
-        public string? Warning => Readers is { IsMarked: true } ? IncompleteAnswer.Warning : null;
+        public bool MayLackSchema { get; set; }
+
+        public string? Warning => MayLackSchema || Readers is { IsMarked: true } ? IncompleteAnswer.Warning : null;
     }
 }

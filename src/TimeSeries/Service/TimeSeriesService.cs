@@ -6,6 +6,7 @@ using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
 
@@ -57,18 +58,31 @@ public sealed class TimeSeriesService : IDisposable
     /// <summary>Null unless a node hosts this service.</summary>
     internal BarrierDriver? Barriers { get; init; }
 
+    /// <summary>Null until a node has made this service a member of its cluster.</summary>
+    internal SchemaDriver? Schema { get; set; }
+
     /// <summary>The wall clock: nanoseconds since 1970.</summary>
     public long NowNs => (_time.GetUtcNow().UtcDateTime - DateTime.UnixEpoch).Ticks * NsPerTick;
 
     /// <summary>Stores points. Completes when they are durable and visible and the batch may be reused.</summary>
     public Task<WriteResult> WriteAsync(string database, string policy, PointBatch batch) => Pump.WriteAsync(database, policy, batch);
 
-    /// <summary>Applies a change here, then on all reachable nodes. Completes when it is durable on them.</summary>
+    /// <summary>Makes a change on all reachable nodes, in a managed cluster only if a majority commits it.</summary>
     public async Task<ChangeResult> ChangeAsync(StoreChange change)
     {
         if (Shards is not null && ClosedShards.Refusal(Shards(), change) is { } closed)
         {
             return new ChangeResult.Refused(closed);
+        }
+
+        if (Schema is { IsOrdered: true })
+        {
+            return await Schema.ChangeAsync(change);
+        }
+
+        if (_peers is not null && !await _peers.ConfirmAsync([]))
+        {
+            return SchemaCoordinator.NoMajority;
         }
 
         var result = await Pump.ChangeAsync(change);
@@ -80,9 +94,13 @@ public sealed class TimeSeriesService : IDisposable
         // New fields come with a write, which counts its own copies.
         return _peers is not null && change is not StoreChange.KeepFields && result is ChangeResult.Done done
             && !await _peers.ConfirmAsync(done.Said)
-            ? new ChangeResult.Refused("applied on this node only, since no other can be reached: repeat it later")
+            ? SchemaCoordinator.Unknown
             : result;
     }
+
+    /// <summary>Whether the store has the schema log up to an index, or gets it in time.</summary>
+    internal async ValueTask<bool> ReachesSchemaAsync(ulong index, TimeSpan within) =>
+        !SchemaRound.IsBehind(Store, index) || (Schema is not null && await Schema.AwaitAsync(index, within));
 
     /// <inheritdoc cref="BarrierRound.Stored"/>
     internal ulong? Journal(WriteTag? tag) => Barriers is null ? 0 : Barriers.Stored(tag);

@@ -47,6 +47,20 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
         return result is ChangeResult.Done done ? done with { Said = records } : result;
     }
 
+    public SchemaPlan Plan(IReadOnlyList<StoreChange> changes, HybridTime at) => new(catalog, said, changes, at);
+
+    /// <summary>Applies committed records. The position is logged last, so a crash only repeats them.</summary>
+    public SchemaAnswer Advance(IReadOnlyList<SchemaRecord> records, SchemaPosition position, HybridTime at)
+    {
+        var answer = Merge(records, at);
+        Apply(at, [new CatalogRecord.Advance(position)]);
+        return answer;
+    }
+
+    /// <summary>Merges a peer's records, except for drops that this node has had and may have forgotten.</summary>
+    public SchemaAnswer MergeFromPeer(IReadOnlyList<SchemaRecord> records, HybridTime at) =>
+        Merge([.. records.Where(record => !(record.IsDrop && record.At.Packed <= Registers.Position?.Horizon))], at);
+
     /// <summary>Merges records issued by any node.</summary>
     public SchemaAnswer Merge(IReadOnlyList<SchemaRecord> records, HybridTime at)
     {
@@ -124,7 +138,8 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
             return;
         }
 
-        Apply(at, (fields ?? Registers.Of(name)).OfType<SchemaRecord.KeepField>().Select(field => Follow(field, catalog.Find(name))).OfType<CatalogRecord>());
+        Apply(at, (fields ?? Registers.Of(name)).OfType<SchemaRecord.KeepField>()
+            .SelectMany(field => Follow(field, catalog.Find(name))));
     }
 
     private bool FollowPolicies(string name, HybridTime at)
@@ -152,23 +167,26 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
         return true;
     }
 
-    private CatalogRecord.KeepField? Follow(SchemaRecord.KeepField field, Database? database)
+    private CatalogRecord[] Follow(SchemaRecord.KeepField field, Database? database)
     {
         var policy = database?.Find(field.Policy);
         var known = policy?.Find(field.Measurement)?.Find(field.Field);
         if (policy is null || (known is { IsAgreed: true } && known.Type == field.Type))
         {
-            return null;
+            return [];
         }
 
-        if (known is not null && known.Type != field.Type)
+        var keep = new CatalogRecord.KeepField(policy.Number, field.Measurement, field.Field, field.Type);
+        if (known is null || known.Type == field.Type)
         {
-            Interlocked.Increment(ref _rules);
-            Interlocked.Increment(ref _replacedTypes);
-            _replaced.Add(new ReplacedType(field, known.Type));
+            return [keep];
         }
 
-        return new CatalogRecord.KeepField(policy.Number, field.Measurement, field.Field, field.Type);
+        Interlocked.Increment(ref _rules);
+        Interlocked.Increment(ref _replacedTypes);
+        _replaced.Add(new ReplacedType(field, known.Type));
+        var keepsValues = Registers.Position is not null && planner.HasValues(policy.Find(field.Measurement)!, known);
+        return keepsValues ? [new CatalogRecord.RenameConflicting(keep with { Type = known.Type }), keep] : [keep];
     }
 
     private void Apply(HybridTime at, IEnumerable<CatalogRecord> records)

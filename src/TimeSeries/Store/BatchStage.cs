@@ -152,7 +152,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         var shard = catalog.ShardOf(key, named.Id, reader.Time);
         named = named with { Series = named.Series ?? catalog.FindSeries(policy, key, named.Id, shard, intake.Lsn) };
         var maxFields = intake.HasLimits ? options.MaxFieldsPerMeasurement : GroupStage.MaxFields;
-        if (intake.IsNew && !Fits(measurement, name, fields, maxFields))
+        if (intake.IsNew && !Fits(measurement, name, fields, maxFields, intake.KeepsConflicts))
         {
             return false;
         }
@@ -168,7 +168,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         return true;
     }
 
-    private bool Fits(Measurement? measurement, string name, ReadOnlySpan<byte> fields, int maxFields)
+    private bool Fits(Measurement? measurement, string name, ReadOnlySpan<byte> fields, int maxFields, bool keepsConflicts)
     {
         var reader = new FieldsReader(fields);
         var count = measurement?.Fields.Count ?? 0;
@@ -178,7 +178,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
             var known = measurement?.Find(field)?.Type;
             count += known is null ? 1 : 0;
             known ??= FirstTypeOf(reader.Name, fields);
-            if (known != reader.Type)
+            if (known != reader.Type && !keepsConflicts)
             {
                 return Refuse(
                     RefusalKind.FieldType,

@@ -30,6 +30,14 @@ internal sealed partial class Catalog
         {
             case CatalogRecord.Agree(var agreed):
                 Registers.Merge(agreed);
+                Find(agreed.Database)?.Note(agreed);
+                break;
+            case CatalogRecord.Advance(var position):
+                Registers.Advance(position);
+                break;
+            case CatalogRecord.RenameConflicting(var loser) when Find(loser.Policy)?.Find(loser.Measurement) is { } holder:
+                holder.RenameConflicting(loser.Field, loser.Type);
+                heads?.Forget(holder);
                 break;
             case CatalogRecord.PreferPolicy(var name, var number) when Find(name) is { } database:
                 database.Prefer(Find(number));

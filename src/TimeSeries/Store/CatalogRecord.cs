@@ -32,6 +32,8 @@ internal abstract record CatalogRecord
         PreferPolicy = 10,
         KeepField = 11,
         ForgetFields = 12,
+        Advance = 13,
+        RenameConflicting = 14,
     }
 
     /// <summary>The database is there.</summary>
@@ -70,10 +72,16 @@ internal abstract record CatalogRecord
     /// <summary>Nobody agrees on fields of the measurement any more: without series it is gone.</summary>
     public sealed record ForgetFields(uint Policy, string Measurement) : CatalogRecord;
 
+    /// <summary>The schema has reached this position.</summary>
+    public sealed record Advance(SchemaPosition Position) : CatalogRecord;
+
+    /// <summary>The field has lost a conflict of types, so it gets one of the <see cref="ConflictNames"/>.</summary>
+    public sealed record RenameConflicting(KeepField Loser) : CatalogRecord;
+
     /// <summary>From when to when points go, or come back, once it is applied; null if none do.</summary>
     public (long FromNs, long ToNs)? Reach(Catalog catalog) => this switch
     {
-        DropDatabase or DropPolicy or DropSeries => (long.MinValue, long.MaxValue),
+        DropDatabase or DropPolicy or DropSeries or RenameConflicting => (long.MinValue, long.MaxValue),
         KeepPolicy(_, var number, var settings, _) when catalog.Find(number) is { } policy && settings.KeepsLongerThan(policy.Settings) => (long.MinValue, long.MaxValue),
         DeletePoints(_, var from, var to) => (from, to),
         Expire(var number, var cutoff) when catalog.Find(number) is { Series.Count: > 0 } policy => (policy.CutoffNs, cutoff),
@@ -132,12 +140,15 @@ internal abstract record CatalogRecord
                 writer.Text(database);
                 writer.UInt32(number);
                 break;
-            case KeepField(var policy, var measurement, var field, var type):
-                writer.Byte((byte)Kind.KeepField);
-                writer.UInt32(policy);
-                writer.Text(measurement);
-                writer.Text(field);
-                writer.Byte((byte)type);
+            case KeepField field:
+                WriteField(writer, Kind.KeepField, field);
+                break;
+            case RenameConflicting(var loser):
+                WriteField(writer, Kind.RenameConflicting, loser);
+                break;
+            case Advance(var position):
+                writer.Byte((byte)Kind.Advance);
+                position.Write(writer);
                 break;
             case ForgetFields(var policy, var measurement):
                 writer.Byte((byte)Kind.ForgetFields);
@@ -162,12 +173,26 @@ internal abstract record CatalogRecord
             Kind.Place => new Place(PlacementCodec.Read(ref reader)),
             Kind.Agree => SchemaCodec.TryRead(reader.Raw(reader.Remaining)) is { } agreed ? new Agree(agreed) : null,
             Kind.PreferPolicy => new PreferPolicy(reader.Text(MaxName), reader.UInt32()),
-            Kind.KeepField => new KeepField(reader.UInt32(), reader.Text(MaxName), reader.Text(MaxName), (FieldType)reader.Byte()),
+            Kind.KeepField => ReadField(ref reader),
+            Kind.RenameConflicting => new RenameConflicting(ReadField(ref reader)),
+            Kind.Advance => new Advance(SchemaPosition.Read(ref reader)),
             Kind.ForgetFields => new ForgetFields(reader.UInt32(), reader.Text(MaxName)),
             _ => null,
         };
         return reader.Ended ? record : null;
     }
+
+    private static void WriteField(ByteWriter writer, Kind kind, KeepField field)
+    {
+        writer.Byte((byte)kind);
+        writer.UInt32(field.Policy);
+        writer.Text(field.Measurement);
+        writer.Text(field.Field);
+        writer.Byte((byte)field.Type);
+    }
+
+    private static KeepField ReadField(ref ByteReader reader) =>
+        new(reader.UInt32(), reader.Text(MaxName), reader.Text(MaxName), (FieldType)reader.Byte());
 
     private static void WriteNumbers(ByteWriter writer, int[] numbers)
     {

@@ -66,6 +66,12 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
             emptied.Count + touched.Count);
     }
 
+    public bool HasValues(Measurement measurement, Field field)
+    {
+        using var reader = read();
+        return reader.Select(measurement).Any(series => HasAny(reader, series, field, long.MinValue, long.MaxValue));
+    }
+
     public static ChangeResult.Refused NoDatabase(string name) => new($"database not found: {name}");
 
     public static ChangeResult.Refused? Check(RetentionPolicy policy) =>

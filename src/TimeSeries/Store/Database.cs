@@ -1,3 +1,5 @@
+using Trefoil.TimeSeries.Schema;
+
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>A name for retention policies, one of which takes the writes that name none. Any thread may read it.</summary>
@@ -5,6 +7,7 @@ public sealed class Database
 {
     private Policy[] _policies = [];
     private Policy? _default;
+    private ulong _lastDrop;
 
     internal Database(string name) => Name = name;
 
@@ -35,9 +38,20 @@ public sealed class Database
     /// <summary>No tag of any measurement has had more values since the store was opened.</summary>
     internal int MostTagValues { get; set; }
 
+    /// <summary>The packed time of the latest deletion since the store was opened.</summary>
+    internal ulong LastDrop => Volatile.Read(ref _lastDrop);
+
     /// <summary>The policy of this name, the default one if the name is empty; null if there is none.</summary>
     public Policy? Find(string policy) =>
         string.IsNullOrEmpty(policy) ? Default : Array.Find(Volatile.Read(ref _policies), other => other.Settings.Name == policy);
+
+    internal void Note(SchemaRecord applied)
+    {
+        if (applied.IsDrop && !applied.IsOfQuery)
+        {
+            Volatile.Write(ref _lastDrop, Math.Max(_lastDrop, applied.At.Packed));
+        }
+    }
 
     internal void Add(Policy policy) => Volatile.Write(ref _policies, [.. _policies, policy]);
 

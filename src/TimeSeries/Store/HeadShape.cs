@@ -11,15 +11,14 @@ internal sealed class HeadShape(Field[] fields, bool hasVersions)
     /// <summary>Each row has a version of its own. Other rows have that of their WAL record.</summary>
     public bool HasVersions { get; } = hasVersions;
 
-    /// <summary>The fields by these names, which the measurement gets if it does not have them. Their types have been compared.</summary>
+    /// <summary>The fields for these names and types, which the measurement gets if it does not have them.</summary>
     public static HeadShape Of(Measurement measurement, ReadOnlySpan<byte> fields, bool hasVersions)
     {
         var found = new List<Field>();
         var reader = new FieldsReader(fields);
         while (reader.MoveNext())
         {
-            var name = Encoding.UTF8.GetString(reader.Name);
-            found.Add(measurement.Find(name) ?? measurement.Add(name, reader.Type));
+            found.Add(measurement.Take(Encoding.UTF8.GetString(reader.Name), reader.Type));
         }
 
         return new HeadShape([.. found], hasVersions);

@@ -11,4 +11,7 @@ internal readonly record struct Intake(Policy Policy, ulong Lsn, ulong Version, 
 {
     /// <summary>No node has admitted it yet: limits are looked at.</summary>
     public bool HasLimits { get; init; }
+
+    /// <summary>Its types were accepted elsewhere, so a value of a conflicting type is kept, not refused.</summary>
+    public bool KeepsConflicts { get; init; }
 }

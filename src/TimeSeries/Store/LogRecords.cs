@@ -119,7 +119,8 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
         var dropped = _dropped.Mark(Catalog.Agreed, policy, batch, at.Packed);
         _late.Begin();
         var intake = IntakeOf(policy, wal.NextLsn, at) with { Late = Catalog.KeepsVersions ? _late : null, IsNew = true };
-        var result = Stage.Take(intake with { HasLimits = hasLimits }, batch);
+        var keepsConflicts = batch.HasAcceptedTypes && Catalog.Registers.Position is not null;
+        var result = Stage.Take(intake with { HasLimits = hasLimits, KeepsConflicts = keepsConflicts }, batch);
         _late.Settle(intake, batch, sealing, ordered);
         if (result.Written > _late.Superseded + dropped)
         {

@@ -7,6 +7,7 @@ public sealed class Measurement
 {
     private Field[] _byNumber = [];
     private Field[] _byName = [];
+    private volatile Field[] _conflicting = [];
     private TagIndex _index = new();
     private volatile ColdSummary _cold = ColdSummary.Empty;
 
@@ -23,6 +24,9 @@ public sealed class Measurement
 
     /// <summary>In the order in which they came.</summary>
     internal Field[] ByNumber => Volatile.Read(ref _byNumber);
+
+    /// <summary>The fields that have one of the <see cref="ConflictNames"/>, by name.</summary>
+    internal Field[] Conflicting => _conflicting;
 
     internal TagIndex Index => Volatile.Read(ref _index);
 
@@ -87,9 +91,27 @@ public sealed class Measurement
         }
 
         Volatile.Write(ref _byNumber, [.. _byNumber, field]);
-        Volatile.Write(ref _byName, [.. _byName.Where(other => other.Name != name).Append(field).OrderBy(other => other.Name, StringComparer.Ordinal)]);
-        IsChanged = true;
+        List(field);
         return field;
+    }
+
+    /// <summary>The field for values of this name and type, which is added if it is new.</summary>
+    internal Field Take(string name, FieldType type)
+    {
+        name = Fits(name) ? name : ConflictNames.First(name, type, Fits);
+        return Find(name) ?? Add(name, type);
+
+        bool Fits(string candidate) => (Find(candidate)?.Type ?? type) == type;
+    }
+
+    /// <summary>Frees a field's name for another type, and keeps its values.</summary>
+    internal void RenameConflicting(string name, FieldType type)
+    {
+        if (Find(name) is { } loser && loser.Type == type)
+        {
+            loser.Rename(ConflictNames.First(name, type, candidate => Find(candidate) is null));
+            List(loser);
+        }
     }
 
     internal void Add(Series series)
@@ -124,5 +146,20 @@ public sealed class Measurement
 
             Volatile.Write(ref _index, index);
         }
+    }
+
+    /// <summary>Makes a field the one that its name stands for.</summary>
+    private void List(Field field)
+    {
+        Volatile.Write(ref _byName, With(_byName));
+        _conflicting = ConflictNames.OriginalOf(field) == field.Name ? _conflicting : With(_conflicting);
+        IsChanged = true;
+
+        Field[] With(Field[] sorted) =>
+        [
+            .. sorted.Where(other => string.CompareOrdinal(other.Name, field.Name) < 0),
+            field,
+            .. sorted.Where(other => string.CompareOrdinal(other.Name, field.Name) > 0),
+        ];
     }
 }

@@ -13,6 +13,8 @@ public abstract record StoreChange
     /// <summary>What it creates must not override what nodes have that could not be asked.</summary>
     internal bool IsProvisional { get; init; }
 
+    internal bool RemovesPoints => this is DropDatabase or DropPolicy or DropMeasurement or DropSeries or Delete;
+
     /// <summary>Makes a database with one policy, its default. One that is there already is left as it is.</summary>
     public sealed record CreateDatabase(string Name, RetentionPolicy? Policy = null) : StoreChange;
 
@@ -82,7 +84,7 @@ public abstract record ChangeResult
 /// <param name="Refused">How many speak of series in a way that this version does not know.</param>
 public sealed record SchemaAnswer(int Changed, IReadOnlyList<SchemaRecord> Newer, int Refused)
 {
-    /// <summary>Fields that had another type here: what came with it is no longer shown.</summary>
+    /// <summary>Fields that had another type here.</summary>
     public IReadOnlyList<ReplacedType> Replaced { get; init; } = [];
 }
 

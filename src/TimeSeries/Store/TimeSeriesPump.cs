@@ -14,6 +14,9 @@ public sealed record TimeSeriesPumpOptions
 
     /// <summary>A commit takes batches until it has so many bytes: later ones wait for the next, earlier ones do not wait for all.</summary>
     public long CommitBytes { get; init; } = 4 << 20;
+
+    /// <summary>The wall clock. The pump's clock may follow a peer's that is ahead, which must expire nothing.</summary>
+    internal Func<long> WallMs { get; init; } = static () => long.MaxValue;
 }
 
 /// <summary>The thread that owns a <see cref="TimeSeriesStore"/>: what is posted while it waits for the disk shares the next commit.</summary>
@@ -28,6 +31,7 @@ public sealed class TimeSeriesPump : IDisposable
     private static readonly WriteResult NoRoom = new WriteResult.NoRoom();
     private readonly TimeSeriesStore _store;
     private readonly Func<HybridTime> _clock;
+    private readonly Func<long> _wallMs;
     private readonly GroupCommitWriter<IPost> _writer;
     private Thread? _sealer; // with those below: the pump's thread, and this one while it runs
     private SealTask? _sealing;
@@ -44,7 +48,7 @@ public sealed class TimeSeriesPump : IDisposable
     public TimeSeriesPump(TimeSeriesStore store, TimeSeriesPumpOptions options, Func<HybridTime> clock, Action<IOException> fatal)
     {
         ArgumentNullException.ThrowIfNull(options);
-        (_store, _clock) = (store, clock);
+        (_store, _clock, _wallMs) = (store, clock, options.WallMs);
         _writer = new(new WriteSize(options.MaxWaitingBytes), new WriteSize(options.CommitBytes), Commit, fatal)
         {
             Starting = Begin,
@@ -134,6 +138,12 @@ public sealed class TimeSeriesPump : IDisposable
         where T : class =>
         _writer.PostAsync(new Post<T?>(ChangeBytes, _ => look(_store.Agreed!)), whenFull: null, whenClosed: null);
 
+    /// <summary>Runs work on the store's thread and commits it. Null if the server is shutting down.</summary>
+    /// <remarks>A full queue does not refuse it, so a caller must have only one such post at a time.</remarks>
+    internal Task<T?> RunAsync<T>(Func<HybridTime, T> work)
+        where T : class =>
+        _writer.PostAsync(new Post<T?>(0, work), whenFull: null, whenClosed: null);
+
     /// <summary>Takes no more posts, commits those that wait, ends the thread.</summary>
     public void Dispose() => _writer.Dispose();
 
@@ -155,7 +165,7 @@ public sealed class TimeSeriesPump : IDisposable
 
         var now = _clock();
         _committedMs = now.PhysicalMs;
-        _store.Expire(now);
+        _store.Expire(new(Math.Min(now.PhysicalMs, _wallMs()), now.Counter, now.Node));
         _store.Commit();
     }
 

@@ -41,6 +41,7 @@ public sealed class TimeSeriesStore : IDisposable
     private ulong _visible;
     private bool _isSweepDue;
     private long? _deletedAtMs; // the first deletion since the last seal
+    private volatile SchemaPosition? _position;
     private bool _failed;
 
     internal TimeSeriesStore(Wal wal, IOrderedStore ordered, TimeSeriesOptions options, LogRecords records)
@@ -52,6 +53,7 @@ public sealed class TimeSeriesStore : IDisposable
         _agreed = new AgreedSchema(_catalog, _said, _planner, Apply);
         _generations = new Generations(records.Heads, null);
         _visible = wal.NextLsn - 1;
+        _position = _catalog.Registers.Position;
         _deletedAtMs = _catalog.Dropped.Any() ? 0 : null;
         _upkeep = new IndexUpkeep(_catalog, options, nowNs: long.MinValue);
     }
@@ -71,12 +73,31 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>This node's copy of the cluster's agreed schema; null on a standalone node. Owner only.</summary>
     public SchemaRegisters? Agreed => _catalog.Agreed;
 
+    /// <summary>Plans and applies the changes that Raft orders. Owner only.</summary>
+    internal AgreedSchema Schema => _agreed;
+
+    /// <summary>The schema's position as of the last commit; null below feature level 5. Any thread.</summary>
+    internal SchemaPosition? Position => _position;
+
+    internal ulong SchemaIndex => _position?.Index ?? 0;
+
+    /// <summary>The time of the newest write. A deletion that is to cover it must be later. Any thread.</summary>
+    internal HybridTime NewestWrite => HybridTime.Unpack(_catalog.HighestVersion, NodeId.None);
+
     /// <summary>Increases when databases, policies or types change, so that previously refused points may now be
     /// accepted. Any thread.</summary>
     public long Rules => _agreed.Rules;
 
     /// <summary>The number of fields whose local type was replaced by the cluster's agreed type. Any thread.</summary>
     public long ReplacedTypes => _agreed.ReplacedTypes;
+
+    /// <summary>Names the fields that hold values of a type that has lost a conflict. Any thread.</summary>
+    internal IEnumerable<string> TypeConflicts =>
+        from database in _catalog.Databases
+        from policy in database.Policies
+        from measurement in policy.Measurements
+        from loser in measurement.Conflicting
+        select $"'{loser.Name}' of {database.Name}.{policy.Settings.Name}.{measurement.Name}";
 
     /// <summary>Maps points to shards; null on a node that has always been standalone.</summary>
     public ShardPlacement? Placement => _catalog.Placement;
@@ -241,7 +262,7 @@ public sealed class TimeSeriesStore : IDisposable
     {
         ArgumentNullException.ThrowIfNull(records);
         ThrowIfFailed();
-        return _agreed.Merge(records, at);
+        return _agreed.MergeFromPeer(records, at);
     }
 
     /// <summary>Switches to clustered operation: existing points get shards and new ones get versions. Returns the
@@ -299,6 +320,7 @@ public sealed class TimeSeriesStore : IDisposable
         _failed = true;
         _wal.Commit(sync: true);
         Volatile.Write(ref _visible, _wal.NextLsn - 1);
+        _position = _catalog.Registers.Position;
         Backlog?.Commit(_visible);
         _failed = false;
     }

@@ -32,6 +32,8 @@ public sealed class RollingUpgradeTests
         }
 
         (await nodes[0].InfluxAsync("CREATE DATABASE d")).Ok();
+        var schema = new UpgradedSchema(nodes.All);
+        await schema.PrepareAsync();
         await using var redis = await WriteLedger.ConnectAsync(nodes.All);
         var ledger = new WriteLedger(redis.GetDatabase());
 
@@ -47,8 +49,11 @@ public sealed class RollingUpgradeTests
             }
         }
 
-        Assert.EndsWith("feature level 5\n", (await UpgradeAsync()).Ok().Output);
+        var upgrade = UpgradeAsync();
+        await schema.WriteDuringAsync(upgrade);
+        Assert.EndsWith("feature level 5\n", (await upgrade).Ok().Output);
         await ReplaceAsync(nodes[0], Tool.Trefoil);
+        await schema.AssertKeptAsync();
 
         Task<ToolResult> UpgradeAsync(params string[] flags) =>
             Tool.TrefoilAsync(["cluster", "upgrade", "--node", addresses[0], .. flags]);

@@ -107,7 +107,7 @@ public sealed class AgreedShardsTests
     }
 
     private AgreedShards Follow(ScriptedCluster cluster, ShardPlacement? placement = null) =>
-        new(cluster, (keeps, placed) => _announced.Add((keeps, placed)), placement, () => _hasPoints, cluster.Topology.Find(cluster.Self)!.Endpoints);
+        new(cluster, (keeps, placed) => _announced.Add((keeps, placed)), placement, () => _hasPoints, cluster.Topology.Find(cluster.Self)!.Endpoints, () => null);
 
     private static async Task KeepAsync(ScriptedCluster cluster)
     {

@@ -171,7 +171,7 @@ internal sealed class ClusterCommands(Keyspace store, SlotHandover handover, Com
         }
         else
         {
-            context.Reply.Bulk(topology.Encode());
+            context.Reply.Bulk(topology.WithoutSchema().Encode());
         }
     }
 

@@ -93,11 +93,11 @@ public sealed class FieldTypeTests
         var policy = world.Store.Find(SeriesWorld.Database, "", out _)!;
         NewField[] expected = [new("cpu", "v", FieldType.Float), new("mem", "v", FieldType.Text), new("mem", "free", FieldType.Float)];
 
-        Assert.Equal(expected, NewFields.In(policy, batch));
+        Assert.Equal(expected, new NewFields(policy).Find(batch));
         world.Change(new StoreChange.KeepFields(SeriesWorld.Database, policy.Settings.Name, expected));
-        Assert.Empty(NewFields.In(policy, batch));
+        Assert.Empty(new NewFields(policy).Find(batch));
         world.Change(new StoreChange.DropMeasurement(SeriesWorld.Database, "mem"));
-        Assert.Equal(expected[1..], NewFields.In(policy, batch));
+        Assert.Equal(expected[1..], new NewFields(policy).Find(batch));
     }
 
     private static string[] Points(string value) => [.. Enumerable.Range(0, Hosts).Select(i => $"m,host=h{i} v={value} 1")];

@@ -1,0 +1,122 @@
+using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
+using Trefoil.Replication.Quorums;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Ordering;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Simulator.Nodes;
+
+/// <summary>Writes one point at quorum while the schema changes, in the steps of <c>WriteCoordinator</c>.</summary>
+internal sealed class TypedWrite(SimulatedNode node, SchemaOracle oracle, TypedPoint point, bool isRepeated = false)
+{
+    private static readonly TimeSpan Within = TimeSpan.FromSeconds(5);
+
+    private SchemaFence? _schemaFence;
+    private ulong _schemaIndex;
+    private bool _isRefused;
+
+    private SimulatedPoints Points => node.Points;
+
+    public void Begin(bool hasRegistered = false)
+    {
+        if (Points.Store.Find(point.Database, "", out _) is not { } target)
+        {
+            return;
+        }
+
+        _schemaFence ??= new(Points.Store, target, "");
+        if (hasRegistered || new NewFields(target).Find(point.ToBatch()) is not [_, ..] fields)
+        {
+            Send(target.Settings.Name);
+            return;
+        }
+
+        Points.Schema!.Change(new StoreChange.KeepFields(point.Database, target.Settings.Name, fields), result =>
+        {
+            if (result is ChangeResult.Done)
+            {
+                Begin(hasRegistered: true);
+            }
+        });
+    }
+
+    private void Send(string policy)
+    {
+        var (map, began) = (Points.Map, node.Clock.Now);
+        var groups = new OwnerGroups(map);
+        if (new BatchSplitter(groups).Split(point.ToBatch()) is not [{ Owners.Closed: null } part])
+        {
+            return;
+        }
+
+        var tag = Points.Barriers.Round.NewTag(map.Ownership, [.. part.Owners.Owners, .. part.Owners.Joining]);
+        var message = PointMessages.Write(point.Database, policy, Points.Clock.Read().Packed, part.Batch);
+        var request = new StorePointsRequest { SchemaIndex = Points.Store.SchemaIndex };
+        request.Writes.Add(PointMessages.Tagged(message, tag));
+        var fence = groups.FenceOf(part.Owners);
+        var write = WriteCoordinator.QuorumOf(map, part.Owners, Consistency.Quorum, static _ => true, Within);
+        Step(write.Begin);
+
+        void Step(Action<List<WriteEffect>> step)
+        {
+            List<WriteEffect> effects = [];
+            step(effects);
+            effects.ForEach(Perform);
+        }
+
+        void Perform(WriteEffect effect)
+        {
+            switch (effect)
+            {
+                case WriteEffect.Send(var to) when to == map.Self:
+                    Points.Take(request, response => Answered(to, response));
+                    break;
+                case WriteEffect.Send(var to):
+                    Points.Ask<StorePointsResponse>(
+                        map.Find(to), bytes: 0, (peer, reply) => peer.Take(request, reply),
+                        response => Answered(to, response));
+                    break;
+                case WriteEffect.Keep(var target):
+                    Points.Hints.Keep(target, message, isKept => Step(effects => write.Kept(target, isKept, effects)));
+                    break;
+                case WriteEffect.Decide({ IsQuorumReached: true }):
+                    Points.ReachSchema(_schemaIndex, isReached => End(isReached, fence, message.Version));
+                    break;
+            }
+        }
+
+        void Answered(NodeId by, StorePointsResponse? response)
+        {
+            var answer =
+                response is null ? new ReplicationError.Network("no answer") : PointMessages.Read(response.Outcomes[0]);
+            fence.Acknowledged(answer.MapVersion);
+            _schemaIndex = Math.Max(_schemaIndex, answer.SchemaIndex);
+            _isRefused |= answer.Stored is { Refused: > 0 };
+            Step(effects => write.Answered(node.Clock.Now - began, by, answer.Error, effects));
+        }
+    }
+
+    private void End(bool hasSchema, WriteFence fence, ulong version)
+    {
+        if (!hasSchema || fence.Check(Points.Map.Ownership) != FenceVerdict.Holds)
+        {
+            return;
+        }
+
+        if (!isRepeated && _schemaFence!.IsOutdated(version))
+        {
+            node.World.Counts.Add(SimulationCounts.Progress.SchemaRepeats);
+            new TypedWrite(node, oracle, point, isRepeated: true).Begin();
+        }
+        else if (!_isRefused)
+        {
+            oracle.Acknowledged(node, point);
+        }
+        else if (!isRepeated)
+        {
+            oracle.Refused(node, point);
+        }
+    }
+}

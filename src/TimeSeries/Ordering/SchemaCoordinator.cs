@@ -1,0 +1,147 @@
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.TimeSeries.Ordering;
+
+/// <summary>Commits this node's schema changes, one entry at a time.</summary>
+/// <remarks>It confirms a quorum, plans the entry, proposes it, and waits until a quorum has applied it.</remarks>
+internal sealed class SchemaCoordinator(SchemaContext context, SchemaFollower follower)
+{
+    public static readonly ChangeResult.Refused NoMajority =
+        new("a majority of the nodes cannot be reached: nothing was changed, repeat it later");
+
+    public static readonly ChangeResult.Refused NoOwners = new(
+        "a majority of the nodes, or of a shard's owners, cannot be reached: nothing was changed, repeat it later");
+
+    public static readonly ChangeResult.Refused Busy =
+        new("the schema is busy with other changes: nothing was changed, repeat it later");
+
+    public static readonly ChangeResult.Refused Unknown =
+        new("too few nodes confirmed the change in time: its outcome is unknown, repeat it later");
+
+    /// <summary>A change that has not been proposed after this time is refused.</summary>
+    public static readonly TimeSpan ProposeWithin = TimeSpan.FromSeconds(10);
+
+    /// <summary>A deletion of many series keeps the stores busy.</summary>
+    private static readonly TimeSpan ApplyWithin = TimeSpan.FromSeconds(60);
+
+    private readonly List<Request> _waiting = [];
+    private List<Request> _batch = [];
+    private (SchemaPoll Poll, Action<bool> Ended)? _polling;
+
+    private bool IsDeletion => _batch[0].Change.RemovesPoints;
+
+    public void Add(StoreChange change, Action<ChangeResult> done) =>
+        _waiting.Add(new(change, context.Now + ProposeWithin, done));
+
+    public void Step()
+    {
+        while (_waiting is [var first, ..] && context.IsDue(first.Deadline))
+        {
+            _waiting.RemoveAt(0);
+            first.Answer(Busy);
+        }
+
+        if (_batch.Count == 0 && _waiting.Count > 0)
+        {
+            Confirm();
+        }
+
+        if (_polling is var (poll, ended) && poll.Step() is { } hasQuorum)
+        {
+            _polling = null;
+            context.NextTick = context.Now;
+            ended(hasQuorum);
+        }
+    }
+
+    private void Confirm()
+    {
+        _batch = [.. _waiting.TakeWhile(each => each.Change.RemovesPoints == _waiting[0].Change.RemovesPoints)];
+        _waiting.RemoveRange(0, _batch.Count);
+        var newest = Math.Max(context.Index, context.View.Log.Index);
+        var poll = new SchemaPoll(context, follower, newest, _batch[^1].Deadline)
+        {
+            IsForDeletion = IsDeletion,
+            NeedsNewest = true,
+        };
+        _polling = (poll, Confirmed);
+
+        void Confirmed(bool hasQuorum)
+        {
+            if (hasQuorum)
+            {
+                context.Port.Plan(_batch.ConvertAll(each => each.Change), plan => Propose(plan, poll.Index));
+            }
+            else
+            {
+                Finish(_batch.ConvertAll<ChangeResult>(_ => IsDeletion ? NoOwners : NoMajority));
+            }
+        }
+    }
+
+    private void Propose(SchemaPlan plan, ulong basedOn)
+    {
+        if (!plan.NeedsCommit)
+        {
+            Finish(plan.Results);
+            return;
+        }
+
+        var entry = plan.Encode();
+        context.Port.Propose(request => new TopologyCommand.ChangeSchema(request, basedOn, entry), Decided);
+
+        void Decided(CommandResult result)
+        {
+            switch (result)
+            {
+                case CommandResult.Refused { Error: SchemaLog.Outdated }:
+                    Finish([]);
+                    break;
+                case CommandResult.Done:
+                    var poll = new SchemaPoll(context, follower, basedOn + 1, context.Now + ApplyWithin)
+                    {
+                        IsForDeletion = IsDeletion,
+                        AwaitsAll = true,
+                    };
+                    _polling = (poll, Applied);
+                    break;
+                default:
+                    Applied(hasQuorum: false);
+                    break;
+            }
+        }
+
+        void Applied(bool hasQuorum)
+        {
+            if (_batch.ElementAtOrDefault(plan.Results.Count) is { Change: StoreChange.KeepFields } unfinished)
+            {
+                unfinished.MayBePartlyCommitted = true;
+            }
+
+            Finish(plan.Results.ConvertAll(result => hasQuorum || result is ChangeResult.Refused ? result : Unknown));
+        }
+    }
+
+    /// <summary>Answers the first requests of the batch. The others are planned again.</summary>
+    private void Finish(List<ChangeResult> results)
+    {
+        Invariant.Check(results.Count <= _batch.Count, "each result answers one change");
+        var batch = _batch;
+        _batch = [];
+        _waiting.InsertRange(0, batch.Skip(results.Count));
+        foreach (var (request, result) in batch.Zip(results))
+        {
+            request.Answer(result);
+        }
+    }
+
+    private sealed record Request(StoreChange Change, TimeSpan Deadline, Action<ChangeResult> Done)
+    {
+        public bool MayBePartlyCommitted { get; set; }
+
+        public void Answer(ChangeResult result) =>
+            Done(MayBePartlyCommitted && result is ChangeResult.Refused ? Unknown : result);
+    }
+}

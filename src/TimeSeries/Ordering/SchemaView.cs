@@ -1,0 +1,36 @@
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
+
+namespace Trefoil.TimeSeries.Ordering;
+
+/// <summary>What a <see cref="SchemaRound"/> needs to know of the cluster.</summary>
+/// <param name="Map">The nodes with time series, which are called the members here, and their shards.</param>
+/// <param name="Topology">The newest one that this node has.</param>
+/// <param name="IsStatic">The cluster comes from a file, and has no Raft.</param>
+internal sealed record SchemaView(ShardRouter Map, Topology Topology, bool IsStatic)
+{
+    public ClusterId Cluster => IsStatic ? default : Topology.ClusterId;
+
+    public SchemaLog Log => Topology.Schema;
+
+    public IEnumerable<ShardNode> Peers => Map.Nodes.Where(node => node.Id != Map.Self);
+
+    /// <summary>Whether Raft orders the changes. Otherwise every node makes its own, and they merge.</summary>
+    public bool IsOrdered => HasLevel && !IsStatic && Topology.MinCopies() > 1;
+
+    /// <summary>Whether this node's store keeps a position in this cluster.</summary>
+    public bool IsActive => HasLevel && (IsStatic || IsMember);
+
+    private bool HasLevel => FeatureLevel.Of(Topology, IsStatic) >= FeatureLevel.OrderedSchema;
+
+    private bool IsMember => !Topology.IsRemoved() && Map.Ownership.Cluster == Cluster
+        && Topology.Find(Map.Self) is { } self && Topology.HasPointsOn(self);
+
+    public bool IsMajority(IReadOnlySet<NodeId> nodes) =>
+        2 * Map.Nodes.Count(node => nodes.Contains(node.Id)) > Map.Nodes.Count;
+
+    /// <summary>Whether every quorum of every shard includes one of these nodes, where writes need two copies.</summary>
+    public bool MeetsAllQuorums(IReadOnlySet<NodeId> nodes) =>
+        Map.MinCopies == 1 || Map.Shards.All(shard => 2 * shard.Owners.Count(nodes.Contains) >= shard.Owners.Count);
+}
