@@ -20,43 +20,75 @@ public sealed class RefusedChangeTests
     {
         await using var cluster = await NetworkCluster.ManagedUpAsync();
         var nodes = await ForAllAsync(cluster);
-        using MachineClient healthy = nodes[0], second = nodes[1], cutOff = nodes[2];
-        await AwaitCompleteAsync(() => healthy.QueryAsync("CREATE DATABASE kept; CREATE DATABASE gone"));
-        Assert.Equal("", await PostAsync(cutOff, "/write?db=gone", Floats));
-        Assert.True(await cutOff.WriteAsync("old v=1 1\nold v=1 2"));
+        try
+        {
+            await RefuseAsync(cluster, nodes);
+            await MissDeletionsAsync(cluster, nodes);
+            await RaceForTypesAsync(nodes);
+        }
+        finally
+        {
+            Array.ForEach(nodes, node => node.Dispose());
+        }
+    }
 
+    private static async Task RefuseAsync(NetworkCluster cluster, MachineClient[] nodes)
+    {
+        var (healthy, cutOff) = (nodes[0], nodes[2]);
+        await AwaitCompleteAsync(() => cutOff.QueryAsync("CREATE DATABASE kept"));
+        Assert.True(await cutOff.WriteAsync("known v=1 1"));
         await cluster.Lab.CutAsync([3], [1, 2]);
+
         var refusals = await Task.WhenAll(
             PostAsync(cutOff, "/write?db=d", "room co2=400i 0"),
             PostAsync(cutOff, "/query?q=DROP+DATABASE+kept", ""),
-            PostAsync(cutOff, "/write?db=d", "old v=1 2"));
-        await AwaitCompleteAsync(() => healthy.QueryAsync(
-            "CREATE DATABASE kept; DROP DATABASE gone; DELETE FROM old WHERE time = 1; CREATE USER ann WITH PASSWORD 'secret'"));
-        Assert.Equal(
-            "", await PostAsync(healthy, "/write?db=d", Floats) + await PostAsync(healthy, "/write?db=kept", Floats));
-        await ManyDeletions.MakeAsync((target, body) => PostAsync(healthy, target, body));
-        var meanwhile = await Task.WhenAll(cutOff.QueryAsync("SHOW DATABASES"), cutOff.QueryAsync("DROP USER ann"));
+            PostAsync(cutOff, "/write?db=d", "known v=1 2"));
+        await AwaitCompleteAsync(() => healthy.QueryAsync("CREATE DATABASE kept"));
+        Assert.Equal("", await PostAsync(healthy, "/write?db=d", Floats));
+        Assert.Equal("", await PostAsync(healthy, "/write?db=kept", Floats));
+        await HealAsync(cluster, cutOff);
 
-        await cluster.Lab.HealAsync();
-        foreach (var node in (MachineClient[])[cutOff, healthy, second])
+        foreach (var node in nodes)
         {
-            var answers = await Task.WhenAll(
-                ReadAsync(node, "SELECT count(v) FROM old"), ReadAsync(node, "SELECT count(co2) FROM room"));
-            var (kept, databases) =
-                (await ReadAsync(node, "SELECT count(co2) FROM kept..room"), await ReadAsync(node, "SHOW DATABASES"));
-            Assert.Multiple(
-                () => Assert.Contains("[[0,1]]", answers[0]),
-                () => Assert.Contains("[[0,100]]", answers[1]),
-                () => Assert.Contains("[[0,100]]", kept),
-                () => Assert.DoesNotContain("gone", databases),
-                () => Assert.Contains(NoEffect, refusals[0]),
-                () => Assert.Contains(NoEffect, refusals[1]),
-                () => Assert.Contains("the outcome is unknown", refusals[2]),
-                () => Assert.True(meanwhile[0].IsMarked),
-                () => Assert.Contains(NoEffect, meanwhile[1].Body));
+            var floats = await ReadAsync(node, "SELECT count(co2) FROM room");
+            var kept = await ReadAsync(node, "SELECT count(co2) FROM kept..room");
+            Assert.Multiple(() => Assert.Contains("[[0,100]]", floats), () => Assert.Contains("[[0,100]]", kept));
         }
 
-        await RaceForTypesAsync(nodes);
+        Assert.All(refusals[..2], refusal => Assert.Contains(NoEffect, refusal));
+        Assert.Contains("the outcome is unknown", refusals[2]);
+    }
+
+    private static async Task MissDeletionsAsync(NetworkCluster cluster, MachineClient[] nodes)
+    {
+        var (healthy, cutOff) = (nodes[0], nodes[2]);
+        await AwaitCompleteAsync(() => cutOff.QueryAsync("CREATE DATABASE gone"));
+        Assert.Equal("", await PostAsync(cutOff, "/write?db=gone", Floats));
+        await cluster.Lab.CutAsync([3], [1, 2]);
+
+        await AwaitCompleteAsync(() => healthy.QueryAsync(
+            "DROP DATABASE gone; DELETE FROM room WHERE time > 40; CREATE USER ann WITH PASSWORD 'secret'"));
+        await ManyDeletions.MakeAsync((target, body) => PostAsync(healthy, target, body));
+        var meanwhile = await Task.WhenAll(cutOff.QueryAsync("SHOW DATABASES"), cutOff.QueryAsync("DROP USER ann"));
+        await HealAsync(cluster, cutOff);
+
+        foreach (var node in nodes)
+        {
+            Assert.DoesNotContain("gone", await ReadAsync(node, "SHOW DATABASES"));
+            Assert.Contains("[[0,40]]", await ReadAsync(node, "SELECT count(co2) FROM room"));
+        }
+
+        Assert.Contains("[[0,40]]", (await cutOff.QueryAsync("SELECT count(co2) FROM room", "&local=true")).Body);
+        Assert.True(meanwhile[0].IsMarked);
+        Assert.Contains(NoEffect, meanwhile[1].Body);
+    }
+
+    /// <summary>The CREATE succeeds only once the node has exchanged its schema with the others.</summary>
+    private static async Task HealAsync(NetworkCluster cluster, MachineClient cutOff)
+    {
+        await cluster.Lab.HealAsync();
+        await AwaitCompleteAsync(() => cutOff.QueryAsync("CREATE DATABASE d"));
+        await AwaitCompleteAsync(() => cutOff.QueryAsync("SELECT * FROM known"));
     }
 
     /// <summary>Each node offers another type for a new field, and exactly one wins.</summary>

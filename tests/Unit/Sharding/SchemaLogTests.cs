@@ -15,7 +15,7 @@ public sealed class SchemaLogTests
     {
         var first = new NodeRecord { Id = Member, Endpoints = new("10.0.0.1", RespPort: 6379) };
         Apply(new TopologyCommand.FoundCluster(default, ClusterId.Draw(new Prng(1)), "c", first));
-        Apply(new TopologyCommand.KeepRanges(default, Member, RangeKind.TimeSeries, true));
+        Apply(new TopologyCommand.KeepRanges(default, RangeKind.TimeSeries, Member, true));
     }
 
     private SchemaLog Log => _machine.Topology.Schema;
