@@ -131,6 +131,7 @@ internal sealed class SchemaDriver : ISchemaPort, IDisposable
         Index = status.Index,
         Confirmed = status.Confirmed,
         HasHints = status.HasHints,
+        Losses = status.Losses,
     };
 
     private HybridTime TimeAfterAllWrites()
@@ -141,7 +142,7 @@ internal sealed class SchemaDriver : ISchemaPort, IDisposable
 
     private SchemaStatus? Read(NodeId asked, SchemaState state) =>
         state.Node == NameOf(asked) && Here.TryObserve(HybridTime.Unpack(state.Clock, NodeId.None))
-            ? new(state.Index, state.Confirmed, state.HasHints)
+            ? new(state.Index, state.Confirmed, state.HasHints) { Losses = state.Losses }
             : null;
 
     private string NameOf(NodeId node) => $"{View().Cluster}/{node}";

@@ -8,6 +8,9 @@ namespace Trefoil.TimeSeries.Ordering;
 /// <summary>The <see cref="SchemaPosition"/> that a node is asked to reach, or that it has reached.</summary>
 internal sealed record SchemaStatus(ulong Index, ulong Confirmed = 0, bool HasHints = false)
 {
+    /// <summary>How many proposals of the asking node in a row have been outdated by those of others.</summary>
+    public uint Losses { get; init; }
+
     public bool Covers(SchemaStatus wanted) => Index >= wanted.Index && Confirmed >= wanted.Confirmed;
 }
 

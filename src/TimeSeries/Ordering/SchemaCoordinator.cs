@@ -26,14 +26,28 @@ internal sealed class SchemaCoordinator(SchemaContext context, SchemaFollower fo
     /// <summary>A deletion of many series keeps the stores busy.</summary>
     private static readonly TimeSpan ApplyWithin = TimeSpan.FromSeconds(60);
 
+    private const uint MaxYieldExponent = 9;
+
     private readonly List<Request> _waiting = [];
     private List<Request> _batch = [];
     private (SchemaPoll Poll, Action<bool> Ended)? _polling;
+    private uint _losses;
+    private TimeSpan _yieldsUntil;
 
     private bool IsDeletion => _batch[0].Change.RemovesPoints;
 
     public void Add(StoreChange change, Action<ChangeResult> done) =>
         _waiting.Add(new(change, context.Now + ProposeWithin, done));
+
+    /// <summary>Pauses for a peer that keeps losing, twice as long after each loss, so that a slow one gets its turn.</summary>
+    public void YieldTo(uint peerLosses)
+    {
+        var until = context.Now + TimeSpan.FromMilliseconds(1 << (int)Math.Min(peerLosses, MaxYieldExponent));
+        if (peerLosses > _losses && until > _yieldsUntil)
+        {
+            _yieldsUntil = until;
+        }
+    }
 
     public void Step()
     {
@@ -43,7 +57,7 @@ internal sealed class SchemaCoordinator(SchemaContext context, SchemaFollower fo
             first.Answer(Busy);
         }
 
-        if (_batch.Count == 0 && _waiting.Count > 0)
+        if (_batch.Count == 0 && _waiting.Count > 0 && context.IsDue(_yieldsUntil))
         {
             Confirm();
         }
@@ -65,6 +79,7 @@ internal sealed class SchemaCoordinator(SchemaContext context, SchemaFollower fo
         {
             IsForDeletion = IsDeletion,
             NeedsNewest = true,
+            Losses = _losses,
         };
         _polling = (poll, Confirmed);
 
@@ -85,6 +100,7 @@ internal sealed class SchemaCoordinator(SchemaContext context, SchemaFollower fo
     {
         if (!plan.NeedsCommit)
         {
+            _losses = 0;
             Finish(plan.Results);
             return;
         }
@@ -94,6 +110,7 @@ internal sealed class SchemaCoordinator(SchemaContext context, SchemaFollower fo
 
         void Decided(CommandResult result)
         {
+            _losses = result is CommandResult.Refused { Error: SchemaLog.Outdated } ? _losses + 1 : 0;
             switch (result)
             {
                 case CommandResult.Refused { Error: SchemaLog.Outdated }:

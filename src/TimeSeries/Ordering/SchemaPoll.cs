@@ -26,6 +26,9 @@ internal sealed class SchemaPoll(SchemaContext context, SchemaFollower follower,
     /// <summary>The quorum must have the newest index that is known, because a proposal will be based on it.</summary>
     public bool NeedsNewest { get; init; }
 
+    /// <inheritdoc cref="SchemaStatus.Losses"/>
+    public uint Losses { get; init; }
+
     /// <summary>The index that the quorum is to reach.</summary>
     public ulong Index { get; private set; } = index;
 
@@ -78,7 +81,7 @@ internal sealed class SchemaPoll(SchemaContext context, SchemaFollower follower,
         }
 
         var sentAt = context.Now;
-        context.Port.Ask(peer, new(Index), status =>
+        context.Port.Ask(peer, new(Index) { Losses = Losses }, status =>
         {
             context.Asked.Remove(peer.Id);
             if (status is null)

@@ -59,8 +59,11 @@ internal sealed class SchemaRound
         _follower.Await(new(index), within, status => done(status.Index >= index));
 
     /// <summary>Serves a peer's <see cref="ISchemaPort.Ask"/>.</summary>
-    public void Answer(SchemaStatus wanted, Action<SchemaStatus> done) =>
+    public void Answer(SchemaStatus wanted, Action<SchemaStatus> done)
+    {
+        _coordinator.YieldTo(wanted.Losses);
         _follower.Await(wanted, SchemaPoll.Patience, done);
+    }
 
     /// <summary>Reads share a poll only if they began before it.</summary>
     private void StepRefresh()
