@@ -12,6 +12,9 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 {
     public const string MembersFolder = "members";
 
+    /// <summary>The marker's text for a store that has missed deletions. Its hints may hold deleted data too.</summary>
+    public const string OutdatedMark = "outdated";
+
     /// <summary>The storage layer returns refusals as text. Every refusal about damage contains these words.</summary>
     private const string DamageWords = "this node from a replica";
 
@@ -81,6 +84,12 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
         var stamp = now.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
         var name = Hosted.IsNone ? $"{Folder}-{stamp}" : $"{Folder}-{stamp}-{Hosted}";
         var target = Directory.CreateDirectory(Path.Combine(dataDir, "damaged", name)).FullName;
+        var hints = Path.Combine(dataDir, "wal", $"hints-{Folder}");
+        if (Directory.Exists(hints) && IsMarked(dataDir) && File.ReadAllText(MarkerIn(dataDir)) == OutdatedMark)
+        {
+            Directory.Move(hints, Path.Combine(target, "hints"));
+        }
+
         foreach (var parent in (string[])["db", "wal"])
         {
             if (Path.Combine(dataDir, Root, parent, Folder) is var source && Directory.Exists(source))

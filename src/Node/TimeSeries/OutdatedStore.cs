@@ -16,10 +16,10 @@ internal static class OutdatedStore
         if (node.Cluster.Topology.MinCopies(RangeKind.TimeSeries) == 1)
         {
             return $"{Problem}. It may have the only copy of other points. To refill it from the other nodes, stop it "
-                + $"and move {ModelStore.Points.Directories} aside";
+                + $"and move 'wal/hints-ts', {ModelStore.Points.Directories} aside";
         }
 
-        node.Status.Damage.Replace(ModelStore.Points, Problem);
+        node.Status.Damage.Replace(ModelStore.Points, ModelStore.OutdatedMark);
         return $"{Problem}. A restart sets them aside and refills the store";
     }
 }

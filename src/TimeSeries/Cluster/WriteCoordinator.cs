@@ -289,7 +289,9 @@ public sealed class WriteCoordinator
         var result = await Prepare(request with { Batch = copy, Within = TimeLeft(request), IsRepeated = true }).Done;
 
         // The first attempt may have stored points that this one refuses.
-        var isClear = result is WriteResult.Stored { Refused: 0 } or WriteResult.NoDatabase or WriteResult.NoPolicy;
+        var isClear = result is WriteResult.Stored stored
+            ? stored.Refusals.All(refusal => refusal.Kind == RefusalKind.TooOld)
+            : result is WriteResult.NoDatabase or WriteResult.NoPolicy;
         return isClear ? result : Unconfirmed(new(0, 1), SchemaChanged);
     }
 

@@ -50,7 +50,8 @@ public sealed class ForgottenNodeTests
         await old.LogsAsync("the other nodes now fill an empty one");
         await nodes.AwaitCopiesAsync();
         await Task.WhenAll(nodes.All.Select(AssertDeletedAsync));
-        Assert.Single(Directory.GetDirectories(Path.Combine(old.Data, "damaged")));
+        var aside = Assert.Single(Directory.GetDirectories(Path.Combine(old.Data, "damaged")));
+        Assert.Equal(["db", "hints", "wal"], Directory.GetDirectories(aside).Select(Path.GetFileName).Order());
     }
 
     private static async Task AssertDeletedAsync(SeededNode node)
