@@ -18,6 +18,9 @@ internal sealed class RpcExchange(
     /// <summary>The call being served. The library gives a marshaller no other way to reach it.</summary>
     public static RpcExchange Current => Ambient.Value!;
 
+    /// <summary>Why the call is not served; null if it is. Only an authenticated caller is told.</summary>
+    public string? Refusal { get; init; }
+
     /// <summary>Runs the library's endpoint for the call. Returns a status only if the call was refused first.</summary>
     public async Task<GrpcStatus?> ServeAsync(RequestDelegate endpoint, bool isStandard)
     {
@@ -61,6 +64,11 @@ internal sealed class RpcExchange(
         if (_denial is not null && !guard.IsPeer(context, message))
         {
             throw Failure(guard.Refuse(context, _denial));
+        }
+
+        if (Refusal is not null)
+        {
+            throw Failure(new(GrpcCode.Unavailable, Refusal));
         }
 
         _denial = null; // The HMAC of a dialogue covers its first request.

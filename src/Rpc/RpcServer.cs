@@ -168,8 +168,7 @@ public sealed class RpcServer : IAsyncDisposable
 
         try
         {
-            var reason = isStandard ? null : Refusal() ?? CallRefusal(path, CallerOf(context));
-            var refusal = reason is not null ? new GrpcStatus(GrpcCode.Unavailable, reason)
+            var refusal = !isStandard && Refusal() is { } reason ? new GrpcStatus(GrpcCode.Unavailable, reason)
                 : _routes.Find(path) is var (endpoint, right) ? await AnswerAsync(context, endpoint, right, isStandard)
                 : new GrpcStatus(GrpcCode.Unimplemented, $"there is no {context.Request.Path} here");
             if (refusal is { } status)
@@ -195,7 +194,11 @@ public sealed class RpcServer : IAsyncDisposable
         context.Request.Headers.Remove(GrpcTimeout.Header);
         using var deadline = isLimited && left < MaxTimer ? new CancellationTokenSource(left, _time) : new CancellationTokenSource();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, deadline.Token, _stopping.Token);
-        return await new RpcExchange(context, _guard, right, _faulted, WhyEnded, ended.Token).ServeAsync(endpoint, isStandard);
+        var exchange = new RpcExchange(context, _guard, right, _faulted, WhyEnded, ended.Token)
+        {
+            Refusal = isStandard ? null : CallRefusal(context.Request.Path.Value!, CallerOf(context)),
+        };
+        return await exchange.ServeAsync(endpoint, isStandard);
 
         // Kestrel may throw before it cancels the request's token, so that token is not asked.
         GrpcStatus WhyEnded() =>

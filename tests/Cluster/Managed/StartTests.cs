@@ -92,7 +92,7 @@ public sealed class StartTests
         Assert.Equal("503", await StatusAsync($"{founder.Influx}/write?db=d&consistency=any", "-d", "m v=1"));
         Assert.Contains("nothing was changed", (await founder.InfluxAsync("CREATE DATABASE e")).ToString());
         Assert.Equal("name,name\ndatabases,d\n", (await founder.InfluxAsync("SHOW DATABASES")).Output);
-        Assert.Contains("this node only", (await founder.InfluxAsync("DROP MEASUREMENT m")).ToString());
+        Assert.Contains("nothing was changed", (await founder.InfluxAsync("DROP MEASUREMENT m")).ToString());
         Assert.Equal("503", await StatusAsync($"{founder.Api}/readyz"));
         Assert.Equal("503", await StatusAsync($"{founder.Influx}/health"));
         Assert.Contains("too few nodes are up to store a claim", (await CurlAsync($"{founder.Api}/readyz")).Output);
