@@ -95,13 +95,13 @@ public static class PlantedBugs
             Scenario = "reads",
         },
         new("refused-change-applied", "a node applies a change of the schema that it has refused",
-            "the coordinator, in scenario `schema`", "`ReadOracle`: no acknowledged point is hidden", 20, 1)
+            "the coordinator, in scenario `schema`", "`ReadOracle`: no acknowledged point is hidden", 20, 2)
         {
             Plant = _ => new SchemaBugs.AppliesRefused(),
             Scenario = "schema",
         },
         new("deletion-forgotten-early", "a node forgets deletions that an absent member lacks",
-            "the schema's position, in scenario `schema`", "`ReadOracle`: nothing deleted returns", 20, 1)
+            "the schema's position, in scenario `schema`", "`ReadOracle`: nothing deleted returns", 20, 3)
         {
             Plant = _ => new SchemaBugs.ForgetsEarly(),
             Scenario = "schema",
