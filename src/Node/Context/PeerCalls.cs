@@ -7,6 +7,7 @@ using Trefoil.Rpc;
 using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
+using Trefoil.TimeSeries.Cluster;
 
 namespace Trefoil.Node.Context;
 
@@ -49,8 +50,9 @@ internal static class PeerCalls
         var topology = node.Cluster.Topology;
         var isForPoints = path.StartsWith("/trefoil.timeseries.", StringComparison.Ordinal);
 
-        // Older releases do not name themselves, and cannot be members at this level.
-        var mustBeNamed = isForPoints && node.Control is not null && FeatureLevel.Of(topology) >= FeatureLevel.OrderedSchema;
+        // Older releases do not name themselves, and cannot be members at this level. Tools may still read.
+        var bringsData = path == PointMethods.StorePoints.Path || path == PointMethods.MergeSchema.Path;
+        var mustBeNamed = bringsData && node.Control is not null && FeatureLevel.Of(topology) >= FeatureLevel.OrderedSchema;
         var isStranger = caller is { } id ? topology.Find(id) is null : mustBeNamed;
         return isStranger ? "the caller is not a member of this node's cluster"
             : isForPoints && node.WithholdsPoints() ? "this node's points may be outdated"

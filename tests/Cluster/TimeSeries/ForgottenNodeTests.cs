@@ -33,12 +33,13 @@ public sealed class ForgottenNodeTests
             run => run.ExitCode == 0, Deadline);
         await RunAsync(member, "DROP DATABASE gone; DROP CONTINUOUS QUERY gone ON d; DELETE FROM m WHERE time > 40");
         await ManyDeletions.MakeAsync(async (target, body) => (await PostAsync(member.Influx + target, body)).Body);
-        Assert.Null(await CountRecordsAsync(member, caller: ids[old.Port]));
-        Assert.Null(await CountRecordsAsync(member, caller: null));
-        var remembered = await CountRecordsAsync(member, ids[member.Port]);
+        Assert.True(await TakesSchemaAsync(member, caller: ids[nodes[1].Port]));
+        Assert.False(await TakesSchemaAsync(member, caller: ids[old.Port]));
+        Assert.False(await TakesSchemaAsync(member, caller: null)); // as a removed node of an older release
+        var remembered = await CountRecordsAsync(member);
         Assert.True(remembered > 10_400);
         await Eventually.See(
-            "the schema", "fewer deletions", () => CountRecordsAsync(member, ids[member.Port]), count => count < remembered,
+            "the schema", "fewer deletions", () => CountRecordsAsync(member), count => count < remembered,
             TimeSpan.FromMinutes(5));
 
         old.Start();
@@ -64,11 +65,16 @@ public sealed class ForgottenNodeTests
         statements, "a complete answer", () => node.QueryAsync(statements),
         answer => answer.Status == 200 && !answer.Body.Contains("error") && !answer.Body.Contains("warning"), Deadline)).Body;
 
-    /// <summary>Null if the node refuses the call.</summary>
-    private static async Task<ulong?> CountRecordsAsync(SeededNode node, NodeId? caller)
+    private static async Task<bool> TakesSchemaAsync(SeededNode node, NodeId? caller)
     {
         using var calls =
             new RpcClient(new CallProof(""), TimeProvider.System) { Caller = caller is { } id ? () => id : null };
+        return (await calls.CallAsync(node.Rpc, PointMethods.MergeSchema, new(), Deadline, CancellationToken.None)).IsOk;
+    }
+
+    private static async Task<ulong?> CountRecordsAsync(SeededNode node)
+    {
+        using var calls = new RpcClient(new CallProof(""), TimeProvider.System);
         var answer = await calls.CallAsync(
             node.Rpc, PointMethods.GetSchemaDigests, new() { Nodes = { 0 } }, Deadline, CancellationToken.None);
         return answer.Message?.RecordCount;
