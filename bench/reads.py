@@ -71,7 +71,8 @@ def compare(programs: list[str], rounds: int, seconds: int) -> None:
                 runs.setdefault((name, program), []).append(run_load(programs[0], nodes, load, seconds))
             first_batches[program] += write_new_fields(nodes)
     took, other_took = (statistics.median(first_batches[program]) for program in programs)
-    print(f"a batch with {NEW_FIELDS} new fields: {took:.0f} and {other_took:.0f} ms, {took / other_took:.2f} times as long")
+    print(f"a batch with {NEW_FIELDS} new fields: {took:.0f} and {other_took:.0f} ms, "
+          f"{took / other_took:.2f} times as long")
     for name in LOADS:
         (rate, cpu), (other_rate, other_cpu) = (
             [statistics.median(column) for column in zip(*runs[name, program], strict=True)] for program in programs)
