@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Model;
@@ -6,7 +7,7 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Backup.Points;
 
-/// <summary>Removes what a store with a schema would not show: deleted values, and those of a replaced type.</summary>
+/// <summary>Does what a store with a schema would: removes deleted values, and renames those of a losing type.</summary>
 internal sealed class VisiblePoints
 {
     private readonly Dictionary<(string Database, string Policy), Policy> _policies = [];
@@ -45,11 +46,6 @@ internal sealed class VisiblePoints
         }
 
         Follow(policy, Encoding.UTF8.GetString(SeriesKey.MeasurementOf(name.Key)));
-        if (_types.Count > 0)
-        {
-            values.RemoveAll(value => _types.TryGetValue(value.Field.Name, out var type) && type != value.Field.Type);
-        }
-
         if (_relevant.Count > 0 && values.Count > 0)
         {
             var (fromNs, toNs, oldest) = (values[0].TimeNs, values[^1].TimeNs, values.Min(value => value.Version));
@@ -62,6 +58,7 @@ internal sealed class VisiblePoints
             }
         }
 
+        RenameConflicting(values);
         return values.Count > 0 ? policy.Settings : null;
     }
 
@@ -82,6 +79,29 @@ internal sealed class VisiblePoints
             _ => all,
         };
     }
+
+    private void RenameConflicting(List<PointValue> values)
+    {
+        Dictionary<Field, Field>? renamed = null;
+        foreach (ref var value in _types.Count > 0 ? CollectionsMarshal.AsSpan(values) : [])
+        {
+            if (!Fits(value.Field.Name, value.Field.Type))
+            {
+                (renamed ??= []).TryAdd(value.Field, Renamed(value.Field));
+                value = value with { Field = renamed[value.Field] };
+            }
+        }
+
+        if (renamed is not null)
+        {
+            PointMerge.Resolve(values, 0, laterWins: false);
+        }
+    }
+
+    private Field Renamed(Field loser) =>
+        new(0, ConflictNames.First(loser.Name, loser.Type, name => Fits(name, loser.Type)), loser.Type);
+
+    private bool Fits(string field, FieldType type) => _types.GetValueOrDefault(field, type) == type;
 
     private void Follow(Policy policy, string measurement)
     {

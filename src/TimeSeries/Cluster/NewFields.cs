@@ -7,23 +7,27 @@ namespace Trefoil.TimeSeries.Cluster;
 
 /// <summary>Finds the fields of a write whose type the nodes have not agreed on yet. They do so before any of its points is stored: else two of them could take two types, and answer that all is well.</summary>
 /// <remarks>All but the first writes have none. Points are walked over, and names are looked at once for each pair of a measurement and a set of fields.</remarks>
-internal sealed class NewFields(Policy policy)
+internal sealed class NewFields(Policy policy, int maxFields = int.MaxValue)
 {
     private readonly List<(string Name, Measurement? Known)> _measurements = [];
     private readonly Dictionary<ulong, int> _numbers = []; // by the hash of its name
     private readonly List<int> _series = []; // its measurement
-    private readonly List<(int At, int Length, int Measurement)> _shapes = []; // and the one that it was looked at for last
-    private readonly HashSet<(int Measurement, int Shape)> _seen = [];
+    private readonly List<(int At, int Length, int Measurement, string? Conflict)> _shapes = []; // and the one that it was looked at for last
+    private readonly Dictionary<(int Measurement, int Shape), string?> _seen = []; // with the conflict, if any
+    private readonly List<int> _counts = []; // of each measurement's fields, with the new ones
     private readonly Dictionary<(int Measurement, string Field), FieldType> _found = [];
 
-    /// <summary>Whether <see cref="Find"/> has met a point with a field of the wrong type.</summary>
-    public bool HasConflict { get; private set; }
+    /// <summary>The points in which <see cref="Find"/> has met a field of the wrong type.</summary>
+    public List<PointRefusal> Conflicts { get; } = [];
+
+    /// <summary>Whether it has left out the fields of a point because their measurement has no room for them.</summary>
+    public bool HasExcess { get; private set; }
 
     /// <summary>In the order in which they come, each with the type that it has first. Call it once.</summary>
     public IReadOnlyList<NewField> Find(PointBatch batch)
     {
         var reader = new PointReader(batch.Bytes);
-        while (reader.MoveNext())
+        for (var point = 0; reader.MoveNext(); point++)
         {
             if (!reader.NewSeries.IsEmpty)
             {
@@ -32,17 +36,28 @@ internal sealed class NewFields(Policy policy)
 
             if (!reader.NewShape.IsEmpty)
             {
-                _shapes.Add((reader.NewShapeAt, reader.NewShape.Length, -1));
+                _shapes.Add((reader.NewShapeAt, reader.NewShape.Length, -1, null));
+            }
+
+            if (reader.Time < policy.CutoffNs)
+            {
+                continue;
             }
 
             var (measurement, shape) = (_series[reader.Series], _shapes[reader.Shape]);
-            if (measurement != shape.Measurement && reader.Time >= policy.CutoffNs)
+            if (measurement != shape.Measurement)
             {
-                _shapes[reader.Shape] = shape with { Measurement = measurement };
-                if (_seen.Add((measurement, reader.Shape)))
+                if (!_seen.TryGetValue((measurement, reader.Shape), out var conflict))
                 {
-                    Look(measurement, reader.At(shape.At, shape.Length));
+                    _seen[(measurement, reader.Shape)] = conflict = Look(measurement, reader.At(shape.At, shape.Length));
                 }
+
+                _shapes[reader.Shape] = shape = shape with { Measurement = measurement, Conflict = conflict };
+            }
+
+            if (shape.Conflict is not null)
+            {
+                Conflicts.Add(new(point, RefusalKind.FieldType, shape.Conflict));
             }
         }
 
@@ -59,30 +74,43 @@ internal sealed class NewFields(Policy policy)
             var text = Encoding.UTF8.GetString(name);
             _numbers[hash] = number = _measurements.Count;
             _measurements.Add((text, policy.Find(text)));
+            _counts.Add(_measurements[number].Known?.Fields.Count ?? 0);
         }
 
         return number;
     }
 
-    /// <summary>A point with a field of the wrong type is refused whole, so its other fields get no type.</summary>
-    private void Look(int measurement, ReadOnlySpan<byte> fields)
+    /// <summary>Returns a point's conflict of types, if any. No field of a point that is refused gets a type.</summary>
+    private string? Look(int measurement, ReadOnlySpan<byte> fields)
     {
         var reader = new FieldsReader(fields);
+        var count = _counts[measurement];
         List<(int, string)>? added = null;
         while (reader.MoveNext())
         {
             var key = (measurement, Name: Encoding.UTF8.GetString(reader.Name));
-            var agreed = _measurements[measurement].Known?.Find(key.Name) is { IsAgreed: true } known ? known : null;
+            var known = _measurements[measurement].Known?.Find(key.Name);
+            var agreed = known is { IsAgreed: true } ? known : null;
             if (agreed is null && _found.TryAdd(key, reader.Type))
             {
                 (added ??= []).Add(key);
+                count += known is null ? 1 : 0;
             }
-            else if ((agreed?.Type ?? _found[key]) != reader.Type)
+            else if ((agreed?.Type ?? _found[key]) is var type && type != reader.Type)
             {
-                HasConflict = true;
                 added?.ForEach(each => _found.Remove(each));
-                return;
+                return ConflictNames.Refusal(_measurements[measurement].Name, key.Name, reader.Type, type);
             }
         }
+
+        if (added is not null && count > maxFields)
+        {
+            HasExcess = true;
+            added.ForEach(each => _found.Remove(each));
+            return null;
+        }
+
+        _counts[measurement] = count;
+        return null;
     }
 }

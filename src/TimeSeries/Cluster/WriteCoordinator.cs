@@ -64,7 +64,8 @@ public sealed class WriteCoordinator
     }
 
     /// <summary>Finds the write's policy, and has the types of its new fields agreed.</summary>
-    private PendingWrite Prepare(Request request, bool hasRegistered = false)
+    /// <remarks>Where a concurrent write has used up a measurement's room, it tries again with the fields that fit.</remarks>
+    private PendingWrite Prepare(Request request, int fieldsTried = int.MaxValue)
     {
         if (_service.Store.Find(request.Database, request.NamedPolicy, out var missing) is not { } target)
         {
@@ -72,17 +73,18 @@ public sealed class WriteCoordinator
         }
 
         var fence = request.Fence ?? new(_service.Store, target, request.NamedPolicy);
-        var types = new NewFields(target);
+        var types = new NewFields(target, _service.Store.MaxFields);
         var fields = types.Find(request.Batch);
         var mayMeetOtherTypes = _service.Store.Position is not null && _router().MinCopies == 1;
         request = request with
         {
             Policy = target.Settings.Name,
             Fence = fence,
-            HasAcceptedTypes = mayMeetOtherTypes && !types.HasConflict,
+            HasAcceptedTypes = mayMeetOtherTypes,
+            Conflicts = mayMeetOtherTypes ? types.Conflicts : [],
         };
-        return fields.Count == 0 || hasRegistered
-            ? Admit(request, hasNewFields: fields.Count > 0)
+        return fields.Count == 0 || fields.Count >= fieldsTried
+            ? Admit(request, hasNewFields: fields.Count > 0 || types.HasExcess)
             : Register(request, fields);
     }
 
@@ -101,7 +103,7 @@ public sealed class WriteCoordinator
             _service.ChangeAsync(new StoreChange.KeepFields(request.Database, request.Policy, fields)),
             result => result is ChangeResult.Refused(var error)
                 ? PendingWrite.Of(TooFewCopies(new(0, groups.Router.MinCopies), $"the write has new fields, and {error}"))
-                : Prepare(request, hasRegistered: true));
+                : Prepare(request, fields.Count));
     }
 
     private OwnerGroups GroupsOf(ShardRouter router) =>
@@ -127,7 +129,7 @@ public sealed class WriteCoordinator
     {
         var groups = GroupsOf(_router());
         var (router, splitter) = (groups.Router, new BatchSplitter(groups));
-        var parts = splitter.Split(request.Batch);
+        var parts = splitter.Split(request.Batch, request.Conflicts);
         if (Refusal(router, parts, request.Level) is { } refused)
         {
             return refused;
@@ -145,7 +147,7 @@ public sealed class WriteCoordinator
     {
         var groups = GroupsOf(_router());
         var splitter = new BatchSplitter(groups);
-        var parts = splitter.Split(request.Batch, excess);
+        var parts = splitter.Split(request.Batch, [.. request.Conflicts, .. excess]);
         return Refusal(groups.Router, parts, request.Level) ?? Send(request, groups, parts, splitter.Refusals);
     }
 
@@ -318,6 +320,9 @@ public sealed class WriteCoordinator
         public SchemaFence? Fence { get; init; }
 
         public bool HasAcceptedTypes { get; init; }
+
+        /// <summary>Points that are not sent, so that the hints of the others have only accepted types.</summary>
+        public List<PointRefusal> Conflicts { get; init; } = [];
 
         public bool IsRepeated { get; init; }
 

@@ -50,8 +50,7 @@ internal sealed class BatchTrial(Policy policy)
             var known = _types[(measurement, name)];
             if (known != fields.Type)
             {
-                return $"field type conflict: input field \"{name}\" on measurement \"{measurement}\" is type "
-                    + $"{fields.Type.Name()}, already exists as type {known.Name()}";
+                return ConflictNames.Refusal(measurement, name, fields.Type, known);
             }
         }
 

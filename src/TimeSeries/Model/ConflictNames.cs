@@ -31,5 +31,10 @@ internal static class ConflictNames
         return candidate;
     }
 
+    /// <summary>The error for a value whose field has another type.</summary>
+    public static string Refusal(string measurement, string field, FieldType given, FieldType known) =>
+        $"field type conflict: input field \"{field}\" on measurement \"{measurement}\" is type {given.Name()}, "
+        + $"already exists as type {known.Name()}";
+
     private static string SuffixOf(FieldType type) => $" (conflicting {type.Name()})";
 }

@@ -180,9 +180,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
             known ??= FirstTypeOf(reader.Name, fields);
             if (known != reader.Type && !keepsConflicts)
             {
-                return Refuse(
-                    RefusalKind.FieldType,
-                    $"field type conflict: input field \"{field}\" on measurement \"{name}\" is type {reader.Type.Name()}, already exists as type {known.Value.Name()}");
+                return Refuse(RefusalKind.FieldType, ConflictNames.Refusal(name, field, reader.Type, known.Value));
             }
         }
 

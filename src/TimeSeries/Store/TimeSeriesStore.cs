@@ -79,6 +79,11 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>The schema's position as of the last commit; null below feature level 5. Any thread.</summary>
     internal SchemaPosition? Position => _position;
 
+    /// <summary>Whether it had databases of a cluster when it was opened.</summary>
+    internal bool WasInCluster { get; init; }
+
+    internal int MaxFields => _options.MaxFieldsPerMeasurement;
+
     internal ulong SchemaIndex => _position?.Index ?? 0;
 
     /// <summary>The time of the newest write. A deletion that is to cover it must be later. Any thread.</summary>

@@ -19,7 +19,8 @@ public sealed class TypeConflictTests
         await cluster.Clients[0].MustWriteAsync("k", Points("co2=400i,state=true,other=1 1"));
         await cluster.Nodes[0].KillAsync();
         await cluster.Nodes[1].StartAsync();
-        await cluster.Clients[1].MustWriteAsync("k", Points("co2=410.5,state=\"open\",other=1 2"));
+        var floats = Points("co2=410.5,state=\"open\",other=1 2") + Points("other=true 5");
+        Assert.Contains("dropped=20", (await cluster.Clients[1].WriteAsync("k", floats)).Body);
         await cluster.Nodes[0].StartAsync();
 
         await AwaitAllValuesAsync(cluster);

@@ -86,6 +86,19 @@ public sealed class FieldTypeTests
     }
 
     [Fact]
+    public void Of_too_many_new_fields_those_of_the_points_that_fit_get_their_types_agreed()
+    {
+        using var world = SeriesWorld.Open(new ShardPlacement(new ShardingStrategy.BySeries(), 2));
+        var types = new NewFields(world.Store.Find(SeriesWorld.Database, "", out _)!, maxFields: 2);
+
+        var fields = types.Find(world.Batch("m a=1 1", "m b=1,c=1 2", "m a=text 3", "m d=1 4", "m a=text 5"));
+
+        Assert.Equal(["a", "d"], fields.Select(field => field.Name).Order());
+        Assert.True(types.HasExcess);
+        Assert.Equal([2, 4], types.Conflicts.Select(conflict => conflict.Point));
+    }
+
+    [Fact]
     public void A_write_names_its_new_fields_once_and_none_when_all_nodes_know_them()
     {
         using var world = SeriesWorld.Open(new ShardPlacement(new ShardingStrategy.BySeries(), 2));
