@@ -17,8 +17,11 @@ namespace Trefoil.Rpc;
 /// <remarks>A peer that is away is a status (<see cref="GrpcCode.Unavailable"/>), and so is a deadline that ends; only who cancels gets an exception.</remarks>
 public sealed class RpcClient : IDisposable
 {
-    /// <summary>Carries the id of the node that calls.</summary>
+    /// <summary>Carries <see cref="Caller"/>. Releases up to 0.4.0 neither send nor read it.</summary>
     internal const string CallerHeader = "trefoil-node";
+
+    /// <summary>The <see cref="Caller"/> of a program that is no node.</summary>
+    internal const string NoNode = "none";
 
     /// <summary>Channels kept; one more empties the table. They share the handler's connections and own none.</summary>
     private const int MaxChannels = 4096;
@@ -67,8 +70,8 @@ public sealed class RpcClient : IDisposable
         { Timeout = Timeout.InfiniteTimeSpan };
     }
 
-    /// <summary>The node that makes the calls; null for a program that is no node.</summary>
-    internal Func<NodeId>? Caller { get; init; }
+    /// <summary>Describes the node that makes the calls. Null sends no description, like an older release.</summary>
+    internal Func<string>? Caller { get; init; } = static () => NoNode;
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
@@ -236,7 +239,7 @@ public sealed class RpcClient : IDisposable
 
         if (Caller is not null)
         {
-            headers.Add(CallerHeader, Caller().ToString());
+            headers.Add(CallerHeader, Caller());
         }
 
         return (message, headers);

@@ -9,7 +9,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Http;
-using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Wire.Grpc;
 
@@ -56,8 +55,8 @@ public sealed class RpcServer : IAsyncDisposable
     /// <summary>Why every call gets <see cref="GrpcCode.Unavailable"/> now; null if calls are answered.</summary>
     internal Func<string?> Refusal { get; set; } = static () => null;
 
-    /// <summary>The same for one call, by its path and by the node that it names as its caller, if any.</summary>
-    internal Func<string, NodeId?, string?> CallRefusal { get; set; } = static (_, _) => null;
+    /// <summary>The same for one call, by its path and its <see cref="RpcClient.Caller"/>.</summary>
+    internal Func<string, string?, string?> CallRefusal { get; set; } = static (_, _) => null;
 
     /// <summary>Starts to answer what is added; it binds nothing.</summary>
     /// <param name="port">Where the sockets that it is given are accepted: for messages only.</param>
@@ -140,8 +139,18 @@ public sealed class RpcServer : IAsyncDisposable
         }
     }
 
-    private static NodeId? CallerOf(HttpContext context) =>
-        NodeId.TryParse(context.Request.Headers[RpcClient.CallerHeader].ToString(), out var node) ? node : null;
+    /// <summary>Null if the caller may be a node of an older release. Those used no gRPC library, or that of .NET.</summary>
+    private static string? CallerOf(HttpContext context)
+    {
+        if (context.Request.Headers[RpcClient.CallerHeader] is [{ } caller])
+        {
+            return caller;
+        }
+
+        var library = context.Request.Headers.UserAgent.ToString();
+        var mayBeNode = library.Length == 0 || library.StartsWith("grpc-dotnet/", StringComparison.Ordinal);
+        return mayBeNode ? null : RpcClient.NoNode;
+    }
 
     private async Task HandleAsync(HttpContext context)
     {

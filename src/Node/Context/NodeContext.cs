@@ -13,6 +13,7 @@ using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.Node.Context;
 
@@ -33,8 +34,11 @@ internal sealed record NodeContext(
 
     public BarrierService Barriers { get; } = new();
 
-    /// <summary>Whether the time-series store may have missed deletions, so that peers must get nothing from it.</summary>
-    public Func<bool> WithholdsPoints { get; set; } = static () => false;
+    /// <summary>What a node of a static cluster tells its peers in each call; null elsewhere.</summary>
+    public Func<DeletionProgress?> Deletions { get; set; } = static () => null;
+
+    /// <summary>Why a call for points is refused: this store, or the caller's, may be outdated. Null if it is served.</summary>
+    public Func<DeletionProgress?, string?> PointRefusal { get; set; } = static _ => null;
 
     public required NodeSecurity Security { get; init; }
 

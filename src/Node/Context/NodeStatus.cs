@@ -74,9 +74,10 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
             yield return new(CopyField.Name, CopyField.Write(copies));
         }
 
-        if (Models?.SelectMany(model => model.TypeConflicts()).Take(MaxConflictsShown).ToList() is [_, ..] conflicts)
+        if (Models?.SelectMany(model => model.TypeConflicts()).Take(MaxConflictsShown + 1).ToList() is [_, ..] conflicts)
         {
-            yield return new(MemberView.ConflictsField, string.Join(", ", conflicts));
+            var more = conflicts.Count > MaxConflictsShown ? ", and further fields" : "";
+            yield return new(MemberView.ConflictsField, string.Join(", ", conflicts.Take(MaxConflictsShown)) + more);
         }
 
         if (Disk.Stall is { } stall)
@@ -147,6 +148,10 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
     /// <summary>Why too few nodes are up to write to any range of a kind; null if there are enough.</summary>
     public string? Unwritable(RangeKind kind) => Readiness.Unwritable(
         cluster.Topology, kind, node => cluster.HealthOf(node).State is NodeLiveness.Alive or NodeLiveness.Suspect);
+
+    /// <summary>Whether most serving owners of every range are known to be up.</summary>
+    public bool HasAllQuorums(RangeKind kind) => cluster.Topology.MapOf(kind).Ranges.All(range => range.Serving
+        < 2 * range.Owners.Count(owner => owner.IsServing && cluster.HealthOf(owner.Node).State == NodeLiveness.Alive));
 
     private sealed record Checked(Topology Topology, string? Refusal);
 }

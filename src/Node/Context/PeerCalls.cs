@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Trefoil.Assertions.Rpc;
 using Trefoil.ControlPlane;
 using Trefoil.Drivers.Peers;
 using Trefoil.Node.Lifetime;
@@ -8,6 +9,7 @@ using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.Node.Context;
 
@@ -29,7 +31,7 @@ internal static class PeerCalls
 
     /// <summary>A client with its own connections, which the caller disposes.</summary>
     public static RpcClient NewClient(NodeContext node) =>
-        new(ProofOf(node), node.Time, node.Security.Peers) { Caller = () => node.Cluster.Self };
+        new(ProofOf(node), node.Time, node.Security.Peers) { Caller = () => $"{node.Cluster.Self};{node.Deletions()}" };
 
     /// <summary>The read barriers of a data model, which the caller opens and disposes.</summary>
     /// <remarks>The lease says how long a healthy node may pause, so reads wait for as long.</remarks>
@@ -45,19 +47,26 @@ internal static class PeerCalls
     }
 
     /// <summary>A removed node keeps calling until it learns of its removal, and its data may be outdated.</summary>
-    private static string? Refusal(NodeContext node, string path, NodeId? caller)
+    private static string? Refusal(NodeContext node, string path, string? caller)
     {
         var topology = node.Cluster.Topology;
-        var isForPoints = path.StartsWith("/trefoil.timeseries.", StringComparison.Ordinal);
+        var parts = caller?.Split(';') ?? [""];
 
-        // Older releases do not name themselves, and cannot be members at this level. Tools may still read.
-        var bringsData = path == PointMethods.StorePoints.Path || path == PointMethods.MergeSchema.Path;
-        var mustBeNamed = bringsData && node.Control is not null && FeatureLevel.Of(topology) >= FeatureLevel.OrderedSchema;
-        var isStranger = caller is { } id ? topology.Find(id) is null : mustBeNamed;
-        return isStranger ? "the caller is not a member of this node's cluster"
-            : isForPoints && node.WithholdsPoints() ? "this node's points may be outdated"
-            : null;
+        // Older releases do not name themselves, and cannot be members at this level.
+        var isOlderNode = caller is null && BringsData(path) && node.Control is not null
+            && FeatureLevel.Of(topology) >= FeatureLevel.OrderedSchema;
+        if (isOlderNode || (NodeId.TryParse(parts[0], out var id) && topology.Find(id) is null))
+        {
+            return "the caller is not a member of this node's cluster";
+        }
+
+        var isForPoints = path.StartsWith("/trefoil.timeseries.", StringComparison.Ordinal);
+        return isForPoints ? node.PointRefusal(DeletionProgress.Parse(parts[^1])) : null;
     }
+
+    /// <summary>The calls by which members, and no clients, store data on each other.</summary>
+    private static bool BringsData(string path) => path == SyncMethods.StoreRecords.Path
+        || path == PointMethods.StorePoints.Path || path == PointMethods.MergeSchema.Path;
 
     private static CallProof ProofOf(NodeContext node) =>
         new(node.Security.Secrets, () => node.Security.Access.Users.RequirePass);

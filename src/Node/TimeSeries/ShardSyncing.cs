@@ -27,13 +27,15 @@ internal sealed class ShardSyncing(
     /// <summary>The failure detector's verdict on a peer.</summary>
     public required Func<NodeId, bool> IsUp { get; init; }
 
+    public required OutdatedStore Outdated { get; init; }
+
     /// <summary>Starts the ordering and the anti-entropy repair of databases, policies, field types and deletions.</summary>
     public SchemaSyncer StartSchema(SchemaPeers peers, Func<long> hintBytes)
     {
         var answers = new SchemaAnswers(service, clock.Follow, Tell);
         var driver = service.Schema = new(service, node.Time)
         {
-            View = () => new(map(), node.Cluster.Topology, IsStatic: node.Control is null),
+            View = () => new(map(), node.Cluster.Topology, IsStatic: node.Control is null) { Assumed = Outdated.Assumed },
             Peers = peers,
             Here = answers,
             Clock = clock.Read,
@@ -147,6 +149,7 @@ internal sealed class ShardSyncing(
         var report = comparison.Session.Report;
         if (report.Failure is { } failure)
         {
+            Outdated.NoticeRefusal(failure);
             NodeLog.SchemaNotCompared(node.Log, comparison.Peer.Name, failure);
         }
         else if (report.RecordsReceived + report.RecordsSent > 0)

@@ -62,6 +62,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private BarrierDriver? _barriers;
     private volatile ShardSyncer? _syncer;
     private SchemaPeers? _peers;
+    private OutdatedStore _outdated = null!;
     private Task _looked = Task.CompletedTask; // for databases and the like that were made while this node was away
 
     public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
@@ -85,6 +86,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     }
 
     public string? Unready() => _service is null ? null
+        : _outdated.Found.IsCompleted ? _outdated.Advice
         : _staticPeers is { } peers ? Readiness.Unwritable(peers.Router, peers.IsUp)
         : node.Status.Unwritable(RangeKind.TimeSeries);
 
@@ -195,42 +197,36 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             return failure ?? ModelStore.Points.Refused(((StoreOpenResult.Refused)opened!).Refusal);
         }
 
+        _outdated = new(node, store);
         var agreed = _staticPeers is not null ? null : new AgreedShards(
             node.Cluster, Announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0,
-            Announcement.Of(_config), () => store.Position);
-        node.WithholdsPoints = () => agreed?.Withholds(node.Cluster.Topology) == true;
+            Announcement.Of(_config), () => store.Position ?? _outdated.Assumed);
         Func<ShardRouter> shards = () => agreed?.Current ?? node.StaticShards!.Router;
         Connect(store, shards, clock);
-        store.Backlog = new ChangeBacklog(time);
-        store.Removed = _reclaimer!.Request;
-        _service = new TimeSeriesService(
-            store, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, _peers,
-            new() { MaxWaitingBytes = _api.Limits.QueueBytes, WallMs = () => time.GetUtcNow().ToUnixTimeMilliseconds() })
-        {
-            Shards = shards,
-            Barriers = _barriers,
-        };
-        _service.Queries.HasPolicyDeletions = () => Level() >= FeatureLevel.PolicyDeletions;
-        _service.Pump.Room = new(node.Status.Room.Disk);
+        _service = NewService(store, shards, clock);
         var syncing = new ShardSyncing(node, _service, shards, clock, _stops)
         {
             IsUp = IsUp,
+            Outdated = _outdated,
         };
         ServeBackups(syncing, shards);
         _continuous =
             ContinuousHosting.Start(node, _api, _service, _peers!, shards, IsUp, () => _syncer?.HasCaughtUp == true);
         if (agreed is null)
         {
+            node.Deletions = () => _outdated.Progress;
+            node.PointRefusal = _outdated.Refusal;
             if (Share(syncing, shards, clock, out refusal) is not { } coordinator)
             {
                 return StartFailure.Failed(refusal);
             }
 
-            _api.Open(_service, coordinator);
-            _ready = _looked;
+            _following = ServeStaticAsync(coordinator);
+            _ready = _served.Task;
         }
         else
         {
+            node.PointRefusal = _ => agreed.Withholds(node.Cluster.Topology) ? OutdatedStore.Withheld : null;
             _following = FollowAsync(agreed, () => (Share(syncing, shards, clock, out var reason), reason), time);
             _ready = agreed.Needed.IsCompleted && !agreed.Placed.IsCompleted ? Task.CompletedTask : Task.WhenAny(_served.Task, Task.Delay(Patience, time));
         }
@@ -238,6 +234,23 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         NodeLog.TimeSeriesReady(
             _log, new HostPort(_config.Bind, _config.LineProtocolPort).ToString(), (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);
         return null;
+    }
+
+    private TimeSeriesService NewService(TimeSeriesStore store, Func<ShardRouter> shards, ClockFile clock)
+    {
+        var time = node.Time;
+        store.Backlog = new ChangeBacklog(time);
+        store.Removed = _reclaimer!.Request;
+        var service = new TimeSeriesService(
+            store, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, _peers,
+            new() { MaxWaitingBytes = _api.Limits.QueueBytes, WallMs = () => time.GetUtcNow().ToUnixTimeMilliseconds() })
+        {
+            Shards = shards,
+            Barriers = _barriers,
+        };
+        service.Queries.HasPolicyDeletions = () => Level() >= FeatureLevel.PolicyDeletions;
+        service.Pump.Room = new(node.Status.Room.Disk);
+        return service;
     }
 
     /// <summary>Creates what calls other nodes.</summary>
@@ -282,6 +295,24 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         _backup.Add();
     }
 
+    /// <summary>Serves in a static cluster, unless the peers find the store outdated.</summary>
+    private async Task ServeStaticAsync(WriteCoordinator coordinator)
+    {
+        _api.Hold();
+        await _looked;
+        if (!_outdated.Found.IsCompleted)
+        {
+            _api.Open(_service!, coordinator);
+        }
+
+        _served.TrySetResult();
+        await _outdated.Found.WaitAsync(_stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_outdated.Found.IsCompleted)
+        {
+            Close(shards: null, _outdated.Advice);
+        }
+    }
+
     /// <summary>Serves alone until there are other nodes, then as a cluster member. Requests wait in between.</summary>
     private async Task FollowAsync(AgreedShards shards, Func<(WriteCoordinator?, string)> share, TimeProvider time)
     {
@@ -300,7 +331,9 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             await Task.WhenAny(shards.Displaced, shards.Outdated, stopped);
             if (shards.Outdated.IsCompleted && !stopped.IsCompleted)
             {
-                Close(shards, OutdatedStore.Handle(node));
+                Close(shards, _outdated.Advice);
+                _served.TrySetResult();
+                await _outdated.ReplaceAsync(_stopping.Token);
             }
             else if (shards.Displaced.IsCompleted && !stopped.IsCompleted)
             {
@@ -397,9 +430,9 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     }
 
     /// <summary>Stops serving time series and leaves their data in place. The node keeps running.</summary>
-    private void Close(AgreedShards shards, string reason)
+    private void Close(AgreedShards? shards, string reason)
     {
-        shards.Leave();
+        shards?.Leave();
         _api.Close(reason);
         NodeLog.TimeSeriesClosed(_log, reason);
     }

@@ -79,6 +79,11 @@ internal sealed class SchemaDriver : ISchemaPort, IDisposable
     public Task<bool> AwaitAsync(ulong index, TimeSpan within) =>
         RunAsync(done => _round.Await(index, within, done), whenStopped: false);
 
+    /// <summary>Where changes merge, advances the clock past all writes of the peers that answer.</summary>
+    public Task ObserveClocksAsync() => View() is { IsActive: true } view
+        ? Peers.CallAllAsync(view.Map, peer => AskAsync(peer, new(Index: 0)))
+        : Task.CompletedTask;
+
     public void Dispose()
     {
         _stopping.Cancel();
@@ -101,16 +106,18 @@ internal sealed class SchemaDriver : ISchemaPort, IDisposable
             new StrongBox<ulong>(_service.Store.Agreed!.LastOverdue(at.PhysicalMs, SchemaRegisters.MaxDrops))),
         found => done(found.Value));
 
-    void ISchemaPort.Ask(ShardNode peer, SchemaStatus wanted, Action<SchemaStatus?> done) => Perform(
-        async () => await Peers.AwaitAsync(peer, Write(peer.Id, wanted), _stopped) is { } answer
-            ? Read(peer.Id, answer)
-            : null,
-        done);
+    void ISchemaPort.Ask(ShardNode peer, SchemaStatus wanted, Action<SchemaStatus?> done) =>
+        Perform(() => AskAsync(peer, wanted), done, failed: () => done(null));
 
-    void ISchemaPort.Compare(ShardNode peer, Action<bool> done) => Perform(() => Peers.CompareAsync(peer, Here), done);
+    void ISchemaPort.Compare(ShardNode peer, Action<bool> done) =>
+        Perform(() => Peers.CompareAsync(peer, Here), done, failed: () => done(false));
 
-    void ISchemaPort.Propose(Func<RequestId, TopologyCommand> build, Action<CommandResult> done) =>
-        Perform(() => Raft(build, _stopped).AsTask(), done);
+    void ISchemaPort.Propose(Func<RequestId, TopologyCommand> build, Action<CommandResult> done) => Perform(
+        () => Raft(build, _stopped).AsTask(), done,
+        failed: () => done(new CommandResult.Refused(SchemaCoordinator.Unknown.Error)));
+
+    private async Task<SchemaStatus?> AskAsync(ShardNode peer, SchemaStatus wanted) =>
+        await Peers.AwaitAsync(peer, Write(peer.Id, wanted), _stopped) is { } answer ? Read(peer.Id, answer) : null;
 
     private async Task<RpcAnswer<SchemaState>> AnswerAsync(SchemaState request, CancellationToken ended)
     {
@@ -173,18 +180,23 @@ internal sealed class SchemaDriver : ISchemaPort, IDisposable
 
     /// <summary>The pump returns null only when it has closed, and this driver is disposed before that.</summary>
     private void PerformOnStore<T>(Func<Task<T?>> effect, Action<T> done)
-        where T : class => Perform(effect, result => done(result!));
+        where T : class => Perform(effect, result => done(result!), failed: () => PerformOnStore(effect, done));
 
-    private void Perform<T>(Func<Task<T>> effect, Action<T> done) => _ = Task.Run(async () =>
+    /// <summary>After an unexpected exception and a pause, the round gets <paramref name="failed"/> as its input.</summary>
+    private void Perform<T>(Func<Task<T>> effect, Action<T> done, Action failed) => _ = Task.Run(async () =>
     {
+        var hasResult = false;
         try
         {
             var result = await effect();
+            hasResult = true;
             Run(() => done(result));
         }
         catch (Exception fault) when (!_stopped.IsCancellationRequested)
         {
             Faulted(fault);
+            await Task.Delay(SchemaPoll.Patience, _time);
+            Run(hasResult ? static () => { } : failed);
         }
     });
 }

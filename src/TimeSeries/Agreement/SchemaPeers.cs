@@ -183,9 +183,10 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
 
     /// <summary>Catches up for requests, which may be many, and so insists on no majority.</summary>
     /// <remarks>Those that arrive during a comparison share the next, since they may name something newer.</remarks>
-    private async Task RefreshAsync(SchemaAnswers here)
+    private async Task<bool> RefreshAsync(SchemaAnswers here)
     {
         await CallAllAsync(router(), peer => _comparisons.GetOrAdd(peer.Id, NewQueue).SendAsync(peer, size: 1));
+        return true;
 
         SharedCalls<ShardNode, bool> NewQueue(NodeId id) => new(
             OneAtATime, whenFull: false,
@@ -209,7 +210,7 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
     /// <summary>
     /// Calls all other nodes, and waits with <see cref="Patience"/> for those that have not been silent.
     /// </summary>
-    private async Task<List<(NodeId Id, Task<T> Answer)>> CallAllAsync<T>(
+    internal async Task<List<(NodeId Id, Task<T> Answer)>> CallAllAsync<T>(
         ShardRouter map, Func<ShardNode, Task<T>> call)
     {
         var calls = map.Nodes.Where(node => node.Id != map.Self)

@@ -74,15 +74,17 @@ public sealed class SchemaSyncer : IAsyncDisposable
             return;
         }
 
+        bool hasLooked;
         lock (_driver.Gate)
         {
             _comparisons.End(comparison, _driver.Now);
-            if (_comparisons.HasLooked)
-            {
-                _looked.TrySetResult();
-            }
+            hasLooked = _comparisons.HasLooked;
         }
 
         _compared(comparison);
+        if (hasLooked)
+        {
+            _looked.TrySetResult();
+        }
     }
 }

@@ -3,6 +3,7 @@ using Trefoil.Http;
 using Trefoil.Security;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Http;
@@ -28,11 +29,10 @@ internal sealed class Buckets(
         StatementRights.Check(identity, [new Statement.ShowPolicies(bucket.Database)], bucket.Database);
 
     /// <summary>Asks the other nodes before it gives null.</summary>
-    public async Task<Policy?> FindAsync(WriteTarget bucket)
-    {
-        await service.Queries.Lookup.AwaitAsync(bucket.Database, bucket.RetentionPolicy);
-        return service.Store.Find(bucket.Database, bucket.RetentionPolicy, out _);
-    }
+    public async Task<Policy?> FindAsync(WriteTarget bucket) =>
+        await service.Queries.Lookup.AwaitAsync(bucket.Database, bucket.RetentionPolicy)
+            ? service.Store.Find(bucket.Database, bucket.RetentionPolicy, out _)
+            : throw new BadHttpRequestException(SchemaLookup.Unconfirmed, StatusCodes.Status503ServiceUnavailable);
 
     public Refusal NotFound(WriteTarget bucket) => bucket switch
     {

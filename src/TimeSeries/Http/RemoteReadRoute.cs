@@ -58,7 +58,11 @@ internal static class RemoteReadRoute
             NeedsQuorum = parameters[IncompleteAnswer.Parameter] == "true",
             Text = "remote read " + string.Join("; ", selections),
         };
-        await engine.Lookup.AwaitAsync(database, policyName);
+        if (!await engine.Lookup.AwaitAsync(database, policyName) && !request.IsLocal)
+        {
+            return new(StatusCodes.Status503ServiceUnavailable, SchemaLookup.Unconfirmed);
+        }
+
         if (await engine.ReadAsync(request, ReadAsync, stop) is not { } failure)
         {
             return missing;

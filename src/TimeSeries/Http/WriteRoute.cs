@@ -5,6 +5,7 @@ using Trefoil.Replication.Quorums;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Prometheus;
+using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Wire.LineProtocol;
 
@@ -162,9 +163,9 @@ internal sealed class WriteRoute(
     private async Task<Refusal?> StoreAsync(
         HttpContext context, WriteTarget target, PointLoader loader, int bodyBytes, Func<WriteResult, Refusal?> account)
     {
-        if (loader.Batch.Count > 0)
+        if (loader.Batch.Count > 0 && !await service.Queries.Lookup.AwaitAsync(target.Database, target.RetentionPolicy))
         {
-            await service.Queries.Lookup.AwaitAsync(target.Database, target.RetentionPolicy);
+            return new Refusal(StatusCodes.Status503ServiceUnavailable, SchemaLookup.Unconfirmed);
         }
 
         var write = Write(target, loader.Batch);

@@ -45,7 +45,8 @@ internal sealed class SchemaFollower(SchemaContext context)
         }
 
         var log = context.View.Log;
-        var stored = context.Position ?? new(context.View.Cluster, Index: 0, Confirmed: log.Horizon, log.Horizon);
+        var stored = context.Position ?? context.View.Assumed
+            ?? new(context.View.Cluster, Index: 0, Confirmed: log.Horizon, log.Horizon);
         if (stored.IsOutdatedIn(context.View.Topology))
         {
             return;
@@ -53,7 +54,7 @@ internal sealed class SchemaFollower(SchemaContext context)
 
         Raise(stored.Index, stored.Confirmed, Math.Max(stored.Horizon, log.Horizon));
         var missing = _reached.Index >= log.Base && _reached.Index < log.Index ? log.Index - _reached.Index : 0;
-        var next = _reached with { Index = _reached.Index + missing };
+        var next = _reached with { Index = _reached.Index + missing, Joined = stored.Joined };
         if (next != context.Position)
         {
             Invariant.Check(next.Horizon <= next.Confirmed, "a store forgets only deletions that it has confirmed");

@@ -1,6 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Ordering;
 
@@ -10,6 +11,9 @@ namespace Trefoil.TimeSeries.Ordering;
 /// <param name="IsStatic">The cluster comes from a file, and has no Raft.</param>
 internal sealed record SchemaView(ShardRouter Map, Topology Topology, bool IsStatic)
 {
+    /// <summary>Stands for the store's position until it has stored one. Null if the store is new to the cluster.</summary>
+    public SchemaPosition? Assumed { get; init; }
+
     public ClusterId Cluster => IsStatic ? default : Topology.ClusterId;
 
     public SchemaLog Log => Topology.Schema;

@@ -4,19 +4,22 @@ using Trefoil.TimeSeries.Store;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>Asks the peers for a database or retention policy that a request names and this node lacks.</summary>
-/// <remarks>A change is acknowledged without the nodes that are slow, so a live node may not have it yet. The request
-/// goes on when the task completes, and is refused as usual if the name is still unknown.</remarks>
+/// <remarks>A change is acknowledged without the nodes that are slow, so a live node may not have it yet. Each method
+/// returns false if it remains unknown whether the name exists. Otherwise the request goes on as usual.</remarks>
 internal sealed class SchemaLookup(TimeSeriesStore store)
 {
-    /// <summary>Fetches the peers' schema; null on a node without peers.</summary>
-    public Func<Task>? Refresh { get; set; }
+    public const string Unconfirmed = "this node does not know the database or retention policy, and a majority of the "
+        + "nodes cannot be reached: nothing was changed, repeat it later";
+
+    /// <summary>Fetches the peers' schema. False if that needs a majority and has none; null without peers.</summary>
+    public Func<Task<bool>>? Refresh { get; set; }
 
     /// <summary>An empty <paramref name="policy"/> means the default.</summary>
-    public Task AwaitAsync(string database, string policy) =>
-        Refresh is { } refresh && Lacks(database, policy) ? refresh() : Task.CompletedTask;
+    public async Task<bool> AwaitAsync(string database, string policy) =>
+        Refresh is null || !Lacks(database, policy) || await Refresh() || !Lacks(database, policy);
 
-    public Task AwaitAsync(Statement statement, QueryRequest request) =>
-        Refresh is { } refresh && Lacks(statement, request) ? refresh() : Task.CompletedTask;
+    public async Task<bool> AwaitAsync(Statement statement, QueryRequest request) =>
+        Refresh is null || !Lacks(statement, request) || await Refresh() || !Lacks(statement, request);
 
     private static string Either(string named, string otherwise) => named.Length > 0 ? named : otherwise;
 

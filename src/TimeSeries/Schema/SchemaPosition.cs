@@ -10,8 +10,13 @@ namespace Trefoil.TimeSeries.Schema;
 /// <param name="Horizon">Every member has confirmed the deletions up to this time, so they are forgotten.</param>
 internal sealed record SchemaPosition(ClusterId Cluster, ulong Index, ulong Confirmed, ulong Horizon)
 {
+    /// <summary>When the store was new to its static cluster, so that no earlier deletion concerns it; else 0.</summary>
+    public ulong Joined { get; init; }
+
+    public DeletionProgress Progress => new(Math.Max(Confirmed, Joined), Horizon);
+
     public static SchemaPosition Read(ref ByteReader reader) =>
-        new(reader.Cluster(), reader.Varint(), reader.UInt64(), reader.UInt64());
+        new(reader.Cluster(), reader.Varint(), reader.UInt64(), reader.UInt64()) { Joined = reader.UInt64() };
 
     /// <summary>Whether the store may still hold data whose deletion its cluster has forgotten.</summary>
     public bool IsOutdatedIn(Topology topology) => Cluster == topology.ClusterId && Confirmed < topology.Schema.Horizon;
@@ -22,5 +27,6 @@ internal sealed record SchemaPosition(ClusterId Cluster, ulong Index, ulong Conf
         writer.Varint(Index);
         writer.UInt64(Confirmed);
         writer.UInt64(Horizon);
+        writer.UInt64(Joined);
     }
 }

@@ -66,8 +66,15 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             }
 
             // This resumes on the query's own thread, because a SELECT computes on its caller's.
-            await Lookup.AwaitAsync(statements[id], request);
-            await AwaitPoliciesAsync(statements[id], request);
+            var knowsNames =
+                await Lookup.AwaitAsync(statements[id], request) && await AwaitPoliciesAsync(statements[id], request);
+            if (!knowsNames && !request.IsLocal)
+            {
+                failed = true;
+                yield return new QueryResult(id, [], SchemaLookup.Unconfirmed);
+                continue;
+            }
+
             using var budget = new Budget(limits, running.Token) { Random = new((ulong)(clock.GetTimestamp() + id)) };
             var run = new Run(request, budget, await ReadersAsync(statements[id], request, running.Token));
             var results = statements[id] is Statement.Select select
@@ -106,7 +113,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     }
 
     /// <summary>Fetches the peers' schema if DELETE or SHOW names a policy that this node lacks.</summary>
-    private Task AwaitPoliciesAsync(Statement statement, QueryRequest request)
+    private Task<bool> AwaitPoliciesAsync(Statement statement, QueryRequest request)
     {
         (string Database, IReadOnlyList<Source> Sources) named = statement switch
         {
@@ -126,7 +133,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             }
         }
 
-        return Task.CompletedTask;
+        return Task.FromResult(true);
     }
 
     /// <summary>A failure becomes the last result.</summary>

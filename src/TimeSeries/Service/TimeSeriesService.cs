@@ -85,6 +85,11 @@ public sealed class TimeSeriesService : IDisposable
             return SchemaCoordinator.NoMajority;
         }
 
+        if (Schema is not null && change.RemovesPoints)
+        {
+            await Schema.ObserveClocksAsync();
+        }
+
         var result = await Pump.ChangeAsync(change);
         if (_peers is not null && result is ChangeResult.Done { Said: { Count: > 0 } said } && await _peers.TellAsync(said) is { Count: > 0 } newer)
         {

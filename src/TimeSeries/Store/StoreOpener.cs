@@ -54,6 +54,7 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
             return new StoreOpenResult.Refused(refusal);
         }
 
+        var wasInCluster = catalog.Placement is not null && catalog.Databases.Any();
         if (catalog.Placement != placement)
         {
             var place = new CatalogRecord.Place(placement);
@@ -62,7 +63,7 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
         }
 
         return new StoreOpenResult.Opened(
-            new TimeSeriesStore(wal, ordered, options, _records),
+            new TimeSeriesStore(wal, ordered, options, _records) { WasInCluster = wasInCluster },
             new StoreReport(sealedLsn, recovery.Replayed, recovery.ReplayedBytes, found.TornBytes, found.TornAt));
     }
 

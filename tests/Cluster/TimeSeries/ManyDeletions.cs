@@ -1,3 +1,7 @@
+using Trefoil.Cluster.Harness;
+using Trefoil.Primitives;
+using Trefoil.Rpc;
+using Trefoil.TimeSeries.Cluster;
 using Xunit;
 
 namespace Trefoil.Cluster.TimeSeries;
@@ -15,5 +19,18 @@ internal static class ManyDeletions
             Assert.Equal("", await post($"/write?db={database}", points));
             Assert.DoesNotContain("error", await post($"/query?db={database}&q=DELETE+FROM+/m/", ""));
         }
+    }
+
+    public static async Task AwaitForgottenAsync(HostPort node)
+    {
+        using var calls = new RpcClient(new CallProof(""), TimeProvider.System);
+        var remembered = await CountRecordsAsync();
+        Assert.True(remembered > 10_400);
+        await Eventually.See(
+            "the schema", "fewer deletions", CountRecordsAsync, count => count < remembered, TimeSpan.FromMinutes(5));
+
+        async Task<ulong?> CountRecordsAsync() => (await calls.CallAsync(
+            node, PointMethods.GetSchemaDigests, new() { Nodes = { 0 } }, TestCluster.DefaultDeadline,
+            CancellationToken.None)).Message?.RecordCount;
     }
 }

@@ -58,6 +58,11 @@ internal sealed class PointCluster : IDisposable
 
     public List<InfluxClient> Clients { get; } = [];
 
+    /// <summary>The cluster file.</summary>
+    public string Text { get => File.ReadAllText(_file); set => File.WriteAllText(_file, value); }
+
+    public HostPort RpcOf(int node) => _rpcPorts[node];
+
     /// <summary>All nodes run, and each knows the database <c>k</c>.</summary>
     public static async Task<PointCluster> StartAsync(int nodes, int copies, string mode, string strategy = "\"BySeries\"")
     {

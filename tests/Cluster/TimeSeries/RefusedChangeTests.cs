@@ -70,6 +70,11 @@ public sealed class RefusedChangeTests
             "DROP DATABASE gone; DELETE FROM room WHERE time > 40; CREATE USER ann WITH PASSWORD 'secret'"));
         await ManyDeletions.MakeAsync((target, body) => PostAsync(healthy, target, body));
         var meanwhile = await Task.WhenAll(cutOff.QueryAsync("SHOW DATABASES"), cutOff.QueryAsync("DROP USER ann"));
+        var unknown = await Task.WhenAll(
+            PostAsync(cutOff, "/write?db=filler1", "m v=1 1"),
+            PostAsync(cutOff, "/query?db=filler1&q=SELECT+v+FROM+m", ""),
+            PostAsync(cutOff, "/api/v2/buckets", """{"name": "filler1/p"}"""));
+        Assert.All(unknown, refusal => Assert.Contains("a majority of the nodes cannot be reached", refusal));
         await HealAsync(cluster, cutOff);
 
         foreach (var node in nodes)
