@@ -3,6 +3,12 @@ namespace Trefoil.Consensus;
 /// <summary>The follower's side of the log.</summary>
 public sealed partial class RaftNode
 {
+    /// <summary>A leader has contradicted what is committed here, so a member of its majority has lost entries.</summary>
+    internal bool HasDiverged { get; private set; }
+
+    private bool Contradicts(ulong index, ulong term) =>
+        index <= _log.Commit && _log.Knows(index) && !_log.Matches(index, term);
+
     private void HandleAppend(RaftMessage.Append m)
     {
         if (!IsWellFormed(m))
@@ -16,6 +22,8 @@ public sealed partial class RaftNode
             return;
         }
 
+        HasDiverged |= Contradicts(m.PrevIndex, m.PrevTerm)
+            || (m.Entries is [.., var end] && Contradicts(end.Index, end.Term));
         if (m.PrevIndex < _log.Commit)
         {
             // Everything up to the commit index agrees with any leader; it also may be compacted and impossible to check.
@@ -61,7 +69,16 @@ public sealed partial class RaftNode
     {
         if (Follow(m.From))
         {
-            _log.CommitTo(m.Commit);
+            if (m.Commit > _log.LastIndex)
+            {
+                // A heartbeat commits only what this member has acknowledged, so its files were cut or put back.
+                _abstainUntil = _now + _config.AbstainTimeout;
+            }
+            else
+            {
+                _log.CommitTo(m.Commit);
+            }
+
             _after.Add(new RaftMessage.HeartbeatReply(Id, m.From, Term, m.Round));
             if (_abstainUntil is not null)
             {

@@ -5,7 +5,8 @@ namespace Trefoil.ControlPlane;
 
 /// <summary>Brings this node's configuration into the topology: cluster settings, addresses and key members.</summary>
 internal sealed class ConfigAnnouncer(
-    LocalMember local, RaftGroup group, Proposals proposals, NodeEndpoints endpoints, string zone)
+    LocalMember local, MemberDirectory directory, RaftGroup group, Proposals proposals, NodeEndpoints endpoints,
+    string zone)
 {
     // The last topology in which no setting was missing.
     private Topology? _complete;
@@ -59,14 +60,15 @@ internal sealed class ConfigAnnouncer(
     public void ProposeMembers(bool isOffered)
     {
         var topology = local.Topology;
-        if (MemberPorts.Count == 0 || isOffered || ReferenceEquals(_hosting, topology)
+        var toRebuild = MemberPorts.Count < PlacementSettings.Copies ? 0 : topology.MembersToRebuild(IsLost);
+        if (MemberPorts.Count == 0 || isOffered || (ReferenceEquals(_hosting, topology) && toRebuild == 0)
             || topology.Find(local.Id) is null)
         {
             return;
         }
 
         var members = topology.MembersOn(local.Id).ToList();
-        var wanted = topology.IsDraining(local.Id) ? 1 : topology.MembersNeeded()(local.Id);
+        var wanted = topology.IsDraining(local.Id) ? 1 : Math.Max(topology.MembersNeeded()(local.Id), toRebuild);
         _hosting = topology;
         foreach (var (ordinal, port) in MemberPorts.Select((port, index) => (index + 1, port)))
         {
@@ -84,4 +86,7 @@ internal sealed class ConfigAnnouncer(
             }
         }
     }
+
+    private bool IsLost(NodeId node) => directory.DeadSince(node) is { } since
+        && (local.Now - since).TotalSeconds >= PlacementSettings.ReplaceAfter.In(local.Topology);
 }

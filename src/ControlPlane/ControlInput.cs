@@ -30,6 +30,9 @@ public abstract record ControlInput
     /// <summary>This node is stopping: if it is the Raft leader, another voter is to take over now.</summary>
     internal sealed record StepDown : ControlInput;
 
+    /// <summary>The node has corrected its time to this, in Unix milliseconds.</summary>
+    internal sealed record WallTime(long Ms) : ControlInput;
+
     /// <summary>This node's disk hangs, or answers again. Meanwhile the node leads neither its shard nor Raft.</summary>
     internal sealed record DiskStalled(bool IsStalled) : ControlInput;
 

@@ -79,7 +79,7 @@ public sealed class ControlNode
         _keys = new(_local, _members, _group, _voters, _proposals);
         _ranges = Array.ConvertAll(
             Enum.GetValues<RangeKind>(), k => new RangePlacement(k, _local, _members, _group, _voters, _proposals));
-        _announcer = new(_local, _group, _proposals, endpoints, zone);
+        _announcer = new(_local, _members, _group, _proposals, endpoints, zone);
         _publisher = new(_local);
         if (restore.Log is { } log && !_local.Cluster.IsNone)
         {
@@ -129,6 +129,7 @@ public sealed class ControlNode
             case ControlInput.RangesSynced synced: _ranges[(int)synced.Kind].Fence.TakeOwn(synced.Ranges); break;
             case ControlInput.StepDown: _group.TransferLeadership(); break;
             case ControlInput.DiskStalled disk: _local.IsDiskStalled = disk.IsStalled; break;
+            case ControlInput.WallTime wall: _local.WallMs = wall.Ms; break;
             case ControlInput.Unreachable gone: _group.ReportUnreachable(gone.Address); break;
         }
     }
@@ -162,7 +163,10 @@ public sealed class ControlNode
     /// <summary>Where this node stands.</summary>
     public ControlStatus Status() => new(
         _group.RoleName, _group.Term, _group.Leader(), _group.Voters(), Raft?.CommitIndex ?? Topology.Version,
-        Topology.Version, _termsLed);
+        Topology.Version, _termsLed)
+    {
+        HasDiverged = Raft?.HasDiverged == true,
+    };
 
     private void HandlePeer(PeerIdentity from, ControlMessage message)
     {

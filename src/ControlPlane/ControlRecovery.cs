@@ -37,6 +37,7 @@ public static class ControlRecovery
         {
             Cluster = machine.Topology.ClusterId, MemberId = Member(identity, machine).MemberId, Offer = null,
             Contacts = Contacts.Of(machine.Topology, identity.Node),
+            Dissolved = identity.Cluster, // Nodes that have offered themselves to it are then free to join again.
         }),
     ];
 

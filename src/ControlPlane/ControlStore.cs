@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Storage;
 
 namespace Trefoil.ControlPlane;
@@ -31,6 +32,7 @@ public sealed class ControlStore : IDisposable
     private const string IdentityFile = "identity";
     private const string TopologyFile = "topology";
     private const string Logs = "wal/raft";
+    private const long FirstBootSeconds = 1_767_225_600; // the start of 2026
     private const string LostLogAdvice =
         "Keep the data directory, which may hold the only copy of some data. If 'trefoil cluster check' on another "
         + "node finds nothing unavailable, start this node with a new, empty data_dir.";
@@ -59,14 +61,19 @@ public sealed class ControlStore : IDisposable
     /// <param name="disk">The data directory.</param>
     /// <param name="clusterName">The configured name; a directory of another one is refused.</param>
     /// <param name="random">Draws the node id where there is none yet.</param>
-    public static ControlOpenResult Open(IDisk disk, string clusterName, Prng random)
+    public static ControlOpenResult Open(IDisk disk, string clusterName, Prng random) =>
+        OpenAt(disk, clusterName, random, unixSeconds: 0);
+
+    /// <summary>Also raises the boot epoch to the time, so that an old copy of a directory repeats no request id.</summary>
+    internal static ControlOpenResult OpenAt(IDisk disk, string clusterName, Prng random, long unixSeconds)
     {
         ArgumentNullException.ThrowIfNull(disk);
         Identity identity;
         switch (AtomicFile.Read(disk, IdentityFile))
         {
             case AtomicFileResult.Found found when Identity.Decode(found.Content.Span) is { } kept:
-                identity = kept with { BootEpoch = kept.BootEpoch + 1 };
+                var seconds = (uint)Math.Clamp(unixSeconds - FirstBootSeconds, 0, int.MaxValue);
+                identity = kept with { BootEpoch = Math.Max(kept.BootEpoch + 1, seconds) };
                 break;
             case AtomicFileResult.Found other:
                 var format = new ByteReader(other.Content.Span).Byte();
@@ -74,6 +81,9 @@ public sealed class ControlStore : IDisposable
                     UnknownFormat.Refusal($"The file '{IdentityFile}' is from another version, in format {format}"));
             case AtomicFileResult.Corrupt corrupt:
                 return new ControlOpenResult.Refused(corrupt.Refusal);
+            case var _ when WasMember(disk):
+                return new ControlOpenResult.Refused(
+                    $"The file '{IdentityFile}' is missing from the directory of a cluster's member. {LostLogAdvice}");
             default:
                 identity = new Identity(NodeId.Draw(random), 1, clusterName, ClusterId.None, 0, null);
                 break;
@@ -138,6 +148,13 @@ public sealed class ControlStore : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _log?.Dispose();
+
+    private static bool WasMember(IDisk disk)
+    {
+        var machine = new TopologyMachine();
+        return AtomicFile.Read(disk, TopologyFile) is AtomicFileResult.Found saved && machine.TryRestore(saved.Content.Span)
+            && machine.Topology.Machines.Count > 1;
+    }
 
     private static string LogOf((ClusterId Cluster, ulong Member) of) => $"{Logs}/{of.Cluster}-{of.Member}";
 

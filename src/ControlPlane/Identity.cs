@@ -5,12 +5,13 @@ namespace Trefoil.ControlPlane;
 
 /// <summary>Who this node is and where it belongs: the small file that outlives every restart.</summary>
 /// <param name="Node">Drawn once, on an empty directory.</param>
-/// <param name="BootEpoch">Number of starts; incarnations and request ids build on it.</param>
+/// <param name="BootEpoch">Rises with every start; incarnations and request ids build on it.</param>
 /// <param name="ClusterName">The name this directory was created under; a start under another name is refused.</param>
 /// <param name="Cluster">The cluster it is a member of; none before founding or joining.</param>
 /// <param name="MemberId">The Raft id minted when it joined; 0 with no cluster.</param>
 /// <param name="Offer">Set while it has offered itself to another cluster: it then refuses writes, over restarts too.</param>
-/// <param name="Dissolved">The cluster of its own that ended when it was absorbed last: nothing will ever be committed there.</param>
+/// <param name="Dissolved">The cluster that ended when this node was last absorbed or recovered:
+/// nothing will ever be committed there.</param>
 public sealed record Identity(
     NodeId Node, uint BootEpoch, string ClusterName, ClusterId Cluster, ulong MemberId, Offer? Offer, ClusterId Dissolved = default)
 {

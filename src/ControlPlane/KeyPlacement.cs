@@ -20,7 +20,7 @@ internal sealed class KeyPlacement(
     /// </summary>
     public void Place(bool isOffered)
     {
-        var (topology, wallMs) = (local.Topology, local.Config.StartedAtMs + (long)local.Now.TotalMilliseconds);
+        var (topology, wallMs) = (local.Topology, local.WallMs);
         if (group.IsLeader && !isOffered && group.Node!.LastIndex == topology.Version && topology.IsManaged()
             && !(topology.IsUnopened() && LacksVoters())
             && _controller.Tick(local.Now, wallMs, topology, ConditionOf) is { } step

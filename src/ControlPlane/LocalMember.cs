@@ -10,6 +10,7 @@ internal sealed class LocalMember(
     private readonly List<ControlEffect> _answers = [];
     private List<ControlEffect> _effects = [];
     private uint _sequence;
+    private long _startedAtMs = config.StartedAtMs;
 
     public ControlConfig Config => config;
 
@@ -18,6 +19,13 @@ internal sealed class LocalMember(
     public Prng Random => random;
 
     public TimeSpan Now { get; private set; } = now;
+
+    /// <summary><see cref="Now"/> in Unix milliseconds.</summary>
+    public long WallMs
+    {
+        get => _startedAtMs + (long)Now.TotalMilliseconds;
+        set => _startedAtMs = value - (long)Now.TotalMilliseconds;
+    }
 
     public Identity Identity { get; set; } = identity;
 

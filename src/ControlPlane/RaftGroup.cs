@@ -83,7 +83,10 @@ internal sealed class RaftGroup(LocalMember local, MemberDirectory members)
 
         _dormant = false;
         _heardAt[message.From] = from.Address;
-        (Node ?? Start(RaftRestore.Empty)).Step(local.Now, message);
+
+        // A new voter gets the log first, so one that is asked for its vote without a log has lost it.
+        var isAskedToVote = message is RaftMessage.PreVote or RaftMessage.Vote;
+        (Node ?? Start(RaftRestore.Empty with { Abstain = isAskedToVote })).Step(local.Now, message);
     }
 
     public void Send(IReadOnlyList<RaftMessage> messages)

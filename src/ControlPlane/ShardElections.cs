@@ -137,8 +137,7 @@ internal sealed class ShardElections(
         var holdsKeys = local.Topology.HoldsKeys(shard);
         if (won.LacksWitnesses && holdsKeys)
         {
-            var nowMs = local.Config.StartedAtMs + (long)local.Now.TotalMilliseconds;
-            proposals.Propose(new PossibleLoss(shard.Id, shard.Epoch, nowMs).Command(local.NextRequest()));
+            proposals.Propose(new PossibleLoss(shard.Id, shard.Epoch, local.WallMs).Command(local.NextRequest()));
         }
 
         local.Note(ControlEvent.Promoting, won.Describe(shard, holdsKeys));

@@ -37,6 +37,10 @@ internal static class ProcessMetrics
             ["certificate"], () => tls() is { } current ? Expiries(current.Certificate, current.Authorities) : []);
     }
 
+    /// <summary>When the certificate ends, or that of its CA if that is earlier.</summary>
+    public static DateTimeOffset EndOf(Tls tls) =>
+        DateTimeOffset.UnixEpoch.AddSeconds(Expiries(tls.Certificate, tls.Authorities).Min(reading => reading.Value));
+
     /// <summary>During a CA rotation there are several authorities, and only the issuer's expiry hurts this node.</summary>
     private static Reading[] Expiries(X509Certificate2 own, X509Certificate2Collection authorities)
     {

@@ -4,6 +4,7 @@ using Trefoil.ControlPlane;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Assertions;
+using Trefoil.Node.Clocks;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
@@ -13,6 +14,7 @@ using Trefoil.Node.Overview;
 using Trefoil.Node.Recovery;
 using Trefoil.Node.Security;
 using Trefoil.Node.TimeSeries;
+using Trefoil.Node.Upkeep;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Storage;
@@ -83,7 +85,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         // Repair damage found during an earlier run. A store that cannot be repaired still serves what it can.
-        foreach (var marked in ModelStore.All.Where(store => store.IsMarked(config.DataDir)))
+        foreach (var marked in ModelStore.MarkedIn(config.DataDir))
         {
             if (await RepairAsync(marked, config, security, log, time, cancellation) is { } unrepaired)
             {
@@ -250,6 +252,8 @@ public sealed class NodeHost : IAsyncDisposable
             return failure;
         }
 
+        OwnFindings.Start(node);
+        var repair = await WatchPeersAsync(node, cancellation);
         var keys = new KeyHosting(node, stopRequested);
         IDataModel[] models = [keys, new AssertionHosting(node, api!), new TimeSeriesHosting(node)];
         foreach (var model in models)
@@ -277,8 +281,28 @@ public sealed class NodeHost : IAsyncDisposable
             meeting.Start(node.Random.Fork());
         }
 
+        node.Stops.Push(Shutdown.Step(Scrubber.Start(node).Dispose));
+        if (repair is not null)
+        {
+            node.Stops.Push(repair.DisposeAsync);
+            repair.Start();
+        }
+
         node.Status.Models = failure is null ? models : null;
         return failure;
+    }
+
+    /// <summary>Has the peers confirm the clock. A static cluster does neither that nor repairs, and gets null.</summary>
+    private static async Task<SelfRepair?> WatchPeersAsync(NodeContext node, CancellationToken cancellation)
+    {
+        if (node.Control is null)
+        {
+            return null;
+        }
+
+        var conditions = PeerConditions.Serve(node);
+        await JumpWatch.StartAsync(node, conditions, cancellation);
+        return new(node, conditions);
     }
 
     /// <summary>Opens <c>rpc_port</c> and, unless the cluster is static, starts the control plane.</summary>

@@ -60,6 +60,9 @@ internal sealed class Following(NodeId primary, ulong epoch)
     /// <summary>See <see cref="Regaining.Failure"/>.</summary>
     public string? Failure { get; set; }
 
+    /// <summary>How many snapshots in a row were refused or could not be installed.</summary>
+    public int Failures { get; set; }
+
     /// <summary>At the last heartbeat it lacked records that the primary had at the one before.</summary>
     public bool IsBehind { get; set; } = true;
 

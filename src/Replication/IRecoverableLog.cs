@@ -10,6 +10,15 @@ internal interface IRecoverableLog
     /// <summary>Why the last installation or rewind failed, for the operator.</summary>
     string? Problem { get; }
 
+    /// <summary>The last <see cref="LogNeeds.Commit"/>, also of an earlier process.</summary>
+    CommitMark CommitMark { get; }
+
+    /// <summary>What the next rewind or installation sets aside first; null for nothing.</summary>
+    DivergedTail? Tail { get; set; }
+
+    /// <summary>Why the rest of a snapshot cannot be stored; null if it can.</summary>
+    string? RefusalOf(long length, long received);
+
     /// <summary>True if <see cref="IReplicatedLog.Read"/> gives this record now. Otherwise it is being fetched.</summary>
     bool Prepare(ulong lsn);
 
@@ -36,7 +45,16 @@ internal interface IRecoverableLog
 internal readonly record struct LogNeeds(ulong Absent, ulong Connected, ulong Acknowledged)
 {
     public static LogNeeds None => new(ulong.MaxValue, ulong.MaxValue, ulong.MaxValue);
+
+    /// <summary>To be stored with the log. The default keeps the previous one.</summary>
+    public CommitMark Commit { get; init; }
 }
+
+/// <summary>The records of a replica's log that its primary lacks.</summary>
+/// <param name="AfterLsn">The last record that both have.</param>
+/// <param name="Epoch">The primary's epoch.</param>
+/// <param name="WasAcknowledged">Some are known to have been acknowledged, so the primary's files were damaged.</param>
+internal sealed record DivergedTail(ulong AfterLsn, ulong Epoch, bool WasAcknowledged);
 
 /// <summary>How much of a streamed snapshot exists.</summary>
 /// <param name="Available">Bytes that have been made.</param>

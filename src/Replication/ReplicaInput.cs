@@ -69,12 +69,16 @@ public abstract record ReplicaInput
         /// <summary>The cluster's feature level has rewinds and streamed snapshots.</summary>
         internal bool HasRecovery { get; init; }
 
+        /// <summary>The cluster's feature level has the <see cref="CommitMark"/>.</summary>
+        internal bool MarksCommits { get; init; }
+
         internal static Settings Of(Topology topology) =>
             new(topology.SettingOf(PortableSettings.AckKey) == "durable" ? AckKind.Durable : AckKind.Received)
             {
                 KeepsMark = FeatureLevel.Of(topology) >= FeatureLevel.Witnesses,
                 HasPromises = FeatureLevel.Of(topology) >= FeatureLevel.Promises,
                 HasRecovery = FeatureLevel.Of(topology) >= FeatureLevel.KeyRecovery,
+                MarksCommits = FeatureLevel.Of(topology) >= FeatureLevel.SelfRepair,
             };
     }
 }

@@ -23,9 +23,20 @@ public sealed partial class ReplicaNode
         }
 
         _installing = (NextNumber(), lsn + 1, _log.LastLsn, IsRewind: true);
+        NoteDivergence(follow, lsn + 1, _log.LastLsn);
         _knownAcked = Math.Min(_knownAcked, lsn);
         follow.NextLsn = lsn + 1;
         recovery.Rewind(_installing.Value.Local, lsn);
+    }
+
+    /// <summary>Has the records from <paramref name="first"/> to <paramref name="last"/> set aside; 0 is unknown.</summary>
+    private void NoteDivergence(Following follow, ulong first, ulong last)
+    {
+        if (_log.Recovery is { CommitMark: var mark } recovery)
+        {
+            var hasDiverged = _marksCommits && first > 0 && first <= last && !mark.IsForeignTo(_cluster, _view!.Id);
+            recovery.Tail = hasDiverged ? new(first - 1, follow.Epoch, Math.Max(mark.Lsn, _knownAcked) >= first) : null;
+        }
     }
 
     private void TakePart(Following follow, ReplicaMessage.SnapshotPart part, List<ReplicaEffect> effects)
@@ -64,11 +75,20 @@ public sealed partial class ReplicaNode
             return; // Here already, or after something that was lost: the answer says where to go on.
         }
 
+        if (_log.Recovery?.RefusalOf(receiving.Length, receiving.Offset) is { } refusal)
+        {
+            Note(ReplicaEvent.InstallFailed, refusal, effects);
+            _log.Commit(); // This deletes what has arrived.
+            RetrySnapshotLater(follow, refusal);
+            return;
+        }
+
         _log.Receive(receiving.Local, part.Offset, part.Bytes.Span);
         receiving.Offset += part.Bytes.Length;
         if (receiving.Offset == receiving.Length && !receiving.IsLengthEstimated)
         {
             _installing = (receiving.Local, receiving.Shared, follow.OpenedAt, IsRewind: false);
+            NoteDivergence(follow, receiving.Shared, follow.OpenedAt);
             _knownAcked = 0;
             _log.Install(receiving.Local);
         }
@@ -100,11 +120,23 @@ public sealed partial class ReplicaNode
 
         if (_follow is { } follow)
         {
-            var isSnapshotLost = !installed.Ok && !install.IsRewind;
             follow.CannotRewind = !installed.Ok && (install.IsRewind || follow.CannotRewind);
-            follow.Failure = isSnapshotLost ? problem : null;
             follow.Restarts = 0;
-            OpenSession(follow, isSnapshotLost ? _now + _config.SnapshotRetry : _now);
+            if (!installed.Ok && !install.IsRewind)
+            {
+                RetrySnapshotLater(follow, problem);
+                return;
+            }
+
+            (follow.Failure, follow.Failures) = (null, 0);
+            OpenSession(follow, _now);
         }
+    }
+
+    /// <summary>Each try burdens the primary, so the pause doubles up to five times.</summary>
+    private void RetrySnapshotLater(Following follow, string problem)
+    {
+        follow.Failure = problem;
+        OpenSession(follow, _now + (_config.SnapshotRetry * (1 << Math.Min(follow.Failures++, 5))));
     }
 }

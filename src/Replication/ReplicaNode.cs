@@ -35,6 +35,7 @@ public sealed partial class ReplicaNode
     private long _malformed;
     private SyncCounts _syncs;
     private bool _hasRecovery;
+    private bool _marksCommits;
     private ulong _knownAcked; // this log's records up to here were acknowledged, in whichever epoch
 
     /// <summary>Starts as a follower of nobody: whatever it was before, the first view says what it is now.</summary>
@@ -128,6 +129,7 @@ public sealed partial class ReplicaNode
                 (_own.Ack, _own.KeepsMark) = (settings.Ack, settings.KeepsMark);
                 _promises.AreOn = settings.HasPromises && _config.UsesPromises;
                 _hasRecovery = settings.HasRecovery && _log.Recovery is not null;
+                _marksCommits = settings.MarksCommits;
                 SettleOwnCopy();
                 break;
         }
@@ -164,7 +166,9 @@ public sealed partial class ReplicaNode
         if (due)
         {
             RetryAsking(effects);
-            _log.Recovery?.Keep(Needs());
+            var isMarked = _marksCommits && _view is { Members.Count: > 1 };
+            var commit = isMarked ? CommitMark.Of(_cluster, _view!.Id, _knownAcked) : default;
+            _log.Recovery?.Keep(Needs() with { Commit = commit });
         }
     }
 
@@ -217,10 +221,10 @@ public sealed partial class ReplicaNode
         {
             Depose("the node is in another cluster", effects);
             StopFollowing();
-            _knownAcked = 0;
         }
 
         var before = other ? null : _view;
+        _knownAcked = before?.Id == changed.Shard?.Id ? _knownAcked : 0;
         (_cluster, _view, _wanted, _version) = (changed.Cluster, changed.Shard, changed.Wanted, changed.Version);
         if (other)
         {

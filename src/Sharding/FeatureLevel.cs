@@ -111,6 +111,12 @@ internal static class FeatureLevel
     /// <summary>The schema log, a store's position in it, and fields for the values of a conflicting type.</summary>
     public const int OrderedSchema = 5;
 
+    /// <summary>The call by which nodes confirm their clocks and agree on repairs, and commit marks.</summary>
+    public const int SelfRepair = 5;
+
+    /// <summary>The settings that a standalone cluster shares, and further key members for a dead node's copies.</summary>
+    public const int SharedSettings = 5, SpareMembers = 5;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 5;
 

@@ -99,6 +99,21 @@ internal static class KeyMembers
         static string ZoneOf(NodeRecord machine) => machine.Zone.Length > 0 ? machine.Zone : machine.Endpoints.Host;
     }
 
+    /// <summary>How many each machine needs so that the others can hold the copies of those that are gone.</summary>
+    /// <returns>0 if there is nothing to rebuild, or too few machines are left, as a cut-off node finds.</returns>
+    public static int MembersToRebuild(this Topology topology, Func<NodeId, bool> isGone)
+    {
+        if (topology.SettingOf(ShardsKey) != Auto || FeatureLevel.Of(topology) < FeatureLevel.SpareMembers)
+        {
+            return 0;
+        }
+
+        var gone = topology.Machines.Count(machine => isGone(machine.Id) && !topology.IsDraining(machine.Id));
+        var shards = gone == 0 ? 0 : topology.StayingMachines();
+        var left = shards - gone;
+        return left >= PlacementSettings.Copies && left > gone ? (((PlacementSettings.Copies * shards) - 1) / left) + 1 : 0;
+    }
+
     /// <summary>What each machine needs for a value of <see cref="ShardsKey"/> and a number of machines.</summary>
     /// <remarks>Members are never removed, so fewer than three machines get at most what three would need.</remarks>
     public static int MembersFor(string shards, int machines)

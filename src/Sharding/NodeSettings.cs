@@ -24,10 +24,13 @@ internal static class NodeSettings
     /// <summary>Set by a node whose disk is full; see <see cref="FullDisks"/>.</summary>
     public const string DiskFull = "disk-full";
 
+    /// <summary>Set while another node is dead, by a node that has no room for a further copy of keys.</summary>
+    public const string NoSpareRoom = "no-spare-room";
+
     public static IReadOnlyList<string> Names { get; } =
     [
         Ip, Port, Hostname, NodeTimeout, MigrationBarrier, AllowsMigration, ReplicaPriority, SentinelPort, DataPort,
-        DiskFull,
+        DiskFull, NoSpareRoom,
     ];
 
     public static string KeyOf(string name, NodeId node) => $"{name}.{node}";

@@ -30,8 +30,8 @@ internal sealed class DiskRoom
 
     private volatile DiskLevel _level;
     private volatile bool _isTight;
-    private volatile bool _stopsRewrites;
     private long _forKeys = long.MaxValue;
+    private long _forRewrites = long.MaxValue;
     private long _spare = long.MaxValue;
 
     /// <summary>Each handler returns the bytes that the next snapshot of its keys has yet to write.</summary>
@@ -49,10 +49,13 @@ internal sealed class DiskRoom
     public bool IsTight => _isTight;
 
     /// <summary>Snapshots and compactions give up, and thereby free what they have written.</summary>
-    public bool StopsRewrites => _stopsRewrites;
+    public bool StopsRewrites => ForRewrites < 0;
 
     /// <summary>The bytes that can be written before anything is refused; negative after that.</summary>
     public long Spare => Interlocked.Read(ref _spare);
+
+    /// <summary>The bytes that can be written before <see cref="StopsRewrites"/>.</summary>
+    public long ForRewrites => Interlocked.Read(ref _forRewrites);
 
     public void Measure(long free, long reserve)
     {
@@ -68,7 +71,8 @@ internal sealed class DiskRoom
 
         // A level ends only somewhat above its floor, so that it does not come and go with every write.
         _level = (DiskLevel)Math.Clamp((int)_level, LevelAt(free), LevelAt(free - (reserve / 8)));
-        (_isTight, _stopsRewrites) = (free - floors[0] < Plenty, free < reserve / 4);
+        _isTight = free - floors[0] < Plenty;
+        Interlocked.Exchange(ref _forRewrites, free - (reserve / 4));
         Interlocked.Exchange(ref _spare, free - floors[0]);
         Interlocked.Exchange(ref _forKeys, free - reserve - snapshots);
         Measured?.Invoke();

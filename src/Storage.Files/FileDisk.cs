@@ -14,6 +14,7 @@ public sealed class FileDisk : IDisk
         _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
         _below = Path.EndsInDirectorySeparator(_root) ? _root : _root + Path.DirectorySeparatorChar;
         Directory.CreateDirectory(_root);
+        Expected = new(Exists);
     }
 
     /// <summary>Paths that begin with one of these hold secrets, and get mode 0600 when opened.</summary>
@@ -27,6 +28,8 @@ public sealed class FileDisk : IDisk
 
     /// <summary>Writes, syncs and changes of names that have not returned.</summary>
     internal PendingCalls Pending { get; } = new();
+
+    internal ExpectedFiles Expected { get; }
 
     /// <inheritdoc/>
     public IDiskFile Open(string path, bool create)
@@ -46,6 +49,7 @@ public sealed class FileDisk : IDisk
             }
         }
 
+        Expected.Add(path);
         return new OpenFile(this, path, handle);
     }
 
@@ -67,14 +71,15 @@ public sealed class FileDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public void Delete(string path) => OpenFiles.Outwait(() => File.Delete(Full(path)));
+    public void Delete(string path) => Expected.Remove(path, () => OpenFiles.Outwait(() => File.Delete(Full(path))));
 
     /// <inheritdoc/>
     public void Rename(string from, string to)
     {
         // Freeing the blocks of a large target takes time on a healthy disk too.
         using var call = Pending.Begin(to, new FileInfo(Full(to)) is { Exists: true } target ? target.Length : 0);
-        OpenFiles.Outwait(() => File.Move(Full(from), Full(to), overwrite: true));
+        Expected.Remove(from, () => OpenFiles.Outwait(() => File.Move(Full(from), Full(to), overwrite: true)));
+        Expected.Add(to);
     }
 
     /// <inheritdoc/>

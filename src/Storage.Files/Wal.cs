@@ -72,6 +72,9 @@ public sealed partial class Wal : IDisposable
     /// <summary>Files that the log consists of.</summary>
     public int SegmentCount => _segments.Count;
 
+    /// <summary>The number that the next group is written with, unless <see cref="Commit"/> gives another.</summary>
+    internal ulong Mark { get => _mark; set => _mark = value; }
+
     /// <summary>Gets each file that <see cref="DropBefore"/> has deleted. Closing it is what takes the time.</summary>
     internal Action<IDisposable>? CloseDropped { get; set; }
 

@@ -14,7 +14,7 @@ internal static class Check
     [
         .. FaultChecks.Of(view),
         .. Members(view).Concat(Agreement(view)).Concat(Slots(view)).Concat(MigrationChecks.Of(view)).Concat(RedundancyChecks.Of(view))
-            .Concat(CopyChecks.Of(view)).Concat(DurabilityChecks.Of(view))
+            .Concat(CopyChecks.Of(view)).Concat(DurabilityChecks.Of(view)).Concat(ReportedChecks.Of(view))
             .Concat(ModelChecks.Of(view)).Concat(ShardStateChecks.Of(view)).Concat(Versions(view)).OrderByDescending(finding => finding.Severity),
     ];
 

@@ -11,7 +11,8 @@ internal static class CopyChecks
     /// <summary>Whether some data lacks a copy, or may, for as long as there is this finding.</summary>
     public static bool MeansMissingCopy(Finding finding) =>
         finding.Severity == Severity.Error || HasProgress(finding)
-        || finding.Kind == FindingKind.ReplicaBehind || finding.Kind == FindingKind.UnderReplicated;
+        || finding.Kind == FindingKind.ReplicaBehind || finding.Kind == FindingKind.UnderReplicated
+        || finding.Kind == FindingKind.NodeLags || finding.Kind == FindingKind.NodeUnready;
 
     /// <summary>Whether it is a node's own report of a copy that it lacks.</summary>
     public static bool HasProgress(Finding finding) =>

@@ -2,7 +2,7 @@ using Trefoil.Admin.Snapshots;
 
 namespace Trefoil.Admin.Checks;
 
-/// <summary>Faults of nodes that are running: hung or full disks, conflicting types, and broken links. Pure.</summary>
+/// <summary>Faults of nodes that are running: hung or full disks, and broken links. Pure.</summary>
 internal static class FaultChecks
 {
     public static IEnumerable<Finding> Of(ClusterView view)
@@ -19,14 +19,6 @@ internal static class FaultChecks
             yield return new Finding(
                 FindingKind.DiskFull, $"{member.Address}: {member.DiskFull}.",
                 "Delete data or enlarge the disk. The node takes writes again by itself.");
-        }
-
-        foreach (var fields in view.Machines.Select(member => member.TypeConflicts).OfType<string>().Distinct())
-        {
-            var printable = string.Concat(fields.Select(letter => char.IsControl(letter) ? '?' : letter));
-            yield return new Finding(
-                FindingKind.TypeConflict, $"Values that lost a conflict of types are in {printable}.",
-                "Read them with a cast, copy the measurement with SELECT INTO, and drop the original.");
         }
 
         // A machine that is switched off is unreachable too, but gets a separate finding.

@@ -26,7 +26,7 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
 
     public static readonly FindingKind StoreDamaged = new(
         Severity.Error, "store-damaged", "A node has found damage in its files.",
-        "Restart it, so that it [repairs the store](node-lifecycle.md#a-damaged-store).");
+        "It [repairs itself](node-lifecycle.md#a-damaged-store) if it can. Otherwise the finding says what is in the way.");
 
     public static readonly FindingKind NoLeader = new(
         Severity.Error, "no-leader", "Raft has no leader, so there can be no failover.",
@@ -135,8 +135,37 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
         "If it has stopped, repeat the same `trefoil backup restore` command.");
 
     public static readonly FindingKind WritesMayBeLost = new(
-        Severity.Warning, "writes-may-be-lost", "Too many copies of a shard lost unsynced writes at once.",
-        "[Compare the newest writes](durability.md#after-a-power-failure-with-received) with their source.");
+        Severity.Warning, "writes-may-be-lost", "A shard may have elected a primary that lacked acknowledged writes.",
+        "[Compare the newest writes](durability.md#after-a-power-failure-with-received) with their source, or "
+        + "[restore the discarded ones](node-lifecycle.md#an-old-or-copied-directory).");
+
+    public static readonly FindingKind NodeUnready = new(
+        Severity.Warning, "node-unready", "A running node fails its readiness check.",
+        "If it lasts, remove the cause that the finding names.");
+
+    public static readonly FindingKind NodeLags = new(
+        Severity.Warning, "node-lags", "A running node has lacked acknowledged writes for over 5 s.",
+        "If it lasts, check that machine's load, disk and network.");
+
+    public static readonly FindingKind ClockWrong = new(
+        Severity.Warning, "clock-wrong", "A node's clock differs from its peers', or no peer has confirmed it.",
+        "[Set the clock](node-lifecycle.md#a-wrong-clock).");
+
+    public static readonly FindingKind CertificateEnding = new(
+        Severity.Warning, "certificate-ending", "A node's certificate, or that of its CA, ends within 30 days.",
+        "[Renew it](security.md#certificates).");
+
+    public static readonly FindingKind QueryFailing = new(
+        Severity.Warning, "continuous-query-failing", "The last run of a continuous query has failed.",
+        "Remove the cause that the finding names, or drop the query.");
+
+    public static readonly FindingKind ArchiveBehind = new(
+        Severity.Warning, "archive-behind", "The archive ends over 5 minutes ago, or has a gap after the last backup.",
+        "Read the archiver's log. Nodes forget an archiver that you have stopped when they restart.");
+
+    public static readonly FindingKind SettingsDiffer = new(
+        Severity.Warning, "settings-differ", "A failover would change a setting of a standalone cluster.",
+        "[Set it for all nodes](managed-clusters.md#settings).");
 
     public static readonly FindingKind TypeConflict = new(
         Severity.Warning, "type-conflict", "Nodes have accepted two types for a field of a time series.",

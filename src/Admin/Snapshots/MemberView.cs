@@ -21,10 +21,14 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     /// <summary>Those for <see cref="DiskSpare"/>, <see cref="RangeBytes"/> and <see cref="MemberPorts"/>.</summary>
     public const string SpareField = "disk-spare", RangeBytesField = "range-bytes", PortsField = "member-ports";
 
-    public const string ConflictsField = "type-conflicts";
+    /// <summary>How the fields for <see cref="Findings"/> and <see cref="Settings"/> begin.</summary>
+    public const string FindingPrefix = "finding:", SettingPrefix = "setting:";
 
-    /// <summary>The first few time-series fields that have values of two types on it; null if none has.</summary>
-    public string? TypeConflicts { get; init; }
+    /// <summary>What the node has found itself: texts by the code of their kind.</summary>
+    public ILookup<string, string> Findings { get; init; } = FieldsWith(FindingPrefix, null);
+
+    /// <summary>The settings that a standalone cluster should share, unless they have their defaults.</summary>
+    public ILookup<string, string> Settings { get; init; } = FieldsWith(SettingPrefix, null);
 
     /// <summary>The bytes that its disk takes before it refuses writes; null if it does not say.</summary>
     public long? DiskSpare { get; init; }
@@ -95,12 +99,17 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
         DiskSpare = NumberIn(PeerField(peer, SpareField)),
         RangeBytes = NumberIn(PeerField(peer, RangeBytesField)) ?? 0,
         MemberPorts = [.. (PeerField(peer, PortsField)?.Split(',') ?? []).Select(port => (int)(NumberIn(port) ?? 0))],
-        TypeConflicts = PeerField(peer, ConflictsField),
+        Findings = FieldsWith(FindingPrefix, peer),
+        Settings = FieldsWith(SettingPrefix, peer),
         CutOffFrom = PeerField(peer, CutOffField)?.Split(',') ?? [],
     };
 
     public static string? PeerField(RespReply? reply, string name) =>
         reply?.Items?.Chunk(2).FirstOrDefault(pair => pair[0].Text == name)?[^1].Text;
+
+    private static ILookup<string, string> FieldsWith(string prefix, RespReply? reply) => (reply?.Items ?? []).Chunk(2)
+        .Where(pair => pair[0].Text?.StartsWith(prefix, StringComparison.Ordinal) == true)
+        .ToLookup(pair => pair[0].Text![prefix.Length..], pair => pair[^1].Text ?? "");
 
     private static long? NumberIn(string? text) =>
         long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;

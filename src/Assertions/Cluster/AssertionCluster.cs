@@ -83,7 +83,10 @@ public sealed class AssertionCluster : IDisposable
     internal Action? MapChanged { get; set; }
 
     /// <summary>Why this node's clock is untrusted, so that it accepts no writes; null if the clock is fine.</summary>
-    public string? ClockProblem { get; set; }
+    public string? ClockProblem { get => field ?? ClockDoubt(); set; }
+
+    /// <summary>The <see cref="ClockProblem"/> of a clock that no peer has confirmed yet.</summary>
+    internal Func<string?> ClockDoubt { get; init; } = static () => null;
 
     /// <summary>Why this node serves no claims, e.g. before joining or after leaving; null if it serves them.</summary>
     internal Func<string?> NotJoined { get; init; } = static () => null;

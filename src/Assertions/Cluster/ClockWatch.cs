@@ -22,6 +22,7 @@ public sealed class ClockWatch : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly Action<string?> _judged;
     private readonly Task _running;
+    private string? _problem;
     private int _turn;
 
     /// <summary>Starts it.</summary>
@@ -83,12 +84,12 @@ public sealed class ClockWatch : IAsyncDisposable
         }
 
         var problem = ClockComparison.ProblemOf(readings);
-        if (problem is null != _cluster.ClockProblem is null)
+        if (problem is null != _problem is null)
         {
             _judged(problem);
         }
 
-        _cluster.ClockProblem = problem;
+        _cluster.ClockProblem = _problem = problem;
         return agrees;
     }
 

@@ -59,6 +59,9 @@ public sealed class AssertionService : IDisposable
 
     internal ContestedIndexer Indexer { get; }
 
+    /// <summary>Closes the store without a flush.</summary>
+    internal IDisposable Files => _store;
+
     /// <summary>Null unless a node hosts this service.</summary>
     internal IClaimPurger? Purger { get; set; }
 

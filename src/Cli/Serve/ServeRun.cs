@@ -53,7 +53,7 @@ internal static class ServeRun
                 await systemd.ServeUntilAsync(
                     stop,
                     () => host.Status.Unready() is [_, ..] reasons ? $"not ready: {string.Join("; ", reasons)}" : "ready",
-                    host.Status.Damage.RestartWanted);
+                    host.Status.RestartWanted);
             }
 
             if (stop.IsCompleted)

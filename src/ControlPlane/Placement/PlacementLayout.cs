@@ -114,7 +114,9 @@ internal sealed class PlacementLayout
     /// <summary>How many target shards have a copy on this member's machine.</summary>
     public int CopiesBeside(NodeRecord node) => _copies[node.MachineId].Count();
 
-    public bool IsBelowShare(NodeRecord node) => CopiesBeside(node) < _share;
+    public bool IsBelowShare(NodeRecord node) => CopiesBeside(node) < _share
+        && (NodeSettings.Of(Topology, NodeSettings.NoSpareRoom, node.Id) is null
+            || CopiesBeside(node) < Topology.MembersNeeded()(node.MachineId));
 
     public bool IsAboveShare(NodeRecord node) => CopiesBeside(node) > _share;
 

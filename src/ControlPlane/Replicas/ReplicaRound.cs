@@ -242,7 +242,7 @@ internal sealed class ReplicaRound
                 _port.HandedOver(done.Token, done.Error);
                 break;
             case ReplicaEffect.Dropped dropped:
-                _port.Note(ReplicaEvent.Dropped, $"{dropped.Records} records that were never acknowledged");
+                _port.Note(ReplicaEvent.Dropped, $"{dropped.Records} records that the primary does not have");
                 break;
             case ReplicaEffect.Note note:
                 _port.Note(note.Event, note.Detail);

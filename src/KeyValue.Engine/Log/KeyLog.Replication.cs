@@ -292,8 +292,22 @@ internal sealed partial class KeyLog
         {
             _needs = needs;
             Monitor.PulseAll(_gate);
+            if (wal is not null && needs.Commit != default)
+            {
+                wal.Mark = needs.Commit.Bits;
+                _isMarkDue = wal.Mark != _writtenMark && LastLsn == _lsnAtLastMark;
+                _lsnAtLastMark = LastLsn;
+            }
+        }
+
+        if (_isMarkDue)
+        {
+            Wanted();
         }
     }
+
+    /// <inheritdoc cref="IRecoverableLog.CommitMark"/>
+    public CommitMark CommitMark => new(wal?.Mark ?? 0);
 
     /// <summary>Blocks for a while at most; true if the shard has acknowledged the records up to this LSN.</summary>
     public bool AwaitAcknowledged(ulong lsn, TimeSpan timeout)
@@ -357,6 +371,7 @@ internal sealed partial class KeyLog
             Invariant.Check(_following && lsn >= SavedLsn, "only a replica's unsaved records are cut", lsn, SavedLsn);
             AwaitIdle();
             wal!.CutAfter(lsn);
+            wal.Mark = 0;
             ContinueAfter(lsn, _history.TruncateAfter(lsn));
         }
 

@@ -30,6 +30,9 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     private bool _rolling;
     private bool _busy;
     private bool _missedWrite; // a commit found another thread's write under way
+    private ulong _writtenMark = wal?.Mark ?? 0;
+    private ulong _lsnAtLastMark;
+    private volatile bool _isMarkDue; // no records are coming, so an empty group must carry the commit mark
     private ulong _syncTo;
     private ulong _trimTo;
     private volatile bool _hasGrownOnDisk = true;
@@ -181,7 +184,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     {
         var isPaused = AreSyncsPaused && !syncIsDue;
         var hasCommits = !isPaused && (DefersWrites || CommittedLsn > WrittenLsn);
-        if (hasCommits || Volatile.Read(ref _syncTo) > WrittenLsn || WaitingBytes > EarlyWriteBytes)
+        if (hasCommits || _isMarkDue || Volatile.Read(ref _syncTo) > WrittenLsn || WaitingBytes > EarlyWriteBytes)
         {
             TryWrite(isCommit: false);
         }
@@ -255,7 +258,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         {
             AwaitIdle();
             Size += wal!.WaitingBytes;
-            wal.Commit(sync: false);
+            wal.Commit(sync: false, wal.Mark);
         }
     }
 
@@ -324,7 +327,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         lock (_gate)
         {
             AwaitIdle();
-            wal?.Seal(0);
+            wal?.Seal(wal.Mark);
             wal?.Dispose();
         }
     }
@@ -387,12 +390,14 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         WalWrite write;
         lock (_gate)
         {
-            if (wal is not { WaitingBytes: > 0 } || _rolling || (_missedWrite = wal.IsWriting))
+            var writesMark = _isMarkDue && !isCommit;
+            if (wal is null || (wal.WaitingBytes == 0 && !writesMark) || _rolling || (_missedWrite = wal.IsWriting))
             {
                 return false;
             }
 
             Size += wal.WaitingBytes;
+            (_writtenMark, _isMarkDue) = (wal.Mark, false);
             write = wal.BeginWrite(preallocates: SyncsEveryWrite);
         }
 

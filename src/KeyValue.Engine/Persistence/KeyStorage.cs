@@ -15,6 +15,10 @@ namespace Trefoil.KeyValue.Persistence;
 /// </remarks>
 public sealed class KeyStorage : IDisposable
 {
+    private const string MissingLog =
+        $"{SnapshotFiles.Current} is a snapshot of this cluster, but the WAL that continues it "
+        + $"is missing: restore this node from a replica. To import the file instead, name it {SnapshotFiles.Import}.";
+
     private readonly TimeProvider _time;
     private KeyLogThread? _thread;
 
@@ -24,6 +28,7 @@ public sealed class KeyStorage : IDisposable
         _time = time;
         Disk = disk;
         Mark = new AckMarkFile(disk, options.AppendOnly ? options.PageCache : "");
+        Discarded = new DiscardedKeys(disk, keys);
         RunsInPlace = options.Background is not null;
         var affordable = options.MemoryRoom > 0 ? Math.Clamp(options.MemoryRoom / 256, 256 << 10, 4 << 20) : 4 << 20;
         BufferBytes = (int)Math.Clamp(options.SegmentBytes / 16, 512, affordable);
@@ -47,6 +52,8 @@ public sealed class KeyStorage : IDisposable
     internal KeyLog Log { get; }
 
     internal AckMarkFile Mark { get; }
+
+    internal DiscardedKeys Discarded { get; }
 
     /// <summary>No dedicated threads are used (<see cref="KeyStorageOptions.Background"/>).</summary>
     internal bool RunsInPlace { get; }
@@ -82,11 +89,7 @@ public sealed class KeyStorage : IDisposable
             return new KeyStorageResult.Refused(snapshot.Refusal);
         }
 
-        foreach (var note in snapshot.Notes)
-        {
-            options.Warn(note);
-        }
-
+        snapshot.Notes.ToList().ForEach(options.Warn);
         var replay = new LogReplay(keys, workers, snapshot, limit);
         var opened = Wal.Open(
             disk, KeyStorageOptions.LogDirectory, WalOptionsOf(disk, options, random),
@@ -99,8 +102,10 @@ public sealed class KeyStorage : IDisposable
 
         replay.Finish();
         var wasLogged = !disk.Exists(SnapshotFiles.Unlogged);
-        if (!isIncoming && options.HasPeers && replay.Refusal is null
-            && IsPlaced(snapshot, replay, wal, options, wasLogged))
+        var mayBePlaced = !isIncoming && options.HasPeers && replay.Refusal is null;
+        var isAhead = options.AppendOnly && wasLogged && wal.NextLsn <= snapshot.Lsn;
+        var lacksLog = mayBePlaced && isAhead && snapshot.History.LastEpoch(options.Cluster) > 0;
+        if (mayBePlaced && !lacksLog && IsPlaced(snapshot, replay, options, isAhead))
         {
             // No other replica has these keys. Start empty; KeyImport writes them through the primary.
             wal.Reset(1);
@@ -110,7 +115,7 @@ public sealed class KeyStorage : IDisposable
             return Open(disk, options, keys, random, time);
         }
 
-        var gap = isIncoming ? null : Gap(found, snapshot, replay);
+        var gap = lacksLog ? MissingLog : isIncoming ? null : Gap(found, snapshot, replay);
         if ((replay.Refusal ?? TooLarge(limit, options, wal, snapshot) ?? gap) is { } refusal)
         {
             wal.Dispose();
@@ -207,8 +212,7 @@ public sealed class KeyStorage : IDisposable
 
     /// <summary>Whether an operator put this snapshot here: another server's file, or a backup that is ahead of the
     /// log.</summary>
-    private static bool IsPlaced(
-        SnapshotLoad snapshot, LogReplay replay, Wal wal, KeyStorageOptions options, bool wasLogged)
+    private static bool IsPlaced(SnapshotLoad snapshot, LogReplay replay, KeyStorageOptions options, bool isAhead)
     {
         if (snapshot.IsForeign && replay.HasChanges)
         {
@@ -216,8 +220,7 @@ public sealed class KeyStorage : IDisposable
                 + "If the file is new, replicas do not get its keys: import it as docs/operating/durability.md says");
         }
 
-        return snapshot.IsForeign ? !replay.HasChanges
-            : snapshot.Keys > 0 && options.AppendOnly && wasLogged && wal.NextLsn <= snapshot.Lsn;
+        return snapshot.IsForeign ? !replay.HasChanges : snapshot.Keys > 0 && isAhead;
     }
 
     private static Action OnThread(string name, Action work)
@@ -280,5 +283,6 @@ public sealed class KeyStorage : IDisposable
         || (log.FirstLsn <= snapshot.LastLsn + 1 && (log.FirstLsn == log.NextLsn || replay.BeginsWithOwnEpoch))
         ? null
         : $"{KeyStorageOptions.LogDirectory} begins at LSN {log.FirstLsn}, but {SnapshotFiles.Current} covers only up to LSN {snapshot.Lsn}: "
-            + "the snapshot is older than the log, or missing. Put the newest snapshot back; without one, restore this node from a backup.";
+            + "the snapshot is older than the log, or missing. Put the newest snapshot back; without one, "
+            + "restore this node from a replica or a backup.";
 }

@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.KeyValue.Persistence;
 
 /// <summary>Options for persisting keys.</summary>
@@ -35,6 +37,9 @@ public sealed record KeyStorageOptions
     /// <summary>The node's shard has other members, so a file from elsewhere must be imported and not just
     /// loaded.</summary>
     internal bool HasPeers { get; init; }
+
+    /// <summary>A snapshot of this cluster is not from elsewhere.</summary>
+    internal ClusterId Cluster { get; init; }
 
     /// <summary>The name of the disk's page cache (<see cref="Storage.PageCache"/>); empty if it is unknown.</summary>
     internal string PageCache { get; init; } = "";

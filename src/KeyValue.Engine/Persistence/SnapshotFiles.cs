@@ -1,4 +1,5 @@
 using Trefoil.Storage;
+using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Persistence;
 
@@ -29,6 +30,9 @@ internal static class SnapshotFiles
 
     /// <summary>Where the snapshot for a transfer is kept while it is sent.</summary>
     public static string Sending(ulong transfer) => $"{KeyStorageOptions.SnapshotDirectory}/{SendingPrefix}{transfer}.rdb";
+
+    /// <summary>Whether a snapshot matches its checksum.</summary>
+    public static bool IsIntact(IDiskFile file) => new RdbFile(file.Length, file.Read).IsIntact();
 
     /// <summary>Deletes unfinished files left by a crash.</summary>
     public static void Forget(IDisk disk)

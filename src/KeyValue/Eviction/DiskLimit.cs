@@ -1,4 +1,6 @@
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Eviction;
@@ -17,7 +19,7 @@ internal sealed class DiskLimit(ShardMember member)
 
     public bool MayCopyMore => _room.Level switch
     {
-        DiskLevel.NoKeyCopies => !member.View.MarksDisks || member.View.LacksRoom,
+        DiskLevel.NoKeyCopies => !member.View.MarksDisks || member.View.LacksRoom || IsNeeded(),
         var level => level < DiskLevel.Exhausted,
     };
 
@@ -29,4 +31,15 @@ internal sealed class DiskLimit(ShardMember member)
         _room.Level == DiskLevel.Exhausted ? Exhausted
         : grows && (member.View.LacksRoom || !_room.TryTakeForKeys(bytes)) ? Full
         : null;
+
+    /// <summary>A member that is down stays in the replica set until this one has caught up and can replace it.</summary>
+    private bool IsNeeded()
+    {
+        var (cluster, topology) = (member.Cluster, member.Cluster.Topology);
+        return topology.ShardOf(cluster.Self) is { } shard
+            && shard.ReplicaSet.Count(IsOtherCopy) < topology.MinCopies(shard);
+
+        bool IsOtherCopy(NodeId id) =>
+            id != cluster.Self && cluster.HealthOf(id).State is not (NodeLiveness.Suspect or NodeLiveness.Dead);
+    }
 }

@@ -10,6 +10,8 @@ internal sealed class IncomingSnapshot(IDisk disk, DiskRoom room, Action<string,
     /// <summary>The file is synced in the background after so many bytes, so that little is left to sync at the end.</summary>
     private const int SyncEveryBytes = 4 << 20;
 
+    private const int MaxExtrapolation = 8;
+
     private IDiskFile? _file;
     private ulong _transfer;
     private long _length;
@@ -18,6 +20,19 @@ internal sealed class IncomingSnapshot(IDisk disk, DiskRoom room, Action<string,
 
     /// <summary>Why the last snapshot could not be written; null if it could.</summary>
     public string? Problem { get; private set; }
+
+    /// <summary>See <see cref="IRecoverableLog.RefusalOf"/>.</summary>
+    public string? RefusalOf(long length, long received)
+    {
+        // The length is extrapolated from the keys so far, so a few large ones at the start must not decide.
+        var likely = Math.Min(length, MaxExtrapolation * received);
+        if (likely - received > room.ForRewrites)
+        {
+            return $"a snapshot of about {length >> 20} MiB does not fit on its disk. Free space on it, or enlarge it";
+        }
+
+        return received > 0 ? Problem : null;
+    }
 
     /// <summary>See <see cref="IReplicatedLog.Receive"/>. After a failed write the other parts are ignored.</summary>
     public void Receive(ulong transfer, long offset, ReadOnlySpan<byte> part)

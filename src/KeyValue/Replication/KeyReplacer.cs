@@ -3,7 +3,6 @@ using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.Replication;
 using Trefoil.Storage;
-using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Replication;
 
@@ -29,10 +28,13 @@ internal sealed class KeyReplacer(
     /// <summary>Why the last job failed; null if it did not.</summary>
     public string? Problem { get; private set; }
 
+    /// <inheritdoc cref="IRecoverableLog.Tail"/>
+    public DivergedTail? Tail { get; set; }
+
     /// <summary>See <see cref="IReplicatedLog.Install"/>. It takes over the received file.</summary>
     public void Install(ulong transfer, IDiskFile file) => Start("kv-install", transfer, () =>
     {
-        var problem = Check(file) ?? storage.Snapshots.Excluded(Replace);
+        var problem = Check(file) ?? SetTailAside() ?? storage.Snapshots.Excluded(Replace);
         if (problem is not (null or Stopping))
         {
             IncomingSnapshot.Delete(storage.Disk);
@@ -43,7 +45,7 @@ internal sealed class KeyReplacer(
 
     /// <summary>See <see cref="IRecoverableLog.Rewind"/>.</summary>
     public void Rewind(ulong number, ulong lsn) => Start("kv-rewind", number, () => storage.Snapshots.Excluded(
-        () => Attempt(() => new KeyReload(storage, keys, memory.LimitAside).Rewind(lsn, Commit))));
+        () => SetTailAside() ?? Attempt(() => new KeyReload(storage, keys, memory.LimitAside).Rewind(lsn, Commit))));
 
     /// <summary>Waits for a swap in progress, which writes to the WAL. Drops a job that is still loading.</summary>
     public void Dispose()
@@ -88,6 +90,19 @@ internal sealed class KeyReplacer(
         });
     }
 
+    /// <summary>A failure keeps the replica as it is only if it would discard acknowledged writes.</summary>
+    private string? SetTailAside()
+    {
+        if (Tail is not { } tail || !storage.Log.IsWritten)
+        {
+            return null;
+        }
+
+        storage.Log.WaitUntilDurable();
+        var problem = Attempt(() => Commit(() => storage.Discarded.SetAside(tail, storage.Log.LastLsn)));
+        return tail.WasAcknowledged ? problem : null;
+    }
+
     private string? Commit(Action change)
     {
         using var swapping = _swapping.EnterScope();
@@ -106,7 +121,7 @@ internal sealed class KeyReplacer(
         using (file)
         {
             file.Sync();
-            return keys.TotalCount == 0 || new RdbFile(file.Length, file.Read).IsIntact() ? null : "the snapshot is damaged";
+            return keys.TotalCount == 0 || SnapshotFiles.IsIntact(file) ? null : "the snapshot is damaged";
         }
     });
 

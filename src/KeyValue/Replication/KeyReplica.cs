@@ -97,6 +97,10 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
 
     string? IRecoverableLog.Problem => _incoming.Problem ?? _replacer.Problem;
 
+    CommitMark IRecoverableLog.CommitMark => _log.CommitMark;
+
+    DivergedTail? IRecoverableLog.Tail { get => _replacer.Tail; set => _replacer.Tail = value; }
+
     internal KeyLog Log => _log;
 
     /// <summary>Sets a non-blocking callback, run on any thread, for record commits, writes and syncs.</summary>
@@ -135,6 +139,8 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
     }
 
     StreamExtent? IRecoverableLog.Advance(ulong transfer, long acknowledged) => _outgoing.Advance(transfer, acknowledged);
+
+    string? IRecoverableLog.RefusalOf(long length, long received) => _incoming.RefusalOf(length, received);
 
     void IRecoverableLog.Rewind(ulong number, ulong lsn) => _replacer.Rewind(number, lsn);
 

@@ -41,8 +41,8 @@ internal static class AllCommands
         .. new ScriptCommands(server.Busy, server.Scripts).Bindings,
         .. new FunctionCommands(server.Busy, server.Functions).Bindings,
         .. new MigrateCommand(server.Migrations).Bindings,
-        .. new ClusterCommands(server.Store, server.Handover, server.Diagnostics.Traffic).Bindings.Select(binding =>
-            binding.Name.StartsWith("cluster", StringComparison.Ordinal)
+        .. new ClusterCommands(server.Store, server.Handover, server.Diagnostics.Traffic, server.Guard)
+            .Bindings.Select(binding => binding.Name.StartsWith("cluster", StringComparison.Ordinal)
                 ? RelayCommands.ClusterOnly(binding) : binding),
         .. RelayCommands.Bindings,
         .. ServerCommands.Bindings,

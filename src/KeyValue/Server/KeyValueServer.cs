@@ -71,6 +71,7 @@ public sealed class KeyValueServer : IDisposable
         Functions = new(member, Busy, Scripts);
         Schedule = storage is null ? null : new(storage, settings, store);
         Import = storage is null ? null : new(member, Memory, Schedule!, storage);
+        Shared = new(this);
         Table = CommandTable.Build(AllCommands.Of(this));
         _authority = new(member);
         _standaloneExit = new(member, Pause, () => Connect("", "", () => { }));
@@ -211,8 +212,10 @@ public sealed class KeyValueServer : IDisposable
 
     internal KeyImport? Import { get; }
 
-    /// <summary>Whether CONFIG SET ran on another key member of this process.</summary>
-    internal bool HasNewSettings => Member.Group.IsBehind(Member);
+    internal SharedSettings Shared { get; }
+
+    /// <summary>Whether CONFIG SET may have run on another key member of this process or cluster.</summary>
+    internal bool HasNewSettings => Member.Group.IsBehind(Member) || Shared.IsBehind;
 
     /// <summary>Periodic work: expiry, idle clients, output limits. Call it about ten times a second.</summary>
     public void Tick()
@@ -288,7 +291,11 @@ public sealed class KeyValueServer : IDisposable
     }
 
     /// <summary>Call it only while no command runs.</summary>
-    internal void ApplyNewSettings() => ConfigCommands.CatchUp(this);
+    internal void ApplyNewSettings()
+    {
+        ConfigCommands.CatchUp(this);
+        Shared.CatchUp();
+    }
 
     /// <summary>As <see cref="Tick"/>, without touching the disk.</summary>
     /// <returns>False if the next tick may be late: there is no client, no change, and no work left over.</returns>
@@ -329,6 +336,7 @@ public sealed class KeyValueServer : IDisposable
         Scripts.Shared.Tick();
         Publishes.Tick();
         Member.Published.Tick(now);
+        Shared.Tick();
         if (Member.Group.Count != _members)
         {
             _members = Member.Group.Count;

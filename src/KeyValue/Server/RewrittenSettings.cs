@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Primitives;
@@ -20,6 +21,12 @@ public sealed class RewrittenSettings(IDisk disk)
     private const string Newer = "#newer ";
 
     private const string Head = "# Written by CONFIG REWRITE: what CONFIG SET changed. Applied after the node's configuration; delete it to go back.\n";
+
+    /// <summary>Begins the line with <see cref="Version"/>.</summary>
+    private const string VersionLine = "# At topology version ";
+
+    /// <summary>See <see cref="SharedSettings.Version"/>. The next write stores it.</summary>
+    internal ulong Version { get; set; }
 
     /// <summary>Applies the file before any client and enables CONFIG REWRITE. Returns its error, or null.</summary>
     public static string? Attach(KeyValueServer server, IDisk disk)
@@ -44,6 +51,9 @@ public sealed class RewrittenSettings(IDisk disk)
             {
                 return $"{Path}: {entry.At}: {problem}";
             }
+
+            var name = ConfigTable.SharedNameOf(ConfigTable.Find(entry.Key)!) ?? entry.Key;
+            server.Shared.RewrittenAt[name] = VersionOf(disk);
         }
 
         return null;
@@ -56,12 +66,16 @@ public sealed class RewrittenSettings(IDisk disk)
                 .FirstOrDefault()
             : null;
 
+    /// <summary>The <see cref="Version"/> in the file, which must exist; 0 if it has none.</summary>
+    internal static ulong VersionOf(IDisk disk) => ReadText(disk).Split('\n' + VersionLine) is [_, var rest, ..]
+        && ulong.TryParse(rest.Split('\n')[0], CultureInfo.InvariantCulture, out var version) ? version : 0;
+
     /// <summary>Replaces the file; durable on return.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     internal void Write(IReadOnlyList<KeyValuePair<string, string>> values, bool isForFirstRelease = false)
     {
         const string temporary = Path + ".tmp";
-        var text = new StringBuilder(Head);
+        var text = new StringBuilder(Head).Append(Version > 0 ? $"{VersionLine}{Version}\n" : "");
         foreach (var (name, value) in values)
         {
             text.Append(isForFirstRelease && !FirstReleaseSettings.Accepts(name, value) ? Newer : "");
@@ -80,11 +94,16 @@ public sealed class RewrittenSettings(IDisk disk)
         disk.SyncDirectory("");
     }
 
-    private static TomlResult Read(IDisk disk)
+    private static string ReadText(IDisk disk)
     {
         using var file = disk.Open(Path, create: false);
         var bytes = new byte[Math.Min(file.Length, MaxBytes)];
-        var text = Encoding.UTF8.GetString(bytes.AsSpan(0, file.Read(0, bytes)));
+        return Encoding.UTF8.GetString(bytes.AsSpan(0, file.Read(0, bytes)));
+    }
+
+    private static TomlResult Read(IDisk disk)
+    {
+        var text = ReadText(disk);
         var blank = new string(' ', Newer.Length); // Errors keep their columns.
         return TomlTable.Parse(text.Replace('\n' + Newer, '\n' + blank, StringComparison.Ordinal));
     }

@@ -7,7 +7,6 @@ using Trefoil.Assertions.Store;
 using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Backup;
-using Trefoil.Node.Clocks;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
@@ -47,9 +46,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private ClockFile? _clock;
     private RangeSyncer? _syncer;
 
-    public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
+    public Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
-        await JumpWatch.StartAsync(node, cancellation);
         var (ordered, failure) =
             node.OpenStore(ModelStore.Claims, "assertions", _config.Assertions, NodeLog.AssertionsOff);
         if (ordered is not null)
@@ -66,7 +64,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             node.Control?.Control.Post(new ControlInput.KeepsRanges(RangeKind.Assertions, ordered is not null));
         }
 
-        return failure;
+        return Task.FromResult(failure);
     }
 
     public string? Unready() => _service is null ? null : node.Status.Unwritable(RangeKind.Assertions);
@@ -87,6 +85,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         }
 
         stops.Push(clock.DisposeAsync);
+        clock.Register(node.Status.Clock, ModelStore.Claims);
         var options = new AssertionStoreOptions { Salt = (uint)random.Next() };
         var store = ModelStore.Claims.TryRead(() => AssertionStore.Open(disk, Log, _ordered, options), out var failure);
         if (store is not StoreOpenResult.Opened { Store: var recovered, Report: var report })
@@ -111,6 +110,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _cluster = new AssertionCluster(_service, new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records), time)
         {
             NotJoined = () => node.Status.Refusal,
+            ClockDoubt = () => node.Status.Clock.WriteRefusal(RangeKind.Assertions),
             Disk = node.Status.Requests,
             LacksRoom = node.Status.Room.LacksRoom,
         };
@@ -123,6 +123,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             return StartFailure.Failed(HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints));
         }
 
+        hints.MayExpire = () => node.Status.Clock.Doubt is null;
         _hints = new HintKeeper(
             hints, new ClaimHintRoutes(() => _cluster.Map), DeliverAsync, time, node.DiskFailed,
             lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable))
@@ -186,6 +187,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             _service.WallClock,
             problem => NodeLog.ClockJudged(_log, problem ?? "this node's clock is in sync again"));
         stops.Push(clocks.DisposeAsync);
+        node.Status.Clock.ClaimProblem = () => _cluster!.ClockProblem;
         source.OnPeerLost(() =>
         {
             foreach (var peer in source.Topology.Machines.Where(peer => source.IsUp(peer.Id)))
@@ -239,7 +241,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _cluster?.Dispose();
         _calls?.Dispose();
         _service?.Barriers?.Dispose();
-        _service?.Dispose();
+        node.Status.Damage.Close(ModelStore.Claims, _service, _service?.Files);
         _ordered.Dispose();
     }
 }

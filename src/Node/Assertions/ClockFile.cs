@@ -1,3 +1,5 @@
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Storage;
 
@@ -20,6 +22,7 @@ internal sealed class ClockFile : IAsyncDisposable
     private readonly HybridClock _clock;
     private readonly Action<IOException> _diskFailed;
     private Task _writing = Task.CompletedTask;
+    private Func<bool> _ignoresWall = static () => false;
     private long _writeAtMs;
     private bool _isStopping;
 
@@ -64,6 +67,13 @@ internal sealed class ClockFile : IAsyncDisposable
         return new ClockFile(disk, path, time, new HybridClock(self, bound), diskFailed);
     }
 
+    /// <summary>Makes the clock count on from its bound while the store takes no writes for a doubted time.</summary>
+    public void Register(ClockStatus status, ModelStore store)
+    {
+        _ignoresWall = () => status.WriteRefusal(store.Kind!.Value) is not null;
+        status.Bounds[store] = () => _clock.BoundToPersist;
+    }
+
     /// <summary>The next reading, later than all before. Any thread; may wait for the disk.</summary>
     public HybridTime Read()
     {
@@ -72,7 +82,8 @@ internal sealed class ClockFile : IAsyncDisposable
             Task writing;
             lock (_gate)
             {
-                var isRead = _clock.TryRead(_time.GetUtcNow().ToUnixTimeMilliseconds(), out var reading);
+                var wallMs = _ignoresWall() ? 0 : _time.GetUtcNow().ToUnixTimeMilliseconds();
+                var isRead = _clock.TryRead(wallMs, out var reading);
                 if (_writing.IsCompleted && (!isRead || (reading.PhysicalMs >= _writeAtMs && !_isStopping)))
                 {
                     var bound = _clock.BoundToPersist;

@@ -7,6 +7,8 @@ namespace Trefoil.Node.Backup;
 /// <summary>The times that <c>trefoil backup</c> last reported, in Unix milliseconds. Lost on restart.</summary>
 internal sealed class BackupMetrics
 {
+    private const long MaxLagMs = 5 * 60_000;
+
     private readonly Lock _gate = new();
     private long _backupMs;
     private long _archivedMs;
@@ -27,6 +29,13 @@ internal sealed class BackupMetrics
         metrics.Gauge(
             "trefoil_archive_gap", "1 if the archive has a gap that no later backup covers.", () => node.Backup.Metrics.Gap);
     }
+
+    /// <summary>Null if the archive is current, or no archiver has reported.</summary>
+    public string? ArchiveProblem(long nowMs) =>
+        _archivedMs > 0 && nowMs - _archivedMs > MaxLagMs
+            ? $"The archive ends at {DateTimeOffset.FromUnixTimeMilliseconds(_archivedMs):u}"
+        : Gap == 1 ? "The archive has a gap that no later backup covers"
+        : null;
 
     /// <summary>The request is the byte 1, then the times of the backup, the archive and its newest gap.</summary>
     public Task<ReadOnlyMemory<byte>> ReportAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)

@@ -1,43 +1,51 @@
+using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Rpc;
+using Trefoil.ControlPlane;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
+using Trefoil.Node.Upkeep;
+using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
 
 namespace Trefoil.Node.Clocks;
 
-/// <summary>Lets a <see cref="SteadyClock"/> follow a jump of the wall clock once the other nodes confirm it.</summary>
-internal sealed class JumpWatch : IAsyncDisposable
+/// <summary>Keeps a <see cref="SteadyClock"/> at a time that other machines confirm (correctness.md, 11).</summary>
+internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditions conditions) : IAsyncDisposable
 {
+    private const int MostPeers = 8;
+
+    /// <summary>While all clocks agree, one peer is asked in every so many rounds.</summary>
+    private const int QuietRounds = 5;
+
+    /// <summary>Timers would stand still for as long as the time goes back, so beyond this the node restarts.</summary>
+    private const long MaxStepBackMs = 60_000;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Startup queries the peers only once, and its first calls are slow.</summary>
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
+    /// <summary>The first calls of a process are slow.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly NodeContext _node;
-    private readonly SteadyClock _clock;
-    private readonly RpcClient _calls;
+    private readonly ClockStatus _status = node.Status.Clock;
+    private readonly CloneWatch _clones = new(node);
+    private readonly ConcurrentDictionary<NodeId, bool> _callers = [];
+    private readonly WakeSignal _wake = new();
     private Task _running = Task.CompletedTask;
+    private int _turn;
 
-    private JumpWatch(NodeContext node, SteadyClock clock) =>
-        (_node, _clock, _calls) = (node, clock, PeerCalls.NewClient(node));
+    private bool NeedsPeers => conditions.HasLevel && node.Cluster.Topology.Machines.Count > ClockComparison.FewestPeers;
 
-    /// <summary>Only nodes that store assertions report their time.</summary>
-    private List<NodeRecord> Peers =>
-        [.. _node.Cluster.Topology.Machines.Where(peer => peer.Id != _node.Cluster.Self && peer.KeepsAssertions)];
-
-    /// <summary>Await this before reading a hybrid clock: the wall clock may have jumped since the last run.</summary>
-    public static async Task StartAsync(NodeContext node, CancellationToken cancellation)
+    /// <summary>Await this before any data model starts.</summary>
+    public static async Task StartAsync(NodeContext node, PeerConditions conditions, CancellationToken cancellation)
     {
-        if (node is { Time: SteadyClock clock, Control: not null })
+        if (node.Time is SteadyClock clock)
         {
-            var watch = new JumpWatch(node, clock);
+            var watch = new JumpWatch(node, clock, conditions);
             node.Stops.Push(watch.DisposeAsync);
-            clock.Trust(clock.OffsetMs + await watch.CorrectionMsAsync(cancellation));
-            watch._running = watch.RunAsync();
+            await watch.StartAsync(cancellation);
         }
     }
 
@@ -45,62 +53,146 @@ internal sealed class JumpWatch : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _calls.Dispose();
         _stop.Dispose();
     }
 
-    /// <summary>Waits for slow peers only as long as their answers could lead to a correction.</summary>
-    private async Task<long> CorrectionMsAsync(CancellationToken cancellation)
+    private async Task StartAsync(CancellationToken cancellation)
     {
-        var (peers, answers) = (Peers, new List<ClockReading>());
-        var asking = peers.Count < ClockComparison.FewestPeers ? []
-            : peers.ConvertAll(peer => ReadAsync(peer, StartTimeout, _stop.Token));
-        var awaited = asking.Count;
-        await foreach (var asked in Task.WhenEach(asking).WithCancellation(cancellation))
+        clock.Trust(clock.OffsetMs);
+        _status.Trust = NeedsPeers ? ClockTrust.Doubted : ClockTrust.Assumed;
+        node.Control!.TakesLeases = () => _status.Doubt is null;
+        conditions.Asked += NoticeCaller;
+        var woken = _wake.Reset();
+        await CompareAsync(Peers().Count > 1 ? StartTimeout : Interval, cancellation);
+        _running = RunAsync(woken);
+    }
+
+    /// <summary>A peer's first call shows that it has started, and can now confirm the time.</summary>
+    private void NoticeCaller(NodeId peer)
+    {
+        if (_status.Doubt is not null && _callers.TryAdd(peer, true))
         {
-            if (await asked is { } answer)
+            _wake.Set();
+        }
+    }
+
+    private async Task RunAsync(Task woken)
+    {
+        for (var (round, allAgree) = (1, true); ; round++)
+        {
+            await await Task.WhenAny(woken, Polling.NextAsync(clock, Interval, _stop.Token));
+            woken = _wake.Reset();
+            var offset = clock.OffsetMs;
+            var jump = clock.JumpOf(offset);
+            clock.Trust(offset - jump);
+            var isQuiet = allAgree && jump == 0 && _status is { Trust: ClockTrust.Confirmed, Disagreement: null };
+            if (isQuiet)
             {
-                answers.Add(answer);
+                allAgree = round % QuietRounds != 0
+                    || (await AskAsync(Next(1), Interval, _stop.Token)).TrueForAll(JumpRules.Agrees);
+            }
+            else if (await CompareAsync(Interval, _stop.Token) < -MaxStepBackMs)
+            {
+                node.Status.RequestRestart(node.Log, "it has run with a clock that the other nodes show to be fast");
             }
 
-            if (!JumpRules.MayCorrect(answers, --awaited))
+            allAgree |= !isQuiet;
+        }
+    }
+
+    /// <summary>Returns by how much the peers have corrected a time that was not confirmed.</summary>
+    private async Task<long> CompareAsync(TimeSpan within, CancellationToken cancellation)
+    {
+        var offset = clock.OffsetMs;
+        var peers = Next(MostPeers);
+        var answers = await AskAsync(peers, within, cancellation);
+        if (Math.Abs(clock.OffsetMs - offset) > SteadyClock.JumpMs)
+        {
+            return 0; // The wall clock has jumped during the measurement.
+        }
+
+        var (before, currentMs) = (_status.Trust, -clock.JumpOf(offset));
+        var confirmedMs = JumpRules.CorrectionMs(answers, before, currentMs);
+        var isAlone = peers.Count == 0 && !NeedsPeers;
+        var correctionMs = confirmedMs ?? (isAlone ? 0 : currentMs);
+        clock.Trust(offset + correctionMs);
+        _status.Trust = confirmedMs is not null ? ClockTrust.Confirmed
+            : isAlone || (before == ClockTrust.Doubted && !NeedsPeers) ? ClockTrust.Assumed
+            : before;
+        if (correctionMs != currentMs)
+        {
+            node.Control!.Control.Post(new ControlInput.WallTime(clock.GetUtcNow().ToUnixTimeMilliseconds()));
+        }
+
+        Report(clock.JumpOf(offset), answers);
+        return confirmedMs is null || before == ClockTrust.Confirmed ? 0 : correctionMs - currentMs;
+    }
+
+    private void Report(long jumpMs, List<PeerTime> answers)
+    {
+        var isDisputed = answers.Count > 0 && !answers.Exists(JumpRules.Agrees);
+        var problem = jumpMs != 0
+            ? $"the wall clock is {Math.Abs(jumpMs) / 1000} s {(jumpMs > 0 ? "fast" : "slow")}, and is ignored "
+                + "until other nodes agree with it: set it"
+            : isDisputed ? $"the wall clock differs from a peer's by {Math.Abs(answers[0].Wall.AheadMs) / 1000} s"
+            : null;
+        if (problem is null != _status.Disagreement is null)
+        {
+            NodeLog.ClockJumped(node.Log, problem ?? "the wall clock is followed again");
+        }
+
+        _status.Disagreement = problem;
+    }
+
+    /// <summary>Encrypted gossip refuses a wrong clock, so peers that seem to be down may well answer.</summary>
+    private List<NodeRecord> Peers() =>
+    [
+        .. node.Cluster.Topology.Machines
+            .Where(peer => peer.Id != node.Cluster.Self && (conditions.HasLevel || peer.KeepsAssertions))
+            .Where(peer => NeedsPeers || node.Cluster.IsUp(peer.Id)),
+    ];
+
+    private List<NodeRecord> Next(int count)
+    {
+        var peers = Peers();
+        _turn = (_turn + count) % Math.Max(1, peers.Count);
+        return [.. peers.Skip(_turn).Concat(peers.Take(_turn)).Take(count)];
+    }
+
+    /// <summary>One peer that agrees confirms a first time, so that a start does not wait for slow ones.</summary>
+    private async Task<List<PeerTime>> AskAsync(List<NodeRecord> peers, TimeSpan within, CancellationToken cancellation)
+    {
+        var answers = new List<PeerTime>();
+        var asking = peers.Select(peer => ReadAsync(peer, within));
+        await foreach (var asked in Task.WhenEach(asking).WithCancellation(cancellation))
+        {
+            answers.AddRange(await asked is { } answer ? [answer] : []);
+            if (_status.Trust != ClockTrust.Confirmed && answers.Exists(JumpRules.Agrees))
             {
                 break;
             }
         }
 
-        return JumpRules.CorrectionMs(answers);
+        return answers;
     }
 
-    private async Task RunAsync()
+    private async Task<PeerTime?> ReadAsync(NodeRecord peer, TimeSpan within)
     {
-        for (var wasHeld = false; ;)
+        if (!conditions.HasLevel)
         {
-            await Polling.NextAsync(_clock, Interval, _stop.Token);
-            var offset = _clock.OffsetMs;
-            var jump = _clock.JumpOf(offset);
-            var peers = jump == 0 ? [] : Peers.FindAll(peer => _node.Cluster.IsUp(peer.Id));
-            var isHeld = !JumpRules.IsConfirmed(peers.Count, await AskAsync(peers, _stop.Token));
-            if (!isHeld)
-            {
-                _clock.Trust(offset);
-            }
-
-            if (isHeld != wasHeld)
-            {
-                NodeLog.ClockJumped(_node.Log, !isHeld ? "the wall clock is followed again"
-                    : $"the wall clock is {Math.Abs(jump) / 1000} s {(jump > 0 ? "fast" : "slow")}, and is ignored "
-                        + "until other nodes agree with it: set it");
-            }
-
-            wasHeld = isHeld;
+            var reading = await new SyncClient(conditions.Calls)
+                .ReadClockAsync(MemberDirectory.ControlAddress(peer), clock.Wall, within, _stop.Token);
+            return reading is null ? null : new(reading.Value);
         }
+
+        var sentMs = clock.Wall.GetUtcNow().ToUnixTimeMilliseconds();
+        if (await conditions.AskAsync(peer, within, _stop.Token) is not { } answer)
+        {
+            return null;
+        }
+
+        _clones.Notice(answer);
+        var wall = ClockReading.Of(sentMs, answer.WallMs, clock.Wall.GetUtcNow().ToUnixTimeMilliseconds());
+        return new(wall, answer.HasConfirmedMs ? wall.AheadMs + answer.ConfirmedMs - answer.WallMs : null);
     }
-
-    private async Task<List<ClockReading>> AskAsync(List<NodeRecord> peers, CancellationToken cancellation) =>
-        [.. (await Task.WhenAll(peers.Select(peer => ReadAsync(peer, Interval, cancellation)))).OfType<ClockReading>()];
-
-    private Task<ClockReading?> ReadAsync(NodeRecord peer, TimeSpan within, CancellationToken cancellation) =>
-        new SyncClient(_calls).ReadClockAsync(
-            new(peer.Endpoints.Host, peer.Endpoints.RpcPort), _clock.Wall, within, cancellation);
 }

@@ -64,6 +64,9 @@ internal sealed class ControlHosting(
     /// <summary>Whether a member announced its shutdown, as opposed to being declared dead. Any thread.</summary>
     public Func<NodeId, bool> HasLeft { get; private set; } = static _ => false;
 
+    /// <summary>While false, no key member serves as a primary, or expires a key. Any thread.</summary>
+    public Func<bool> TakesLeases { get; set; } = static () => true;
+
     /// <summary>Locks the data directory and reads the control plane's state. Opens no socket.</summary>
     public static (ControlHosting? Hosting, StartFailure? Failure) Open(
         NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
@@ -75,7 +78,8 @@ internal sealed class ControlHosting(
         }
 
         stops.Push(Shutdown.Step(directory.Dispose));
-        var opened = ControlStore.Open(directory.Disk, config.ClusterName, random);
+        SideLog.SetAsideMarked(config.DataDir, log, time);
+        var opened = ControlStore.OpenAt(directory.Disk, config.ClusterName, random, time.GetUtcNow().ToUnixTimeSeconds());
         if (opened is not ControlOpenResult.Opened { Store: var store, Restore: var restore })
         {
             return (null, StartFailure.Failed(((ControlOpenResult.Refused)opened).Refusal
@@ -233,7 +237,7 @@ internal sealed class ControlHosting(
         Gossip = gossip.Perform,
         Leased = static (_, _) => { },
         MemberLeased = (lease, promised, until) =>
-            Roles.GetValueOrDefault(lease.Member)?.TakeLease(lease.Epoch, promised, until),
+            (TakesLeases() ? Roles.GetValueOrDefault(lease.Member) : null)?.TakeLease(lease.Epoch, promised, until),
         Note = (what, detail) => ProtocolLog.Write(log, Source.Topology, what, detail),
         Refused = warning => NodeLog.RaftRefused(log, warning),
         Late = late => NodeLog.Late(log, late.TotalMilliseconds),

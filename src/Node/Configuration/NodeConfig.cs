@@ -183,7 +183,8 @@ public sealed record NodeConfig
     internal bool PrefersDurable { get; init; }
 
     private bool DefaultsToDurable =>
-        PrefersDurable && AppendOnly && !Parameters.ContainsKey("appendfsync") && ReplicationMode != "asynchronous";
+        PrefersDurable && AppendOnly && ReplicationMode != "asynchronous"
+        && Parameters.GetValueOrDefault("appendfsync") is null or "always";
 
     internal long QueryBufferBytes => ToNumber(this["client-query-buffer-limit"]);
 

@@ -24,7 +24,7 @@ internal sealed record NodeContext(
     NodeConfig Config, ILogger Log, TimeProvider Time, Stack<Func<ValueTask>> Stops, IClusterSource Cluster,
     IDisk Disk, Prng Random)
 {
-    public NodeStatus Status { get; } = new(Cluster, Config);
+    public NodeStatus Status { get; } = new(Cluster, Config, Time);
 
     public Probes Probes { get; } = new();
 

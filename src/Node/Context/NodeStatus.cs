@@ -1,4 +1,5 @@
 using System.Globalization;
+using Microsoft.Extensions.Logging;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
@@ -13,10 +14,9 @@ using Trefoil.Sharding.Ranges;
 namespace Trefoil.Node.Context;
 
 /// <summary>Whether a node may serve claims and points, and whether it is ready. Any thread.</summary>
-internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
+internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, TimeProvider time)
 {
-    private const int MaxConflictsShown = 5;
-
+    private readonly TaskCompletionSource<string> _restart = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isStopping;
     private volatile Checked? _checked;
 
@@ -31,6 +31,17 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
     public DiskGate Requests { get; } = new();
 
     public HandOverWatch HandOver { get; } = new(cluster);
+
+    public ClockStatus Clock { get; } = new(cluster, time);
+
+    /// <summary>The fields of TREFOIL.PEER with this node's own findings and its settings.</summary>
+    public Func<IEnumerable<KeyValuePair<string, string>>> Findings { get; set; } = static () => [];
+
+    /// <summary>Why new clients cannot connect; null unless the certificate has ended.</summary>
+    public Func<string?> CertificateProblem { get; set; } = static () => null;
+
+    /// <summary>Completes when the node should start again at once. It is unready from then on.</summary>
+    public Task RestartWanted => _restart.Task;
 
     /// <summary>Null until every model has started.</summary>
     public IReadOnlyList<IDataModel>? Models { get; set; }
@@ -64,6 +75,11 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
     /// <summary>The fields that TREFOIL.PEER adds for <c>trefoil cluster</c>.</summary>
     public IEnumerable<KeyValuePair<string, string>> Fields()
     {
+        foreach (var finding in Findings())
+        {
+            yield return finding;
+        }
+
         if (Damage.Reasons is [_, ..] reasons)
         {
             yield return new(Departures.DamageField, string.Join(' ', reasons));
@@ -72,12 +88,6 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
         if (Copies is [_, ..] copies)
         {
             yield return new(CopyField.Name, CopyField.Write(copies));
-        }
-
-        if (Models?.SelectMany(model => model.TypeConflicts()).Take(MaxConflictsShown + 1).ToList() is [_, ..] conflicts)
-        {
-            var more = conflicts.Count > MaxConflictsShown ? ", and further fields" : "";
-            yield return new(MemberView.ConflictsField, string.Join(", ", conflicts.Take(MaxConflictsShown)) + more);
         }
 
         if (Disk.Stall is { } stall)
@@ -113,6 +123,14 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
 
     public void Stop() => _isStopping = true;
 
+    public void RequestRestart(ILogger log, string reason)
+    {
+        if (_restart.TrySetResult(reason))
+        {
+            NodeLog.Restarting(log, reason);
+        }
+    }
+
     /// <summary>Call when the disk starts to hang, and when it responds again.</summary>
     public void FollowDisk()
     {
@@ -139,8 +157,11 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
         [
             Disk.Stall,
             .. Damage.Reasons,
+            _restart.Task.IsCompleted ? $"this node must restart, because {_restart.Task.Result}" : null,
+            CertificateProblem(),
             .. models!.Select(model => model.Unready()),
             cluster.Topology.IsManaged() && !cluster.HasMajority ? "a majority of the Raft voters is down" : null,
+            Clock.Doubt,
         ];
         return [.. reasons.OfType<string>()];
     }
@@ -148,10 +169,6 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config)
     /// <summary>Why too few nodes are up to write to any range of a kind; null if there are enough.</summary>
     public string? Unwritable(RangeKind kind) => Readiness.Unwritable(
         cluster.Topology, kind, node => cluster.HealthOf(node).State is NodeLiveness.Alive or NodeLiveness.Suspect);
-
-    /// <summary>Whether most serving owners of every range are known to be up.</summary>
-    public bool HasAllQuorums(RangeKind kind) => cluster.Topology.MapOf(kind).Ranges.All(range => range.Serving
-        < 2 * range.Owners.Count(owner => owner.IsServing && cluster.HealthOf(owner.Node).State == NodeLiveness.Alive));
 
     private sealed record Checked(Topology Topology, string? Refusal);
 }

@@ -50,7 +50,7 @@ internal sealed class Probes
         .Select(model => (model.Name, model.LagOf(peer)))
         .Prepend(("keys", KeyLagOf(peer)));
 
-    private TimeSpan KeyLagOf(NodeId peer) => (
+    public TimeSpan KeyLagOf(NodeId peer) => (
         from server in AllKeys
         let topology = server.Cluster.Topology
         from member in HostedKeys.Count == 0 ? [peer] : topology.MembersOn(peer).Select(member => member.Id)

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Trefoil.ControlPlane;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Node.Cluster;
@@ -45,6 +46,7 @@ internal sealed class HostedMembers(
         if (failure is null)
         {
             Source.TopologyChanged += _changed.Set;
+            Source.PeerLost += _changed.Set;
             Source.WasReset += ForgetStores;
             _following = Task.Run(KeepFollowingAsync);
         }
@@ -55,6 +57,7 @@ internal sealed class HostedMembers(
     public async ValueTask DisposeAsync()
     {
         Source.TopologyChanged -= _changed.Set;
+        Source.PeerLost -= _changed.Set;
         Source.WasReset -= ForgetStores;
         await _stop.CancelAsync();
         await _following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -81,7 +84,10 @@ internal sealed class HostedMembers(
         for (string? logged = null; ;)
         {
             var changed = _changed.Reset();
-            _failure = await FollowAsync(members: 1);
+            var toRebuild = Source.Topology.MembersToRebuild(id => Source.LivenessOf(id) == NodeLiveness.Dead);
+            var lacksRoom = toRebuild > 0 && !SpareRoom.Exists(node.Probes.AllKeys, node.Status.Room.Disk.Spare);
+            own.Member.Published.Set(NodeSettings.NoSpareRoom, lacksRoom ? "yes" : "");
+            _failure = await FollowAsync(members: lacksRoom ? 1 : toRebuild);
             var failure = _failure ?? _portProblem;
             if (failure is not null && failure.Message != logged)
             {
@@ -89,7 +95,8 @@ internal sealed class HostedMembers(
             }
 
             logged = failure?.Message;
-            await (failure is null ? changed.WaitAsync(_stop.Token) : Task.Delay(Retry, node.Time, _stop.Token));
+            var isSettled = failure is null && toRebuild == 0;
+            await (isSettled ? changed : Task.WhenAny(changed, Task.Delay(Retry, node.Time))).WaitAsync(_stop.Token);
         }
     }
 

@@ -17,7 +17,7 @@ internal static class KeyCopies
 
         var step = regaining.Step switch
         {
-            RegainStep.Rewinding => "undoing writes that were never acknowledged",
+            RegainStep.Rewinding => "undoing writes that its primary does not have",
             RegainStep.Receiving => "receiving a snapshot",
             RegainStep.Loading => "loading a snapshot",
             _ => "catching up",

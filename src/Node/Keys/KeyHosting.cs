@@ -1,3 +1,4 @@
+using Trefoil.Admin.Checks;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
@@ -28,6 +29,14 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
     public string? Drain() => null;
 
     public IEnumerable<CopyProgress> Copies() => node.Probes.AllKeys.Select(KeyCopies.Of).OfType<CopyProgress>();
+
+    public IEnumerable<Finding> Findings() =>
+        from member in node.Probes.AllKeys
+        from path in member.Storage!.Discarded.Lost
+        let file = Path.Join(member.Settings.Directory, path)
+        select new Finding(
+            FindingKind.WritesMayBeLost,
+            $"a new primary lacked acknowledged writes of keys, which are in '{file}'");
 
     public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {

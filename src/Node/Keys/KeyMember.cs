@@ -69,6 +69,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         if (own is null)
         {
             node.Status.Room.Publish = mark => server.Member.Published.Set(NodeSettings.DiskFull, mark);
+            server.ApplyNewSettings();
         }
         else
         {

@@ -22,7 +22,8 @@ internal static class KeyRecovery
         out StartFailure? failure)
     {
         var (config, log, time, topology) = (node.Config, node.Log, node.Time, cluster.Topology);
-        var policy = RewrittenSettings.ValueOf(node.Disk, "maxmemory-policy") ?? config.MaxMemoryPolicy;
+        string? Stored(string name) => SharedSettings.ValueAtStart(topology, node.Disk, name);
+        var policy = Stored("maxmemory-policy") ?? config.MaxMemoryPolicy;
         var options = new KeyStorageOptions
         {
             AppendOnly = config.AppendOnly,
@@ -30,6 +31,7 @@ internal static class KeyRecovery
             Follows = config.ClusterFile.Length == 0,
             HasPeers = config.ClusterFile.Length == 0 && topology.ShardOf(cluster.Self) is { } shard
                 && topology.MembersOf(shard).Count() > 1,
+            Cluster = topology.ClusterId,
             PageCache = PageCache.NameOf(config.DataDir),
             MemoryRoom = HeapLimit.KeyRoom > 0 ? Math.Max(1, HeapLimit.KeyRoom - usedBytes) : 0,
             MayEvict = EvictionPolicies.Parse(policy) is not (null or EvictionPolicy.NoEviction) and { } known
@@ -42,8 +44,7 @@ internal static class KeyRecovery
         // A node that has not founded or joined its cluster yet uses its own settings.
         keys.IsStandalone = topology.AssignedSlots > 0 ? topology.IsStandalone()
             : config is { IsManaged: true, IsSharded: false };
-        PackingSettings.ApplyAtStart(
-            keys.Packing, name => RewrittenSettings.ValueOf(node.Disk, name), name => config[name]);
+        PackingSettings.ApplyAtStart(keys.Packing, Stored, name => config[name]);
         var opened = Load(disk, options, keys, random.Fork(), time);
         if (opened is not KeyStorageResult.Opened { Storage: var storage })
         {

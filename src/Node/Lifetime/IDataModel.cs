@@ -1,3 +1,4 @@
+using Trefoil.Admin.Checks;
 using Trefoil.Sharding.Copies;
 
 namespace Trefoil.Node.Lifetime;
@@ -18,6 +19,6 @@ internal interface IDataModel
     /// <summary>The copies that this node lacks and is regaining. Any thread; it must not block.</summary>
     IEnumerable<CopyProgress> Copies() => [];
 
-    /// <summary>The fields that have values of two types here. Any thread.</summary>
-    IEnumerable<string> TypeConflicts() => [];
+    /// <summary>What <c>trefoil cluster check</c> should report of this model. Any thread; it must not block.</summary>
+    IEnumerable<Finding> Findings() => [];
 }

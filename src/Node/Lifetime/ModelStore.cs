@@ -15,6 +15,11 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
     /// <summary>The marker's text for a store that has missed deletions. Its hints may hold deleted data too.</summary>
     public const string OutdatedMark = "outdated";
 
+    /// <summary>That for a store with times far in the future. Its hints and its hybrid clock have them too.</summary>
+    public const string FutureMark = "ahead of the clock";
+
+    public const string AsideFolder = "damaged";
+
     /// <summary>The storage layer returns refusals as text. Every refusal about damage contains these words.</summary>
     private const string DamageWords = "this node from a replica";
 
@@ -40,7 +45,26 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
     public string Directories => $"'{Root}db/{Folder}' and '{Root}wal/{Folder}'";
 
     /// <summary>A marker file that makes the next start repair this store. It moves with the store's files.</summary>
-    public string MarkerIn(string dataDir) => Path.Combine(dataDir, "db", Folder, "damaged");
+    public string MarkerIn(string dataDir) => Path.Combine(dataDir, Root, "db", Folder, "damaged");
+
+    /// <summary>The stores in a data directory that have a marker, those of hosted key members too.</summary>
+    public static List<ModelStore> MarkedIn(string dataDir)
+    {
+        var members = new DirectoryInfo(Path.Combine(dataDir, MembersFolder));
+        var hosted = (members.Exists ? members.GetDirectories() : [])
+            .Select(folder => Keys with { Hosted = NodeId.TryParse(folder.Name, out var id) ? id : default });
+        return [.. All.Union(hosted).Where(store => store.IsMarked(dataDir))];
+    }
+
+    /// <summary>Makes a directory for files that are set aside.</summary>
+    public static string NewAside(string dataDir, string prefix, DateTimeOffset now, string suffix = "") =>
+        Directory.CreateDirectory(Path.Combine(
+            dataDir, AsideFolder,
+            string.Create(CultureInfo.InvariantCulture, $"{prefix}-{now:yyyyMMdd-HHmmss}{suffix}"))).FullName;
+
+    /// <summary>Whether a path below the data directory is one of this store's.</summary>
+    public bool Owns(string path) => path.StartsWith($"{Root}wal/{Folder}/", StringComparison.Ordinal)
+        || path.StartsWith($"{Root}db/{Folder}/", StringComparison.Ordinal);
 
     public bool IsMarked(string dataDir) => File.Exists(MarkerIn(dataDir));
 
@@ -81,13 +105,18 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
     /// <summary>Moves the files under <c>damaged</c> and returns the new path. Nothing is deleted.</summary>
     public string SetAside(string dataDir, DateTimeOffset now)
     {
-        var stamp = now.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
-        var name = Hosted.IsNone ? $"{Folder}-{stamp}" : $"{Folder}-{stamp}-{Hosted}";
-        var target = Directory.CreateDirectory(Path.Combine(dataDir, "damaged", name)).FullName;
-        var hints = Path.Combine(dataDir, "wal", $"hints-{Folder}");
-        if (Directory.Exists(hints) && IsMarked(dataDir) && File.ReadAllText(MarkerIn(dataDir)) == OutdatedMark)
+        var target = NewAside(dataDir, Folder, now, Hosted.IsNone ? "" : $"-{Hosted}");
+        var mark = IsMarked(dataDir) ? File.ReadAllText(MarkerIn(dataDir)) : null;
+        var suffix = this == Points ? "-ts" : "";
+        var hints = Path.Combine(dataDir, "wal", $"hints{suffix}");
+        if (mark is OutdatedMark or FutureMark && Directory.Exists(hints))
         {
             Directory.Move(hints, Path.Combine(target, "hints"));
+        }
+
+        if (mark == FutureMark)
+        {
+            File.Delete(Path.Combine(dataDir, $"hlc{suffix}"));
         }
 
         foreach (var parent in (string[])["db", "wal"])
@@ -101,5 +130,5 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
         return target;
     }
 
-    private NodeId MemberOn(NodeId node) => Hosted.IsNone ? node : Hosted;
+    public NodeId MemberOn(NodeId node) => Hosted.IsNone ? node : Hosted;
 }

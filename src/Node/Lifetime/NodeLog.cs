@@ -212,6 +212,15 @@ internal static partial class NodeLog
         + "This node does not count in elections until it has caught up with a primary")]
     public static partial void KeysIncomplete(ILogger log);
 
+    [LoggerMessage(310, LogLevel.Warning, "this node must restart, because {Reason}")]
+    public static partial void Restarting(ILogger log, string reason);
+
+    [LoggerMessage(311, LogLevel.Warning, "this node cannot repair itself now, because {Obstacle}")]
+    public static partial void RepairWaits(ILogger log, string obstacle);
+
+    [LoggerMessage(312, LogLevel.Warning, "{Ending}: renew it")]
+    public static partial void CertificateEnding(ILogger log, string ending);
+
     [LoggerMessage(180, LogLevel.Warning,
         "cannot connect to {Address}: its machine is off, or the link to it is broken")]
     public static partial void LinkDown(ILogger log, string address);

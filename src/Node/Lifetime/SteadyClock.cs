@@ -1,3 +1,4 @@
+using Trefoil.Assertions.Cluster;
 using Trefoil.KeyValue.Replication;
 
 namespace Trefoil.Node.Lifetime;
@@ -8,7 +9,7 @@ namespace Trefoil.Node.Lifetime;
 internal sealed class SteadyClock(TimeProvider wall, Func<long> uptimeMs) : TimeProvider
 {
     /// <summary>Smaller steps of the wall clock are followed at once.</summary>
-    public const long JumpMs = 1000;
+    public const long JumpMs = JumpRules.JumpMs;
 
     private const long None = long.MinValue;
     private long _trustedMs = None;

@@ -24,6 +24,12 @@ internal static class Verdict
             risks.Add(error.Text);
         }
 
+        var warning = findings.FirstOrDefault(found => ReportedChecks.Includes(found.Kind));
+        if (faults.Count + outages.Count == 0 && warning is not null)
+        {
+            risks.Add(warning.Text);
+        }
+
         var level = outages.Count > 0 ? Safety.Unavailable
             : faults.Count + risks.Count > 0 || models.Any(model => model.UnderReplicated > 0) ? Safety.Degraded
             : Safety.Safe;

@@ -5,65 +5,108 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Recovery;
 
-/// <summary>Damage that a running node finds in its stores. The node turns unready and repairs on restart.</summary>
+/// <summary>Damage that a running node finds in its files. The node is unready until a restart has repaired it.</summary>
 internal sealed class DamageReports(NodeConfig config)
 {
-    private readonly ConcurrentDictionary<ModelStore, bool> _found =
-        new(ModelStore.All.Where(store => store.IsMarked(config.DataDir)).ToDictionary(store => store, _ => true));
+    private const string Damaged = "damaged";
 
-    private readonly TaskCompletionSource _restartWanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<ModelStore, string> _stores =
+        new(ModelStore.MarkedIn(config.DataDir).ToDictionary(store => store, _ => Damaged));
 
-    /// <summary>Completes when the node should start again at once, to replace a store.</summary>
-    public Task RestartWanted => _restartWanted.Task;
+    private readonly ConcurrentDictionary<SideLog, bool> _logs = [];
 
-    public IReadOnlyList<string> Reasons => _found.IsEmpty ? [] :
-    [
-        .. ModelStore.All.Where(_found.ContainsKey).Select(store =>
-            $"The store of {store.Name} is damaged. If other nodes have copies, "
-            + (IsStatic ? $"stop this node and move {store.Directories} aside." : "restart this node to fetch them.")),
-    ];
+    /// <summary>The open RocksDB stores.</summary>
+    public ConcurrentDictionary<ModelStore, RocksStore> Watched { get; } = [];
 
-    private bool IsStatic => config.ClusterFile.Length > 0;
+    public ICollection<ModelStore> Stores => _stores.Keys;
 
-    public bool Has(ModelStore store) => _found.ContainsKey(store);
+    public bool IsIdentityLost { get; set; }
+
+    public bool Any => !_stores.IsEmpty || !_logs.IsEmpty || IsIdentityLost;
+
+    /// <summary>What the node is doing about it, or waiting for; null where it does not repair itself.</summary>
+    public string? Outlook { get; set; }
+
+    public IReadOnlyList<string> Reasons => Any ? [.. Findings().Append(Outlook).OfType<string>()] : [];
+
+    public bool Has(ModelStore store) => _stores.ContainsKey(store);
 
     /// <summary>Reports every failure of a store, on whichever thread it occurs.</summary>
     public void Watch(ModelStore store, IOrderedStore ordered) =>
-        ((RocksStore)ordered).Failed = failure => Notice(store, failure);
+        (Watched[store] = (RocksStore)ordered).Failed = failure => Notice(store, failure);
 
-    /// <summary>Accepts any failure, but records only corruption.</summary>
+    /// <summary>Records a failure if it is corruption. A start would not notice that, so it gets a marker.</summary>
     public void Notice(ModelStore store, Exception failure)
     {
-        if (failure is OrderedStoreFailure { IsCorruption: true })
+        if (failure is OrderedStoreFailure { IsCorruption: true } && Report(store))
         {
-            TryMark(store, failure.Message);
+            TryMark(store.MarkerIn(config.DataDir), failure.Message);
         }
     }
 
-    /// <summary>Asks for a restart that replaces a store, unless the last start has already failed to.</summary>
-    public void Replace(ModelStore store, string reason)
+    /// <summary>Stops a store's service. A damaged store may fail its last flush, and is then closed as it is.</summary>
+    public void Close(ModelStore store, IDisposable? service, IDisposable? files)
     {
-        if (TryMark(store, reason))
-        {
-            _restartWanted.TrySetResult();
-        }
-    }
-
-    private bool TryMark(ModelStore store, string reason)
-    {
-        if (!_found.TryAdd(store, true))
-        {
-            return false;
-        }
-
         try
         {
-            File.WriteAllText(store.MarkerIn(config.DataDir), reason);
+            service?.Dispose();
+        }
+        catch (IOException) when (Has(store))
+        {
+            files?.Dispose();
+        }
+    }
+
+    /// <summary>Records that a store is to be replaced. Returns whether that is news.</summary>
+    public bool Report(ModelStore store, string mark = Damaged) => _stores.TryAdd(store, mark);
+
+    public bool Report(SideLog log) => _logs.TryAdd(log, true);
+
+    /// <summary>Leaves the markers by which the next start replaces all that is damaged.</summary>
+    public bool TryMarkAll() => _stores.All(found => TryMark(found.Key.MarkerIn(config.DataDir), found.Value))
+        && _logs.All(found => TryMark(found.Key.MarkerIn(config.DataDir), Damaged));
+
+    /// <summary>False if the disk is failing.</summary>
+    private static bool TryMark(string path, string text)
+    {
+        try
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            if (!File.Exists(path))
+            {
+                File.WriteAllText(path, text);
+            }
+
             return true;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            return false; // The disk is failing. The damage is found again after a restart.
+            return false;
         }
     }
+
+    private IEnumerable<string> Findings()
+    {
+        foreach (var (store, mark) in _stores.ToArray().OrderBy(found => found.Key.Name, StringComparer.Ordinal))
+        {
+            yield return $"The store of {store.Name} is {mark}." + (Outlook is null ? $" {ManualRemedy(store)}" : "");
+        }
+
+        foreach (var log in SideLog.All.Where(_logs.ContainsKey))
+        {
+            yield return $"The log in '{log.Folder}' is damaged.";
+        }
+
+        if (IsIdentityLost)
+        {
+            yield return "The file 'identity' is missing, so this node cannot restart. "
+                + "If other nodes have copies, replace it by an empty node.";
+        }
+    }
+
+    private string ManualRemedy(ModelStore store) => "If other nodes have copies, "
+        + (config.ClusterFile.Length > 0
+            ? $"stop this node and move {store.Directories} aside."
+            : "restart this node to fetch them.")
+        + " Otherwise take a backup before it stops.";
 }

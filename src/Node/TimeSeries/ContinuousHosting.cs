@@ -29,7 +29,7 @@ internal static class ContinuousHosting
                 var now = map();
                 return new RunnerView(
                     now.Self, [.. now.Nodes.Select(each => each.Id).Where(id => id == now.Self || isUp(id))],
-                    api.Obstacle is null && (now.Nodes.Count == 1 || hasCaughtUp()));
+                    api.Obstacle is null && !service.IsClockDoubted() && (now.Nodes.Count == 1 || hasCaughtUp()));
             },
             Cluster = () => api.Coordinator is null ? null : (map(), peers),
             Name = () => api.Coordinator is not null && map().Find(node.Cluster.Self) is { } self

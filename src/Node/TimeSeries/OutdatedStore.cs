@@ -75,13 +75,11 @@ internal sealed class OutdatedStore(NodeContext node, TimeSeriesStore store)
     }
 
     /// <summary>Has the store replaced as soon as other copies of all its points are up.</summary>
-    public async Task ReplaceAsync(CancellationToken stopping)
+    public void Replace()
     {
-        while (!HadSecondCopies || !node.Status.HasAllQuorums(RangeKind.TimeSeries))
+        if (HadSecondCopies)
         {
-            await Task.Delay(TimeSpan.FromSeconds(1), node.Time, stopping);
+            node.Status.Damage.Report(ModelStore.Points, ModelStore.OutdatedMark);
         }
-
-        node.Status.Damage.Replace(ModelStore.Points, ModelStore.OutdatedMark);
     }
 }

@@ -57,6 +57,7 @@ internal sealed class PointReplication : IAsyncDisposable
             WaitingBytes = PointLimits.OfPort(config).QueueBytes,
             Backlog = new(time),
         };
+        store.MayExpire = () => !service.IsClockDoubted();
         var hints = new HintKeeper(
             store, new PointHintRoutes(router, peers.IsThere), DeliverAsync, time, diskFailed, lost =>
             {
@@ -78,9 +79,19 @@ internal sealed class PointReplication : IAsyncDisposable
         Task<bool> KeepAsync(NodeId node, ReadOnlyMemory<byte> points, bool expires) =>
             lacksRoom(node) || lacksRoom(router().Self) ? Task.FromResult(false) : hints.KeepAsync(node, [points], expires);
 
-        Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended) => parcel.To == router().Self
-            ? PointHintRoutes.StoreHereAsync(service.Pump, parcel.Hints)
-            : peers.DeliverAsync(parcel.To, parcel.Hints, ended);
+        Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended)
+        {
+            // The hints for a node that has given up its points go to the owners, so it has no lag if it returns.
+            var map = router();
+            foreach (var former in peers.Backlog.Behind.Where(peer => map.Find(peer) is null))
+            {
+                peers.Backlog.Repaired(former);
+            }
+
+            return parcel.To == map.Self
+                ? PointHintRoutes.StoreHereAsync(service.Pump, parcel.Hints)
+                : peers.DeliverAsync(parcel.To, parcel.Hints, ended);
+        }
     }
 
     public TimeSpan LagOf(NodeId peer) => _hints.LagOf(peer, _peers.Backlog);

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Trefoil.Admin.Checks;
 using Trefoil.ControlPlane;
 using Trefoil.Node.Assertions;
 using Trefoil.Node.Backup;
@@ -92,7 +93,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
 
     public IEnumerable<CopyProgress> Copies() => _syncer?.Progress is { } progress ? [progress] : [];
 
-    public IEnumerable<string> TypeConflicts() => _service?.Store.TypeConflicts ?? [];
+    public IEnumerable<Finding> Findings() => _service is null ? [] : PointFindings.Of(_service.Store);
 
     /// <summary>Speeds up anti-entropy repair, which hands a shard to its owners and then drops it here.</summary>
     public string? Drain()
@@ -131,7 +132,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             _ordered.Dispose();
         }
 
-        _service?.Dispose();
+        node.Status.Damage.Close(ModelStore.Points, _service, _service?.Store);
         _stopping.Dispose();
     }
 
@@ -147,7 +148,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             NodeLog.PointRequestFaulted(_log, request, fault);
         })
         {
-            NotJoined = () => node.Status.Refusal,
+            NotJoined = () => node.Status.Refusal ?? node.Status.Clock.PointRefusal(),
             Disk = node.Status.Requests,
             Unready = () => node.Status.Unready(this),
             Guard = node.Guard,
@@ -186,6 +187,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
 
         _stops.Push(clock.DisposeAsync);
+        clock.Register(node.Status.Clock, ModelStore.Points);
         if (PointReplication.HintProblem(node) is { } problem)
         {
             return StartFailure.Failed(problem);
@@ -226,7 +228,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
         else
         {
-            node.PointRefusal = _ => agreed.Withholds(node.Cluster.Topology) ? OutdatedStore.Withheld : null;
+            node.PointRefusal = _ =>
+                agreed.Withholds(node.Cluster.Topology) ? OutdatedStore.Withheld : node.Status.Clock.PointRefusal();
             _following = FollowAsync(agreed, () => (Share(syncing, shards, clock, out var reason), reason), time);
             _ready = agreed.Needed.IsCompleted && !agreed.Placed.IsCompleted ? Task.CompletedTask : Task.WhenAny(_served.Task, Task.Delay(Patience, time));
         }
@@ -243,14 +246,18 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         store.Removed = _reclaimer!.Request;
         var service = new TimeSeriesService(
             store, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, _peers,
-            new() { MaxWaitingBytes = _api.Limits.QueueBytes, WallMs = () => time.GetUtcNow().ToUnixTimeMilliseconds() })
+            new() { MaxWaitingBytes = _api.Limits.QueueBytes, WallMs = RetentionMs })
         {
+            IsClockDoubted = () => node.Status.Clock.Doubt is not null,
+            ClockRefusal = () => node.Status.Clock.WriteRefusal(RangeKind.TimeSeries),
             Shards = shards,
             Barriers = _barriers,
         };
         service.Queries.HasPolicyDeletions = () => Level() >= FeatureLevel.PolicyDeletions;
         service.Pump.Room = new(node.Status.Room.Disk);
         return service;
+
+        long RetentionMs() => node.Status.Clock.Doubt is null ? time.GetUtcNow().ToUnixTimeMilliseconds() : 0;
     }
 
     /// <summary>Creates what calls other nodes.</summary>
@@ -332,8 +339,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             if (shards.Outdated.IsCompleted && !stopped.IsCompleted)
             {
                 Close(shards, _outdated.Advice);
-                _served.TrySetResult();
-                await _outdated.ReplaceAsync(_stopping.Token);
+                _outdated.Replace();
             }
             else if (shards.Displaced.IsCompleted && !stopped.IsCompleted)
             {

@@ -40,6 +40,9 @@ public sealed class HintStore : IDisposable
     /// <summary>Hints that were too old, so far.</summary>
     public long Expired { get; private set; }
 
+    /// <summary>False while the wall clock is in doubt.</summary>
+    internal Func<bool> MayExpire { get; set; } = static () => true;
+
     /// <summary>When to ask <see cref="Next"/> again; null while there is nothing to send.</summary>
     public long? DueMs => _queues.Values.Min(queue => queue.DueMs);
 
@@ -91,7 +94,7 @@ public sealed class HintStore : IDisposable
             queue = _queues[target];
         }
 
-        Expired += queue.DropOld(nowMs);
+        Expired += MayExpire() ? queue.DropOld(nowMs) : 0;
         if (!queue.Add(hint, expires ? nowMs : HintQueue.Ageless))
         {
             return false;
@@ -118,7 +121,7 @@ public sealed class HintStore : IDisposable
     {
         foreach (var (target, queue) in _queues.Where(queue => queue.Value.IsDue(nowMs)).OrderBy(queue => queue.Value.DueMs).ToList())
         {
-            Expired += queue.DropOld(nowMs);
+            Expired += MayExpire() ? queue.DropOld(nowMs) : 0;
             if (queue.Take(target) is { } batch)
             {
                 return batch;

@@ -28,6 +28,12 @@ internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog, IRecove
 
     public string? Problem => log.Recovery!.Problem;
 
+    public virtual CommitMark CommitMark => log.Recovery!.CommitMark;
+
+    public DivergedTail? Tail { get => log.Recovery!.Tail; set => log.Recovery!.Tail = value; }
+
+    public string? RefusalOf(long length, long received) => log.Recovery!.RefusalOf(length, received);
+
     public bool Prepare(ulong lsn) => log.Recovery!.Prepare(lsn);
 
     public void Keep(LogNeeds needs) => log.Recovery!.Keep(needs);

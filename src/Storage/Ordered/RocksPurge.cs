@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Trefoil.Storage.Ordered;
 
 /// <summary>Removes every deleted key and value from the files of a store. An ordinary compaction does not.</summary>
@@ -19,9 +17,9 @@ internal sealed class RocksPurge(RocksStore store, RocksHandle handle, string di
         WaitUntil(() => store.Property("rocksdb.num-snapshots") == 0
             || store.Property("rocksdb.oldest-snapshot-sequence") >= deleted);
         store.Flush();
-        var (switches, before) = (store.CompactSwitches, LiveTables());
+        var (switches, before) = (store.CompactSwitches, store.LiveTables());
         RewriteTables();
-        if (store.CompactSwitches != switches || LiveTables().Overlaps(before))
+        if (store.CompactSwitches != switches || store.LiveTables().Overlaps(before))
         {
             return false;
         }
@@ -32,7 +30,7 @@ internal sealed class RocksPurge(RocksStore store, RocksHandle handle, string di
         store.ThrowIf(error);
         store.Write(last);
         store.Flush();
-        WaitUntil(() => !old.Except(LiveTables()).Any(name => File.Exists(Path.Combine(directory, name))));
+        WaitUntil(() => !old.Except(store.LiveTables()).Any(name => File.Exists(Path.Combine(directory, name))));
         return true;
     }
 
@@ -42,15 +40,6 @@ internal sealed class RocksPurge(RocksStore store, RocksHandle handle, string di
         RocksOptionsNative.SetBottommost(options, ForceBottommost);
         RocksNative.Compact(handle, options, 0, 0, 0, 0);
         RocksOptionsNative.DestroyCompact(options);
-    }
-
-    private HashSet<string> LiveTables()
-    {
-        var files = RocksNative.LiveFiles(handle);
-        var paths = Enumerable.Range(0, RocksNative.LiveFileCount(files)).Select(i => RocksNative.LiveFileName(files, i));
-        HashSet<string> names = [.. paths.Select(path => Path.GetFileName(Marshal.PtrToStringUTF8(path)!))];
-        RocksNative.DestroyLiveFiles(files);
-        return names;
     }
 
     private IEnumerable<string> Files(string pattern) =>

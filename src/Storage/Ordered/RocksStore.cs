@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Trefoil.Primitives;
 
 namespace Trefoil.Storage.Ordered;
@@ -156,6 +157,40 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>The bytes of all tables on the disk, also those that a compaction is writing.</summary>
     internal long TableBytes() =>
         new DirectoryInfo(_directory).EnumerateFiles("*.sst").Sum(file => file.Exists ? file.Length : 0);
+
+    /// <summary>Reads about so many bytes from a key on, which verifies the blocks that are not cached.</summary>
+    /// <returns>The key to go on at; null at the end.</returns>
+    internal byte[]? Verify(byte[] from, int bytes)
+    {
+        using var cursor = new RocksCursor(this, _handle, snapshot: 0, from, default, reverse: false, fillsCache: false);
+        for (long read = 0; cursor.MoveNext(); read += cursor.Key.Length + cursor.Value.Length)
+        {
+            if (read >= bytes)
+            {
+                return cursor.Key.ToArray();
+            }
+        }
+
+        return null;
+    }
+
+    internal HashSet<string> LiveTables()
+    {
+        var files = RocksNative.LiveFiles(_handle);
+        var paths = Enumerable.Range(0, RocksNative.LiveFileCount(files)).Select(i => RocksNative.LiveFileName(files, i));
+        HashSet<string> names = [.. paths.Select(path => Path.GetFileName(Marshal.PtrToStringUTF8(path)!))];
+        RocksNative.DestroyLiveFiles(files);
+        return names;
+    }
+
+    /// <summary>The files that the store needs and that are gone. A compaction may delete a table at any time.</summary>
+    internal List<string> MissingFiles()
+    {
+        var missing = Needed().Where(name => !File.Exists(Path.Join(_directory, name))).ToList();
+        return missing.Count == 0 ? missing : [.. missing.Intersect(Needed())];
+
+        IEnumerable<string> Needed() => LiveTables().Append("CURRENT");
+    }
 
     /// <summary>Rewrites the tables without what was deleted. Waits for it, or until <see cref="AllowCompact"/> ends it.</summary>
     internal void Compact() => RocksNative.Compact(_handle, null, 0, null, 0);

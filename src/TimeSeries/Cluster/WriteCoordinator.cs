@@ -60,7 +60,9 @@ public sealed class WriteCoordinator
     public PendingWrite Write(string database, string policy, PointBatch batch, Consistency? level, TimeSpan within)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        return Prepare(new(database, policy, batch, level, within));
+        return _service.ClockRefusal() is { } doubt
+            ? PendingWrite.Of(TooFewCopies(new(0, _router().MinCopies), doubt))
+            : Prepare(new(database, policy, batch, level, within));
     }
 
     /// <summary>Finds the write's policy, and has the types of its new fields agreed.</summary>

@@ -267,6 +267,9 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         var refusal = TargetOf(context, path, out var target) ?? path switch
         {
             _ when target is null => null,
+
+            // Parsing already gives points the time.
+            _ when opened.Service.ClockRefusal() is { } doubt => new(StatusCodes.Status503ServiceUnavailable, doubt),
             WriteRoute.SamplesPath => await opened.Write.WriteSamplesAsync(context, target),
             DeleteRoute.Path => await DeleteRoute.DeleteAsync(Buckets(), context.Request, target),
             Version3Write.Path =>

@@ -61,6 +61,12 @@ public sealed class TimeSeriesService : IDisposable
     /// <summary>Null until a node has made this service a member of its cluster.</summary>
     internal SchemaDriver? Schema { get; set; }
 
+    /// <summary>Whether the node waits for a peer to confirm its clock.</summary>
+    internal Func<bool> IsClockDoubted { get; init; } = static () => false;
+
+    /// <summary>Why writes and changes are refused meanwhile; null if they are not.</summary>
+    internal Func<string?> ClockRefusal { get; init; } = static () => null;
+
     /// <summary>The wall clock: nanoseconds since 1970.</summary>
     public long NowNs => (_time.GetUtcNow().UtcDateTime - DateTime.UnixEpoch).Ticks * NsPerTick;
 
@@ -73,6 +79,11 @@ public sealed class TimeSeriesService : IDisposable
         if (Shards is not null && ClosedShards.Refusal(Shards(), change) is { } closed)
         {
             return new ChangeResult.Refused(closed);
+        }
+
+        if (ClockRefusal() is { } doubt)
+        {
+            return new ChangeResult.Refused($"nothing was changed, because {doubt}");
         }
 
         if (Schema is { IsOrdered: true })

@@ -11,6 +11,9 @@ internal static class Eventually
     private static readonly TimeSpan SlowStep = TimeSpan.FromMilliseconds(150);
     private static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(1);
 
+    public static Task True(string what, Func<bool> holds, TimeSpan deadline) =>
+        See(what, "true", () => Task.FromResult(holds()), isSo => isSo, deadline);
+
     /// <summary>Looks until <paramref name="isWanted"/> holds for what <paramref name="look"/> sees, and returns it.</summary>
     public static async Task<T> See<T>(string phase, string expected, Func<Task<T>> look, Func<T, bool> isWanted, TimeSpan deadline)
     {

@@ -9,7 +9,8 @@ public sealed class LongestFirst : ITestCollectionOrderer
     private static readonly Type[] Long =
     [
         typeof(Sharing.SharedClusterTest), typeof(Native.NativeApplicationTests), typeof(Dashboard.BrowserTests),
-        typeof(TimeSeries.ForgottenNodeTests),
+        typeof(Machines.SelfRepairTests), typeof(Machines.OldDirectoryTests), typeof(Machines.ColdStartClockTests),
+        typeof(Machines.RandomSicknessTests), typeof(Machines.FindingTests), typeof(TimeSeries.ForgottenNodeTests),
         typeof(Docs.ExampleTests), typeof(Machines.ReplacementTests), typeof(Lifecycle.RestartTests),
         typeof(Toolkit.SampleTests), typeof(Machines.FullDiskTests), typeof(Native.ArchiveTests),
         typeof(Shards.ScalingTests), typeof(Security.TlsClientTests), typeof(Machines.MemoryLimitTests),

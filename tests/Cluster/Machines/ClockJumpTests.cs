@@ -11,7 +11,7 @@ namespace Trefoil.Cluster.Machines;
 [Interop]
 public sealed class ClockJumpTests : IDisposable
 {
-    private readonly string _offsets = Directory.CreateTempSubdirectory("trefoil-clocks-").FullName;
+    private readonly WallClocks _clocks = new();
 
     /// <summary>Within a retention of an hour, unless a clock is an hour fast.</summary>
     private readonly long _pointTime = TimeProvider.System.GetUtcNow().AddMinutes(-30).ToUnixTimeSeconds();
@@ -20,7 +20,7 @@ public sealed class ClockJumpTests : IDisposable
         ? new MatrixTheoryData<string, string>([AckModes.Default, AckModes.Received], ["+1h", "-1h"])
         : new TheoryData<string, string> { { AckModes.Default, "+1h" } };
 
-    public void Dispose() => Directory.Delete(_offsets, recursive: true);
+    public void Dispose() => _clocks.Dispose();
 
     [Theory]
     [MemberData(nameof(Jumps))]
@@ -28,7 +28,7 @@ public sealed class ClockJumpTests : IDisposable
     public async Task A_clock_that_jumps_and_is_corrected_leaves_no_trace(string ack, string offset)
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3, AckModes.Flags(ack));
-        nodes.All.ForEach(FakeClock);
+        nodes.All.ForEach(_clocks.Attach);
         var ledger = await FoundAsync(nodes, nodes.All);
         var shard = (await nodes.ShardsAsync(1))[0];
         var (wrong, right) = (shard[0], shard[1..]);
@@ -39,7 +39,7 @@ public sealed class ClockJumpTests : IDisposable
         {
             await load.AwaitWritesAsync(nodes.All);
 
-            SetClock(wrong, offset);
+            _clocks.Set(wrong, offset);
 
             Assert.Contains("clock", (await AwaitReadinessAsync(wrong, 503)).Body);
             await load.AwaitWritesAsync(right);
@@ -47,7 +47,7 @@ public sealed class ClockJumpTests : IDisposable
             Assert.Equal("OK", await wrong.CallAsync("SET", "during", "1", "EX", "1800"));
             await OverwriteAsync(right[0], 2);
 
-            SetClock(wrong, "+0");
+            _clocks.Set(wrong, "+0");
 
             await load.AwaitWritesAsync(nodes.All);
         }
@@ -75,10 +75,10 @@ public sealed class ClockJumpTests : IDisposable
     public async Task A_node_that_starts_with_a_wrong_clock_recovers_when_it_is_set(string offset)
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3);
-        FakeClock(nodes[0]);
+        _clocks.Attach(nodes[0]);
         var ledger = await FoundAsync(nodes, nodes.All);
         await nodes[0].StopAsync();
-        SetClock(nodes[0], offset);
+        _clocks.Set(nodes[0], offset);
         await nodes[1].SignalAsync("-STOP"); // a peer that is slow to tell its time
         var starting = StartAsync(nodes[0]);
         await nodes[0].LogsAsync(" keys in ");
@@ -88,7 +88,7 @@ public sealed class ClockJumpTests : IDisposable
         await starting;
         await nodes[0].LogsAsync("this node's clock is");
 
-        SetClock(nodes[0], "+0");
+        _clocks.Set(nodes[0], "+0");
 
         await AwaitWellAsync(nodes, ledger);
     }
@@ -98,33 +98,13 @@ public sealed class ClockJumpTests : IDisposable
     public async Task A_jump_of_all_clocks_is_followed()
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3);
-        nodes.All.ForEach(FakeClock);
+        nodes.All.ForEach(_clocks.Attach);
         var ledger = await FoundAsync(nodes, nodes.All);
         Assert.Equal("OK", await nodes[0].CallAsync("SET", "brief", "1", "EX", "1800"));
 
-        nodes.All.ForEach(node => SetClock(node, "+1h"));
+        nodes.All.ForEach(node => _clocks.Set(node, "+1h"));
 
         await Eventually.Equals("the expiry", "0", () => nodes[0].CallAsync("EXISTS", "brief"), Deadline);
         await AwaitWellAsync(nodes, ledger);
-    }
-
-    private void FakeClock(SeededNode node)
-    {
-        var library = Directory.GetDirectories("/usr/lib").Select(path => $"{path}/faketime/libfaketimeMT.so.1")
-            .FirstOrDefault(File.Exists);
-        Assert.True(library is not null, "needs the Debian package libfaketime; ./build.sh interop installs it");
-        SetClock(node, "+0");
-        node.Variables["LD_PRELOAD"] = library;
-        node.Variables["FAKETIME_TIMESTAMP_FILE"] = Path.Combine(_offsets, $"{node.Port}");
-        node.Variables["FAKETIME_CACHE_DURATION"] = "1";
-        node.Variables["FAKETIME_DONT_FAKE_MONOTONIC"] = "1";
-        node.Variables["FAKETIME_FORCE_MONOTONIC_FIX"] = "0";
-        node.Variables["NO_FAKE_STAT"] = "1";
-    }
-
-    private void SetClock(SeededNode node, string offset)
-    {
-        File.WriteAllText(Path.Combine(_offsets, "next"), offset + "\n");
-        File.Move(Path.Combine(_offsets, "next"), Path.Combine(_offsets, $"{node.Port}"), overwrite: true);
     }
 }

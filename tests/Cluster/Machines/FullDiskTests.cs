@@ -90,6 +90,47 @@ public sealed class FullDiskTests
         await room.Ledger.AwaitWholeAsync(full);
     }
 
+    [Fact]
+    public async Task A_full_replica_takes_deletions_once_its_shard_needs_it()
+    {
+        await using var room = await MachineRoom.OpenAsync(DiskBytes, AckModes.Default);
+        var shard = (await room.Nodes.ShardsAsync(1))[0];
+        room.DiskOf(shard[2]).LeaveFree(DiskBytes / 20);
+        await Eventually.Equals("the replica set", "2", async () =>
+        {
+            await shard[0].CallAsync("INCR", "counter");
+            return $"{(await shard[0].TopologyAsync()).Shards.Max(each => each.ReplicaSet.Count)}";
+        }, Deadline);
+
+        await shard[1].StopAsync();
+
+        await Eventually.Equals("DEL", "0", () => shard[0].CallAsync("DEL", "counter"), Deadline);
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_cannot_fit_is_refused_until_there_is_room()
+    {
+        await using var room = await MachineRoom.OpenAsync(DiskBytes, AckModes.Default);
+        var shard = (await room.Nodes.ShardsAsync(1))[0];
+        shard[2].Dispose();
+        shard[2].Files("wal/kv", "*").ForEach(File.Delete);
+        var value = Noise(1_000_000);
+        foreach (var n in Enumerable.Range(0, 200))
+        {
+            await Eventually.Equals("SET", "OK", () => shard[0].CallAsync("SET", $"large{n % 40}", value), Deadline);
+        }
+
+        await Eventually.Equals("SAVE", "OK", () => shard[0].CallAsync("SAVE"), Deadline);
+
+        room.DiskOf(shard[2]).LeaveFree(40 << 20);
+        shard[2].Flags = [.. shard[2].Flags, "--disk-reserve", "8mb"];
+        await StartAsync(shard[2]);
+
+        await Health.AwaitFindingAsync(shard[0], "does not fit on its disk");
+        room.DiskOf(shard[2]).LeaveFree(long.MaxValue);
+        await Health.AwaitWellAsync(room.Nodes, room.Ledger);
+    }
+
     private static string Noise(int length) => Convert.ToBase64String(RandomNumberGenerator.GetBytes(length / 4 * 3));
 
     /// <summary>Writes until one is refused, and returns the refusal.</summary>

@@ -32,7 +32,7 @@ public sealed class ReferenceTests
         | Change | Meaning |
         |---|---|
         | restart | Only by a restart. |
-        | node | `CONFIG SET` changes it on one node. `CONFIG REWRITE` stores it in `config-rewrite.toml` in the data directory, which overrides the three sources above at later starts. |
+        | node | `CONFIG SET` changes it on one node, or [on all of a standalone cluster](../operating/managed-clusters.md#settings). `CONFIG REWRITE` stores it in `config-rewrite.toml` in the data directory, which overrides the three sources above at later starts. |
         | cluster | `CONFIG SET` on any node changes it for the whole cluster. The value given at start only initializes a new cluster, and does not apply with `cluster_file`. |
         """;
 

@@ -11,6 +11,7 @@ public sealed class DurableDefaultTests
     public void Start_founds_durable_clusters_and_serve_does_not()
     {
         Assert.Equal("durable", Start.ReplicationAck);
+        Assert.Equal("durable", (Start with { AppendFsync = "always" }).ReplicationAck);
         Assert.Equal("received", new NodeConfig().ReplicationAck);
         Assert.Equal("received", new NodeConfig { Placement = "auto" }.ReplicationAck);
     }
@@ -21,7 +22,7 @@ public sealed class DurableDefaultTests
         NodeConfig[] configs =
         [
             Start with { ReplicationAck = "received" }, Start with { AppendFsync = "everysec" },
-            Start with { AppendFsync = "always" }, Start with { AppendOnly = false },
+            Start with { AppendFsync = "no" }, Start with { AppendOnly = false },
             Start with { ReplicationMode = "asynchronous" },
         ];
 

@@ -1,6 +1,5 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.Node.Clocks;
 using Trefoil.Node.Lifetime;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -54,31 +53,33 @@ public sealed class SteadyClockTests
     }
 
     [Theory]
-    [InlineData(true, 0)]
-    [InlineData(false, 2)]
-    [InlineData(false, 1, Hour)]
-    [InlineData(true, 2, Hour, 5L)]
-    [InlineData(false, 4, Hour, Hour, Hour, 5L)]
-    public void A_jump_is_confirmed_by_half_of_the_answers(bool isConfirmed, int asked, params long[] aheadMs) =>
-        Assert.Equal(isConfirmed, JumpRules.IsConfirmed(asked, Readings(aheadMs)));
+    [InlineData(false)]
+    [InlineData(false, Hour)]
+    [InlineData(true, Hour, 5L)]
+    [InlineData(false, Hour, Hour, Hour, 5L)]
+    public void A_jump_is_confirmed_by_half_of_the_answers(bool isConfirmed, params long[] aheadMs) =>
+        Assert.Equal(isConfirmed ? 0 : Hour, JumpRules.CorrectionMs(Times(aheadMs), ClockTrust.Confirmed, Hour) ?? Hour);
 
     [Theory]
-    [InlineData(0, Hour)]
-    [InlineData(0, Hour, 5L)]
-    [InlineData(0, Hour, -Hour)]
-    [InlineData(0, 5L, 5L)]
-    [InlineData(-Hour, -Hour, 5 - Hour)]
-    public void A_start_takes_the_time_on_which_several_peers_agree(long correctionMs, params long[] aheadMs) =>
-        Assert.Equal(correctionMs, JumpRules.CorrectionMs(Readings(aheadMs)));
+    [InlineData(null)]
+    [InlineData(null, Hour)]
+    [InlineData(0L, 5000L)]
+    [InlineData(0L, Hour, 5L)]
+    [InlineData(0L, Hour, -Hour)]
+    [InlineData(0L, 5L, 5L)]
+    [InlineData(5 - Hour, -Hour, 5 - Hour)]
+    [InlineData(4000L, 4000L, Hour)]
+    public void A_start_takes_a_time_that_no_single_clock_decides(long? correctionMs, params long[] aheadMs) =>
+        Assert.Equal(correctionMs, JumpRules.CorrectionMs(Times(aheadMs), ClockTrust.Doubted, currentMs: 0));
 
     [Theory]
-    [InlineData(new long[] { 3_600_000 }, 1, true)]
-    [InlineData(new long[] { 3_600_000 }, 0, false)]
-    [InlineData(new long[] { 5 }, 3, false)]
-    public void A_start_waits_for_slow_peers_only_if_they_could_correct_it(long[] aheadMs, int awaited, bool waits) =>
-        Assert.Equal(waits, JumpRules.MayCorrect(Readings(aheadMs), awaited));
+    [InlineData(Hour)]
+    [InlineData(0)] // The peer's wall clock is the wrong one, and it knows.
+    public void One_peer_suffices_if_its_time_is_confirmed(long confirmedMs) =>
+        Assert.Equal(
+            confirmedMs, JumpRules.CorrectionMs([new(new(Hour, 1), confirmedMs)], ClockTrust.Doubted, currentMs: 0));
 
-    private static ClockReading[] Readings(long[] aheadMs) => [.. aheadMs.Select(ms => new ClockReading(ms, 1))];
+    private static PeerTime[] Times(long[] aheadMs) => [.. aheadMs.Select(ms => new PeerTime(new ClockReading(ms, 1)))];
 
     private void Pass(long wallMs, long uptimeMs)
     {

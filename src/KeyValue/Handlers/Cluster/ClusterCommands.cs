@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
@@ -10,7 +11,7 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Handlers.Cluster;
 
 /// <summary>The CLUSTER subcommands that query. Mutations are in <see cref="ClusterChanges"/>.</summary>
-internal sealed class ClusterCommands(Keyspace store, SlotHandover handover, CommandTraffic traffic)
+internal sealed class ClusterCommands(Keyspace store, SlotHandover handover, CommandTraffic traffic, Guard guard)
 {
     public IEnumerable<CommandBinding> Bindings =>
     [
@@ -135,9 +136,11 @@ internal sealed class ClusterCommands(Keyspace store, SlotHandover handover, Com
         }
     }
 
-    private static void Peer(CommandContext context)
+    private void Peer(CommandContext context)
     {
-        var fields = context.Cluster.Describe().Fields;
+        // Fields with a prefix can name databases and settings, so they need a login.
+        var isKnown = guard.UserOf(context.Client) is not null;
+        var fields = context.Cluster.Describe().Fields.Where(field => isKnown || !field.Key.Contains(':')).ToList();
         context.Reply.Array(fields.Count * 2);
         foreach (var (name, value) in fields)
         {

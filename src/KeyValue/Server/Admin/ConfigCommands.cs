@@ -83,17 +83,26 @@ internal static class ConfigCommands
         }
 
         changes.RemoveAll(change => change.Parameter.IsImmutable);
-        if (changes.Exists(change => change.Parameter.IsCommitted(context.Server)))
+        Change(context, changes);
+    }
+
+    private static void Change(CommandContext context, List<(ConfigParameter Parameter, string Value)> changes)
+    {
+        var server = context.Server;
+        var shared = changes.Select(change => change.Parameter).Where(_ => context.Client.SeesStandalone).ToList();
+        server.Shared.CatchUp();
+        if (changes.Exists(change => change.Parameter.IsCommitted(server)))
         {
-            context.Defer(SetForAllAsync(context.Server, changes));
+            context.Defer(SetForAllAsync(server, changes, shared));
             return;
         }
 
-        Apply(context.Server, changes);
-        if (changes.Exists(change => NodeSettings.Names.Contains(change.Parameter.Name))
-            || !context.Member.Group.IsLevel)
+        Apply(server, changes);
+        var sharing = server.Shared.ShareAsync(shared);
+        var isPublished = changes.Exists(change => NodeSettings.Names.Contains(change.Parameter.Name));
+        if (isPublished || !context.Member.Group.IsLevel || sharing is not { IsCompleted: true, Result: null })
         {
-            context.Defer(PublishAsync(context.Server));
+            context.Defer(PublishAsync(server, sharing));
             return;
         }
 
@@ -101,7 +110,7 @@ internal static class ConfigCommands
     }
 
     /// <summary>The value is local, so it stays set even if it cannot be published to the cluster now.</summary>
-    private static async ValueTask<Action<RespWriter>> PublishAsync(KeyValueServer server)
+    private static async ValueTask<Action<RespWriter>> PublishAsync(KeyValueServer server, Task<string?> sharing)
     {
         // The other key members of this process apply it in their next tick, unless a long command holds that up.
         for (var polls = 0; polls < MaxPolls && !server.Member.Group.IsLevel; polls++)
@@ -114,11 +123,14 @@ internal static class ConfigCommands
             server.Warn($"CONFIG SET has no effect on other nodes until the cluster accepts the value: {refusal}");
         }
 
-        return reply => reply.Ok();
+        return await sharing is { } problem
+            ? reply => reply.Error($"ERR CONFIG SET has changed this node, but perhaps no other: {problem}")
+            : reply => reply.Ok();
     }
 
     /// <summary>Commits the cluster-wide values first. If that fails, nothing else is set.</summary>
-    private static async ValueTask<Action<RespWriter>> SetForAllAsync(KeyValueServer server, List<(ConfigParameter Parameter, string Value)> changes)
+    private static async ValueTask<Action<RespWriter>> SetForAllAsync(
+        KeyValueServer server, List<(ConfigParameter Parameter, string Value)> changes, List<ConfigParameter> shared)
     {
         foreach (var (parameter, value) in changes.Where(change => change.Parameter.IsCommitted(server)))
         {
@@ -131,6 +143,7 @@ internal static class ConfigCommands
         return reply =>
         {
             Apply(server, changes);
+            server.Shared.ShareSoon(shared);
             reply.Ok();
         };
     }
@@ -165,6 +178,8 @@ internal static class ConfigCommands
         }
 
         var server = context.Server;
+        server.Shared.CatchUp();
+        file.Version = server.Shared.Version;
         var values = server.Settings.Changed.Select(name => KeyValuePair.Create(name, ValueOf(server, name))).ToList();
         context.Defer(
             RewriteAsync(file, values, isForFirstRelease: !server.Member.View.Supports(FeatureLevel.First + 1)));

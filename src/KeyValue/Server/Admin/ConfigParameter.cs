@@ -80,7 +80,11 @@ internal sealed record ConfigParameter(
         : IsSame(Get(server), value) ? null
         : $"can't set immutable config. {Reason}";
 
-    public void Set(KeyValueServer server, string value) => Apply!(server, Type.Normalize(value));
+    public void Set(KeyValueServer server, string value)
+    {
+        Apply!(server, Type.Normalize(value));
+        server.Shared.Note(this);
+    }
 
     public async ValueTask<CommandResult> CommitAsync(KeyValueServer server, string value)
     {

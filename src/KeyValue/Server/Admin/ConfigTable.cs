@@ -36,7 +36,16 @@ internal static class ConfigTable
     private static readonly Dictionary<string, ConfigParameter> ByName =
         All.ToDictionary(parameter => parameter.Name, StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>By key, which a row shares with its alias. Passwords stay out of the topology.</summary>
+    private static readonly Dictionary<string, string> SharedNames = Sections
+        .Where(section => section.Title != "Redis Cluster").SelectMany(section => section.Parameters)
+        .Where(row => row is { Apply: not null, SharedKey: null, Name: not ("requirepass" or "primaryauth") })
+        .Where(row => !NodeSettings.Names.Contains(row.Name)).ToDictionary(row => row.Key, row => row.Name);
+
     public static ConfigParameter? Find(string name) => ByName.GetValueOrDefault(name);
+
+    /// <summary>Its main name if it is one of the <see cref="SharedSettings"/>; otherwise null.</summary>
+    public static string? SharedNameOf(ConfigParameter parameter) => SharedNames.GetValueOrDefault(parameter.Key);
 
     private static ConfigParameter[] Cluster() =>
     [

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using Trefoil.Assertions.Cluster;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Lifetime;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
+using Trefoil.TimeSeries.Cluster;
+
+namespace Trefoil.Node.Context;
+
+/// <summary>What is known of this node's time, and of the times that its stores have issued. Any thread.</summary>
+internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
+{
+    /// <summary>Peers refuse every write of a store whose bound is further ahead.</summary>
+    private const long MaxBoundAheadMs = PointCalls.MaxAheadMs + (2 * HybridClock.BoundStepMs);
+
+    private const string Unconfirmed =
+        "no other node has confirmed this node's clock since its start: start the others, or set the clocks";
+
+    private volatile ClockTrust _trust;
+
+    public ClockTrust Trust { get => _trust; set => _trust = value; }
+
+    /// <summary>How the wall clock differs from the peers' by over a second; null if it does not.</summary>
+    public string? Disagreement { get; set; }
+
+    /// <summary>The verdict of the claims' stricter comparison.</summary>
+    public Func<string?> ClaimProblem { get; set; } = static () => null;
+
+    /// <summary>The stored bound of each store's hybrid clock, in Unix milliseconds.</summary>
+    public ConcurrentDictionary<ModelStore, Func<long>> Bounds { get; } = [];
+
+    /// <summary>Whether other nodes' stores are ahead too, so that they are no better than this node's.</summary>
+    public bool ArePeersAhead { get; set; }
+
+    public string? Doubt => Trust == ClockTrust.Doubted ? Unconfirmed : null;
+
+    public string? Problem => Doubt ?? Disagreement ?? ClaimProblem() ?? StoresAhead.Select(Describe).FirstOrDefault();
+
+    public IEnumerable<ModelStore> StoresAhead => ModelStore.All.Where(IsAhead);
+
+    public static string Describe(ModelStore store) =>
+        $"the store of {store.Name} has times from a clock that was over ten minutes fast";
+
+    /// <summary>Null if writes are taken. Where one copy suffices, a node must take them without its peers.</summary>
+    public string? WriteRefusal(RangeKind kind) =>
+        Doubt is { } doubt && cluster.Topology.MinCopies(kind) > 1 ? doubt : null;
+
+    /// <summary>Retention has removed points too early from such a store, so it must answer nothing.</summary>
+    public string? PointRefusal() => IsAhead(ModelStore.Points) && !ArePeersAhead
+        && FeatureLevel.Of(cluster.Topology) >= FeatureLevel.SelfRepair
+        && cluster.Topology.MinCopies(RangeKind.TimeSeries) > 1
+            ? $"{Describe(ModelStore.Points)}: use another node until this one has replaced it"
+            : null;
+
+    private bool IsAhead(ModelStore store) => Trust == ClockTrust.Confirmed && Bounds.TryGetValue(store, out var bound)
+        && bound() > time.GetUtcNow().ToUnixTimeMilliseconds() + MaxBoundAheadMs;
+}

@@ -1,0 +1,84 @@
+using Trefoil.Admin.Checks;
+using Trefoil.Admin.Snapshots;
+using Trefoil.Http;
+using Trefoil.Node.Cluster;
+using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Upkeep;
+
+/// <summary>What only this node can tell the check and the dashboard. Any thread; it never waits for the disk.</summary>
+internal sealed class OwnFindings(NodeContext node)
+{
+    private const string Diverged = "the cluster has lost changes that this node has committed, so another node has "
+        + "returned with old files. This one may have the only copy of some writes: keep its data directory, and start it "
+        + "with an empty one";
+
+    private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RenewWithin = TimeSpan.FromDays(30);
+
+    public static void Start(NodeContext node)
+    {
+        var findings = new OwnFindings(node);
+        node.Status.Findings = findings.Fields;
+        node.Status.CertificateProblem = () => findings.CertificateEnding(within: TimeSpan.Zero);
+        var timer = node.Time.CreateTimer(_ => findings.LogCertificate(), null, TimeSpan.Zero, TimeSpan.FromHours(6));
+        node.Stops.Push(timer.DisposeAsync);
+    }
+
+    private IEnumerable<KeyValuePair<string, string>> Fields() => Findings()
+        .Select(found => KeyValuePair.Create(MemberView.FindingPrefix + found.Code, found.Text))
+        .Concat((node.Probes.Keys?.Shared.Reported ?? [])
+            .Select(setting => KeyValuePair.Create(MemberView.SettingPrefix + setting.Key, setting.Value)));
+
+    private IEnumerable<Finding> Findings()
+    {
+        var status = node.Status;
+        if (status.Models is not { } models)
+        {
+            return []; // The node reports that it is opening its stores.
+        }
+
+        var clock = status.Clock.Problem;
+        var isExplained = clock is not null || status.Disk.Stall is not null || status.Damage.Any;
+        (FindingKind Kind, string? Text)[] own =
+        [
+            (FindingKind.WritesMayBeLost, node.Control?.Control.Status.HasDiverged == true ? Diverged : null),
+            (FindingKind.ClockWrong, clock),
+            (FindingKind.NodeUnready, isExplained ? null : string.Join("; ", node.Api.NotReady())),
+            (FindingKind.CertificateEnding, CertificateEnding(RenewWithin)),
+            (FindingKind.ArchiveBehind, node.Backup.Metrics.ArchiveProblem(node.Time.GetUtcNow().ToUnixTimeMilliseconds())),
+        ];
+        return own.Where(found => !string.IsNullOrEmpty(found.Text)).Select(found => new Finding(found.Kind, found.Text!))
+            .Concat(Lags()).Concat(models.SelectMany(model => model.Findings()));
+    }
+
+    private IEnumerable<Finding> Lags() =>
+        from machine in node.Cluster.Topology.Machines
+        where Lags(machine)
+        let address = new HostPort(machine.Endpoints.Host, machine.Endpoints.RespPort)
+        select new Finding(FindingKind.NodeLags, $"{address} has lacked acknowledged writes for over {MaxLag.Seconds} s");
+
+    /// <summary>An owner of claims or points knows its own lag, and a primary of keys that of its replicas.</summary>
+    private bool Lags(NodeRecord machine) => machine.Id == node.Cluster.Self
+        ? node.Probes.Leaderless.Any(model => model.OwnLag() > MaxLag)
+        : node.Cluster.IsUp(machine.Id) && node.Probes.KeyLagOf(machine.Id) > MaxLag;
+
+    private string? CertificateEnding(TimeSpan within)
+    {
+        var end = node.Security.Tls is { } tls ? ProcessMetrics.EndOf(tls) : DateTimeOffset.MaxValue;
+        var left = end - node.Time.GetUtcNow();
+        return left > within ? null
+            : $"this node's or its CA's certificate {(left.Ticks > 0 ? "ends" : "ended")} at {end:u}";
+    }
+
+    private void LogCertificate()
+    {
+        if (CertificateEnding(RenewWithin) is { } ending)
+        {
+            NodeLog.CertificateEnding(node.Log, ending);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Lifecycle;
+using Trefoil.Cluster.Managed;
+using Xunit;
+using static Trefoil.Cluster.Machines.Health;
+using static Trefoil.Cluster.Managed.SeededNodes;
+
+namespace Trefoil.Cluster.Machines;
+
+/// <summary>All nodes are killed, and the first to start again has a wrong clock.</summary>
+[Interop]
+[Trait(Soak.Trait, "yes")]
+public sealed class ColdStartClockTests : IDisposable
+{
+    private readonly WallClocks _clocks = new();
+
+    public static TheoryData<int, string> Cases =>
+        new MatrixTheoryData<int, string>(Soak.IsOn ? [3, 5] : [3], ["+365d", "-8h"]);
+
+    public void Dispose() => _clocks.Dispose();
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Nothing_expires_and_the_check_names_the_clock(int size, string offset)
+    {
+        using var nodes = OfSize(size);
+        var ledger = await FillAsync(nodes);
+        var wrong = (await HoldersAsync(nodes))[0];
+        nodes.All.ForEach(node => node.Dispose());
+        _clocks.Attach(wrong);
+        _clocks.Set(wrong, offset);
+
+        await StartAsync(wrong);
+        await StartAsync(nodes.All.Except([wrong]));
+
+        await Eventually.Equals("SET", "OK", () => wrong.CallAsync("SET", "{k}after", "1", "EX", "3600"), Deadline);
+        await AssertKeptAsync(nodes);
+        (await AwaitFindingAsync(nodes[0], $"clock-wrong: {wrong.Address}")).Ok();
+        await wrong.StopAsync();
+        _clocks.Set(wrong, "+0");
+        await StartAsync(wrong);
+        await AwaitWellAsync(nodes, ledger);
+        await AssertKeptAsync(nodes);
+        Assert.Equal("1", await wrong.CallAsync("EXISTS", "{k}after"));
+        Assert.False(Directory.Exists(Path.Combine(wrong.Data, "damaged")));
+    }
+
+    /// <summary>Below feature level 5, a node that starts alone still trusts its clock.</summary>
+    [Fact]
+    public async Task A_node_that_has_stored_a_wrong_time_heals()
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3, "--feature-level", "4");
+        var ledger = await FillAsync(nodes);
+        var wrong = (await HoldersAsync(nodes))[2];
+        nodes.All.ForEach(node => node.Dispose());
+        _clocks.Attach(wrong);
+        _clocks.Set(wrong, "+365d");
+        await StartAsync(wrong);
+        await ledger.WriteClaimAsync(wrong);
+        await wrong.StopAsync();
+        _clocks.Set(wrong, "+0");
+
+        await StartAsync(nodes.All);
+        await Eventually.See(
+            "upgrade", "success", () => nodes[0].ClusterAsync("upgrade"), run => run.ExitCode == 0, Deadline);
+
+        await wrong.LogsAsync("store of points to");
+        await AwaitWellAsync(nodes, ledger);
+        await AssertKeptAsync(nodes);
+    }
+
+    private static async Task<Ledger> FillAsync(SeededNodes nodes)
+    {
+        var ledger = await FoundAsync(nodes, nodes.All);
+        await nodes[0].QueryAsync("CREATE RETENTION POLICY month ON d DURATION 30d REPLICATION 3");
+        var points = string.Concat(Enumerable.Range(0, 100).Select(n => $"kept,s={n} v=1\n"));
+        var write = await NodeCalls.PostAsync($"{nodes[0].Influx}/write?db=d&rp=month&consistency=all", points);
+        Assert.Equal((204, "OK"), (write.Status, await nodes[0].CallAsync("SET", "{k}before", "1", "EX", "3600")));
+        return ledger;
+    }
+
+    private static async Task AssertKeptAsync(SeededNodes nodes)
+    {
+        foreach (var node in nodes.All)
+        {
+            var exists = await Eventually.See(
+                "EXISTS", "a number", () => node.CallAsync("EXISTS", "{k}before"), reply => reply.Length == 1, Deadline);
+            var count = await Eventually.See(
+                "the points", "a complete answer", () => node.QueryAsync("SELECT count(v) FROM month.kept"),
+                answer => answer.Status == 200 && !answer.Body.Contains("warning") && !answer.Body.Contains("error"),
+                Deadline);
+            Assert.Equal("1", exists);
+            Assert.Contains(",100]]", count.Body);
+        }
+    }
+}

@@ -1,0 +1,118 @@
+using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Lifecycle;
+using Trefoil.Cluster.Managed;
+using Trefoil.ControlPlane;
+using Trefoil.Storage;
+using Xunit;
+using static Trefoil.Cluster.Machines.Health;
+using static Trefoil.Cluster.Managed.SeededNodes;
+
+namespace Trefoil.Cluster.Machines;
+
+/// <summary>Files are deleted or damaged, and no operator helps.</summary>
+[Interop]
+[Trait(Soak.Trait, "yes")]
+public sealed class SelfRepairTests
+{
+    [Theory]
+    [MemberData(nameof(Sizes), MemberType = typeof(Health))]
+    public async Task A_snapshot_without_its_WAL_is_damage_and_no_import(int size)
+    {
+        using var nodes = OfSize(size);
+        await StartAsync(nodes.All);
+        await nodes.AwaitCopiesAsync();
+        var holders = await HoldersAsync(nodes);
+        var node = holders[1];
+        Assert.Equal("OK", await node.CallAsync("SET", "{k}deleted", "1"));
+        await Eventually.See("a snapshot", "with the key", SaveAsync, saved => saved, Deadline);
+        await node.StopAsync();
+        await Eventually.Equals("DEL", "1", () => holders[0].CallAsync("DEL", "{k}deleted"), Deadline);
+        node.Files("wal/kv", "*").ForEach(File.Delete);
+
+        await StartAsync(node);
+
+        Assert.Empty(node.Files("db/kv", "*import*"));
+        await AwaitWellAsync(nodes, await Ledger.OpenAsync(nodes.All));
+        Assert.Equal("0", await node.CallAsync("EXISTS", "{k}deleted"));
+
+        await node.StopAsync();
+        File.Delete(Path.Combine(node.Data, "identity"));
+        node.Start();
+        await Eventually.True("a remedy", () => node.Log.Contains("with a new, empty data_dir"), Deadline);
+
+        async Task<bool> SaveAsync()
+        {
+            await Task.WhenAll(node.MemberPorts.Append(node.Port).Select(port => RespCall.LocalAsync(port, "SAVE")));
+            return node.Files("db/kv", "dump.rdb").Exists(path => File.ReadAllText(path).Contains("{k}deleted"));
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Sizes), MemberType = typeof(Health))]
+    public async Task A_running_node_refills_deleted_WALs_unless_the_others_have_lost_theirs_too(int size)
+    {
+        using var nodes = OfSize(size);
+        var ledger = await FoundAsync(nodes, nodes.All);
+        var node = (await HoldersAsync(nodes))[0];
+
+        Directory.Delete(Path.Combine(node.Data, "wal"), recursive: true);
+
+        await ledger.WriteDuringAsync(node.LogsAsync("store of points to"), [.. nodes.All.Except([node])]);
+        await AwaitWellAsync(nodes, ledger);
+
+        nodes.All.ForEach(each => Directory.Delete(Path.Combine(each.Data, "wal"), recursive: true));
+
+        await Task.WhenAll(nodes.All.Select(each => each.LogsAsync("another node has damage too")));
+        await AwaitFindingAsync(node, "store-damaged");
+        await ledger.AwaitWholeAsync(nodes.All);
+    }
+
+    [Fact]
+    public async Task The_scrub_finds_damage_that_no_read_has_met()
+    {
+        using var nodes = OfSize(3);
+        var ledger = await FoundAsync(nodes, nodes.All);
+        var node = nodes[2];
+        var points = Enumerable.Range(0, 20_000).Select(n => $"cold v=\"{Guid.NewGuid()}\" {n}\n");
+        await NodeCalls.PostAsync($"{node.Influx}/write?db=d&consistency=all", string.Concat(points));
+        await node.StopAsync();
+        await StartAsync(node);
+        await AwaitWellAsync(nodes, ledger);
+        Assert.Equal("OK", await RespCall.LocalAsync(node.Port, "SAVE"));
+
+        DataFiles.Flip(node.Files("db/kv", "dump.rdb")[0]);
+        DataFiles.Flip(node.Files("wal/assertions", "*.wal").Order().First());
+        DataFiles.Flip(node.Files("db/ts", "*.sst").MaxBy(path => new FileInfo(path).Length)!);
+
+        await Eventually.True(
+            "both stores are replaced",
+            () => node.Log.Contains("store of claims to") && node.Log.Contains("store of points to"),
+            3 * Deadline);
+        await AwaitWellAsync(nodes, ledger);
+        Assert.Contains("dump.rdb", node.Log);
+        Assert.Contains(",20000]]", (await node.QueryAsync("SELECT count(v) FROM cold")).Body);
+    }
+
+    [Fact]
+    public async Task Empty_nodes_that_met_the_survivor_before_its_recovery_join_it_afterwards()
+    {
+        using var nodes = OfSize(3);
+        var ledger = await FoundAsync(nodes, nodes.All);
+        var holders = await HoldersAsync(nodes);
+        var (survivor, lost) = (holders[0], holders[1..]);
+        await ledger.LackAsync(survivor);
+        lost.ForEach(node => node.Destroy());
+        lost.ForEach(node => node.Start());
+        await Eventually.True("both have offered to join", () => lost.TrueForAll(HasOffer), Deadline);
+        await survivor.StopAsync();
+
+        (await Tool.TrefoilAsync("cluster", "recover", "--unsafe", "--data-dir", survivor.Data)).Ok();
+        await StartAsync(survivor);
+
+        await AwaitWellAsync(nodes, ledger);
+    }
+
+    private static bool HasOffer(SeededNode node) =>
+        AtomicFile.Read(new FileDisk(node.Data), "identity") is AtomicFileResult.Found file
+        && Identity.Decode(file.Content.Span)?.Offer is not null;
+}

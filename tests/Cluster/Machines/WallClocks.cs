@@ -1,0 +1,32 @@
+using Trefoil.Cluster.Managed;
+using Xunit;
+
+namespace Trefoil.Cluster.Machines;
+
+/// <summary>Gives processes wall clocks of their own, through libfaketime.</summary>
+internal sealed class WallClocks : IDisposable
+{
+    private readonly string _offsets = Directory.CreateTempSubdirectory("trefoil-clocks-").FullName;
+
+    public void Dispose() => Directory.Delete(_offsets, recursive: true);
+
+    public void Attach(SeededNode node)
+    {
+        var library = Directory.GetDirectories("/usr/lib").Select(path => $"{path}/faketime/libfaketimeMT.so.1")
+            .FirstOrDefault(File.Exists);
+        Assert.True(library is not null, "needs the Debian package libfaketime; ./build.sh interop installs it");
+        Set(node, "+0");
+        node.Variables["LD_PRELOAD"] = library;
+        node.Variables["FAKETIME_TIMESTAMP_FILE"] = Path.Combine(_offsets, $"{node.Port}");
+        node.Variables["FAKETIME_CACHE_DURATION"] = "1";
+        node.Variables["FAKETIME_DONT_FAKE_MONOTONIC"] = "1";
+        node.Variables["FAKETIME_FORCE_MONOTONIC_FIX"] = "0";
+        node.Variables["NO_FAKE_STAT"] = "1";
+    }
+
+    public void Set(SeededNode node, string offset)
+    {
+        File.WriteAllText(Path.Combine(_offsets, "next"), offset + "\n");
+        File.Move(Path.Combine(_offsets, "next"), Path.Combine(_offsets, $"{node.Port}"), overwrite: true);
+    }
+}
