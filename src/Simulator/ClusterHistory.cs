@@ -53,6 +53,9 @@ internal sealed class ClusterHistory(ClusterId id)
         return true;
     }
 
+    /// <summary>A fault has destroyed a member's ballot. It still must not vote twice in a term.</summary>
+    public void BallotDestroyed(ulong member) => _lastVotes.Remove(member);
+
     /// <summary>One leader per term. True when this is news.</summary>
     public bool Lead(ulong term, ulong member)
     {

@@ -56,6 +56,9 @@ internal class Sabotage
     /// <summary>Whether the leader waits for the remaining owners of a range before it drops one.</summary>
     public virtual bool FencesDrops => true;
 
+    /// <summary>Whether a node that starts in a cluster waits for a peer to confirm its time.</summary>
+    public virtual bool DoubtsClocks => true;
+
     /// <summary>A node's reply to an anti-entropy repair request for points.</summary>
     public virtual ShardAnswer Compares(ShardRequest request, ShardAnswer answer) => answer;
 

@@ -246,6 +246,16 @@ internal sealed class ShardOracle(Simulation world)
         }
     }
 
+    /// <summary>Ordinary failovers and power failures raise no alarm.</summary>
+    private void CheckAlarm(SimulatedMember node, DivergedTail? tail)
+    {
+        var mayHaveLost = world.Churns || _haveLost.Contains((node.Replica.Cluster, node.Replica.Shard!.Id));
+        if (tail is { WasAcknowledged: true } && !mayHaveLost)
+        {
+            throw new OracleViolation($"n{node.Index} reports the records after {tail.AfterLsn} as lost, but none was");
+        }
+    }
+
     private void Installs(SimulatedMember node)
     {
         Unsaid(node);
@@ -283,12 +293,14 @@ internal sealed class ShardOracle(Simulation world)
         public override void Rewind(ulong number, ulong lsn)
         {
             oracle.Rewinds(node, this, lsn);
+            oracle.CheckAlarm(node, Tail);
             base.Rewind(number, lsn);
         }
 
         public override void Install(ulong transfer)
         {
             oracle.Installs(node);
+            oracle.CheckAlarm(node, Tail);
             base.Install(transfer);
         }
     }

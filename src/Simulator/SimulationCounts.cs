@@ -113,6 +113,7 @@ public sealed class SimulationCounts
         public const string LossesReported = "shards: elections that reported a possible loss";
         public const string LossesExcused = "shards: reported losses that were real (clients' histories excused)";
         public const string OutagesJudged = "outages: judged by the writes of all three models";
+        internal const string SicknessJudged = "sick machines: judged by the keys and the reports";
         public const string ClaimsReplicated = "assertions: writes acknowledged with two copies";
         public const string CopiesCompared = "shards: copies at the same record compared";
         public const string PromotionsJudged = "shards: promotions judged by the logs that were heard of";

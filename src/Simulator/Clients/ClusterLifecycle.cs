@@ -28,6 +28,9 @@ internal sealed class ClusterLifecycle
     /// <summary>A standalone cluster is founded, and then one machine after another fails.</summary>
     public const string Outages = "outages";
 
+    /// <summary>A standalone cluster whose machines come back with a wrong clock, or with bad files.</summary>
+    public const string Sickness = "sickness";
+
     /// <summary>See <see cref="LargeCluster"/>. Scenario files cannot name it.</summary>
     public const string Large = "large";
 
@@ -50,7 +53,8 @@ internal sealed class ClusterLifecycle
     {
         var (seed, nodes) = (world.Options.Seed, world.Nodes.Count);
         (_world, _random, _isScaling) = (world, new Prng(seed + (1UL << 45)), kind == Scaling);
-        (_isOperated, _isStandalone, _hasOutages) = (kind == Operations, kind is Standalone or Relay or Outages, kind == Outages);
+        (_isOperated, _hasOutages, HasSickness) = (kind == Operations, kind == Outages, kind == Sickness);
+        _isStandalone = kind is Standalone or Relay or Outages or Sickness;
         IsLarge = kind == Large;
         _shards = world.Options.Scenario?.Shards ?? "";
         _isManaged = _shards.Length > 0 || IsLarge || _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
@@ -59,6 +63,8 @@ internal sealed class ClusterLifecycle
     }
 
     public bool IsLarge { get; }
+
+    public bool HasSickness { get; }
 
     /// <summary>One shard has all keys, and the other nodes relay their clients to its primary.</summary>
     public bool IsStandalone => _isManaged && !_isSharded;
@@ -110,6 +116,11 @@ internal sealed class ClusterLifecycle
             AwaitLayout();
             Await(_ => outages.Problem);
             outages.RunOne(Leader!);
+        }
+
+        for (var machines = new SickMachines(_world, this, _random); HasSickness && _world.Now < _world.Options.FaultPhase;)
+        {
+            machines.RunOne();
         }
 
         _world.RunUntil(_world.Now > _world.Options.FaultPhase ? _world.Now : _world.Options.FaultPhase);

@@ -36,7 +36,15 @@ internal sealed class SimulatedClock
     public TimeSpan Now => TimeSpan.FromTicks(LocalAt(_world().Ticks));
 
     /// <summary>This machine's wall clock, in milliseconds since 1970.</summary>
-    public long WallMs => ((Simulation.WallClockStart * TimeSpan.TicksPerMillisecond) + Run(_world().Ticks) + _wall.Ticks) / TimeSpan.TicksPerMillisecond;
+    public long MachineMs =>
+        ((Simulation.WallClockStart * TimeSpan.TicksPerMillisecond) + Run(_world().Ticks) + _wall.Ticks)
+        / TimeSpan.TicksPerMillisecond;
+
+    /// <summary>What the process adds to it, by the clocks of its peers.</summary>
+    public long CorrectionMs { get; set; }
+
+    /// <summary>The time that the process goes by.</summary>
+    public long WallMs => MachineMs + CorrectionMs;
 
     public long HighestWallMs
     {

@@ -1,3 +1,4 @@
+using Trefoil.Assertions.Cluster;
 using Trefoil.ControlPlane;
 using Trefoil.Membership;
 using Trefoil.Primitives;
@@ -106,7 +107,7 @@ internal sealed partial class SimulatedNode
 
     private void TakeLease(ControlEffect.Lease lease)
     {
-        if (Members.Find(lease.Member) is not { } member)
+        if (Members.Find(lease.Member) is not { } member || TimeCheck.Trust == ClockTrust.Doubted)
         {
             return;
         }

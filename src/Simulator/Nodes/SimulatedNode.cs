@@ -41,6 +41,7 @@ internal sealed partial class SimulatedNode
         var isLarge = world.Options.Scenario?.Lifecycle == Clients.ClusterLifecycle.Large;
         Zone = random.Chance(0.5) || isLarge ? $"zone-{index % 3}" : "";
         Clock = new SimulatedClock(() => world.Now, world.Plan, new Prng(world.Options.Seed + (ulong)index));
+        TimeCheck = new SimulatedTimeCheck(this, world);
         Hang = new DiskHang(this, world);
         Space = new DiskSpace(this, world);
         Members = new SimulatedMembers(this, random);
@@ -65,6 +66,12 @@ internal sealed partial class SimulatedNode
     public SimulatedSeeds? Discovery { get; private set; }
 
     public SimulatedClock Clock { get; }
+
+    /// <summary>Started only where machines come back sick. Elsewhere protocols must cope with any clock.</summary>
+    public SimulatedTimeCheck TimeCheck { get; }
+
+    /// <summary>Holds the identity, the topology and the Raft log.</summary>
+    public MemoryDisk ControlDisk => _disk;
 
     public Simulation World => _world;
 
@@ -178,6 +185,11 @@ internal sealed partial class SimulatedNode
         if (_world.Options.Shards)
         {
             Members.Start();
+        }
+
+        if (lifecycle is { HasSickness: true })
+        {
+            TimeCheck.Start();
         }
 
         if (config.Shards.Length > 0)

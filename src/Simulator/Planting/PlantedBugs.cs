@@ -232,6 +232,18 @@ public static class PlantedBugs
             Plant = _ => new RecoveryBugs.PageCutShort(),
             Scenario = "operations",
         },
+        new("clock-trusted", "a node serves keys before a peer has confirmed its clock",
+            "start of a node, in scenario `sickness`", "`SickMachines`: no key expires early", 20, 1)
+        {
+            Plant = _ => new SicknessBugs.OwnClockTrusted(),
+            Scenario = "sickness",
+        },
+        new("commits-forgotten", "a restarted replica does not know which of its records were acknowledged",
+            "log of a replica, in scenario `sickness`", "`SickMachines`: a loss is reported", 20, 1)
+        {
+            Plant = _ => new SicknessBugs.CommitsForgotten(),
+            Scenario = "sickness",
+        },
         new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 14) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 

@@ -43,6 +43,11 @@ public sealed class LifecycleSimulationTests
     public void While_one_machine_fails_in_any_way_all_three_models_take_writes_and_none_is_lost() =>
         Assert.All(Run("outages", seeds: 2, layouts: 5), counts => Assert.True(counts[Progress.OutagesJudged] >= 5));
 
+    [Fact]
+    [Slow]
+    public void A_machine_that_comes_back_wrong_loses_no_key_without_a_report() =>
+        Assert.All(Run("sickness", seeds: 3, layouts: 4), counts => Assert.True(counts[Progress.SicknessJudged] >= 3));
+
     private static List<SimulationCounts> Run(string scenario, int seeds, int layouts)
     {
         var runs = new List<SimulationCounts>();
