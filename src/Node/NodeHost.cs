@@ -246,14 +246,16 @@ public sealed class NodeHost : IAsyncDisposable
         node.Status.Disk.Start((FileDisk)node.Disk, node.Config.DataDir, Timing.DiskStall(node.Config), node.Log);
         node.Stops.Push(Shutdown.Step(node.Status.Disk.Dispose));
         node.Stops.Push(Shutdown.Step(node.Status.Room.Start(node.Log)));
+        var conditions = new PeerConditions(node, PeerCalls.NewClient(node));
+        node.Stops.Push(Shutdown.Step(conditions.Calls.Dispose));
         var (api, failure) = await ApiPort.ListenAsync(node, cancellation);
-        if ((failure ??= await StartCoreAsync(node, cancellation)) is not null)
+        if ((failure ??= await StartCoreAsync(node, conditions, cancellation)) is not null)
         {
             return failure;
         }
 
         OwnFindings.Start(node);
-        var repair = await WatchPeersAsync(node, cancellation);
+        await JumpWatch.StartAsync(node, conditions, cancellation);
         var keys = new KeyHosting(node, stopRequested);
         IDataModel[] models = [keys, new AssertionHosting(node, api!), new TimeSeriesHosting(node)];
         foreach (var model in models)
@@ -282,8 +284,9 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         node.Stops.Push(Shutdown.Step(Scrubber.Start(node).Dispose));
-        if (repair is not null)
+        if (node.Control is not null)
         {
+            var repair = new SelfRepair(node, conditions);
             node.Stops.Push(repair.DisposeAsync);
             repair.Start();
         }
@@ -292,21 +295,9 @@ public sealed class NodeHost : IAsyncDisposable
         return failure;
     }
 
-    /// <summary>Has the peers confirm the clock. A static cluster does neither that nor repairs, and gets null.</summary>
-    private static async Task<SelfRepair?> WatchPeersAsync(NodeContext node, CancellationToken cancellation)
-    {
-        if (node.Control is null)
-        {
-            return null;
-        }
-
-        var conditions = PeerConditions.Serve(node);
-        await JumpWatch.StartAsync(node, conditions, cancellation);
-        return new(node, conditions);
-    }
-
     /// <summary>Opens <c>rpc_port</c> and, unless the cluster is static, starts the control plane.</summary>
-    private static async Task<StartFailure?> StartCoreAsync(NodeContext node, CancellationToken cancellation)
+    private static async Task<StartFailure?> StartCoreAsync(
+        NodeContext node, PeerConditions conditions, CancellationToken cancellation)
     {
         var (config, control) = (node.Config, node.Control);
         control?.Source.Report = node.Status.Fields;
@@ -317,7 +308,7 @@ public sealed class NodeHost : IAsyncDisposable
             return failure;
         }
 
-        node.Calls = await PeerCalls.ServeAsync(node, transport ?? control!.Transport, cancellation);
+        node.Calls = await PeerCalls.ServeAsync(node, transport ?? control!.Transport, conditions.Handler, cancellation);
         node.Calls.Refusal = () => node.Status.Disk.Stall;
         if (control?.Source is { } source)
         {

@@ -70,7 +70,9 @@ internal sealed class ClockFile : IAsyncDisposable
     /// <summary>Makes the clock count on from its bound while the store takes no writes for a doubted time.</summary>
     public void Register(ClockStatus status, ModelStore store)
     {
-        _ignoresWall = () => status.WriteRefusal(store.Kind!.Value) is not null;
+        var hasBound = _clock.BoundToPersist > 0;
+        _ignoresWall = () => status.WriteRefusal(store.Kind!.Value) is not null
+            || (hasBound && status.HasOnlyUpkeep(store));
         status.Bounds[store] = () => _clock.BoundToPersist;
     }
 

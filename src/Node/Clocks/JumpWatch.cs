@@ -41,9 +41,9 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
     /// <summary>Await this before any data model starts.</summary>
     public static async Task StartAsync(NodeContext node, PeerConditions conditions, CancellationToken cancellation)
     {
-        if (node.Time is SteadyClock clock)
+        var watch = node.Time is SteadyClock clock ? new JumpWatch(node, clock, conditions) : null;
+        if (watch is not null && (node.Control is not null || watch.NeedsPeers))
         {
-            var watch = new JumpWatch(node, clock, conditions);
             node.Stops.Push(watch.DisposeAsync);
             await watch.StartAsync(cancellation);
         }
@@ -60,7 +60,7 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
     {
         clock.Trust(clock.OffsetMs);
         _status.Trust = NeedsPeers ? ClockTrust.Doubted : ClockTrust.Assumed;
-        node.Control!.TakesLeases = () => _status.Doubt is null;
+        node.Control?.TakesLeases = () => _status.Doubt is null;
         conditions.Asked += NoticeCaller;
         var woken = _wake.Reset();
         await CompareAsync(Peers().Count > 1 ? StartTimeout : Interval, cancellation);
@@ -121,7 +121,7 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
             : before;
         if (correctionMs != currentMs)
         {
-            node.Control!.Control.Post(new ControlInput.WallTime(clock.GetUtcNow().ToUnixTimeMilliseconds()));
+            node.Control?.Control.Post(new ControlInput.WallTime(clock.GetUtcNow().ToUnixTimeMilliseconds()));
         }
 
         Report(clock.JumpOf(offset), answers);
@@ -149,7 +149,7 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
     [
         .. node.Cluster.Topology.Machines
             .Where(peer => peer.Id != node.Cluster.Self && (conditions.HasLevel || peer.KeepsAssertions))
-            .Where(peer => NeedsPeers || node.Cluster.IsUp(peer.Id)),
+            .Where(peer => NeedsPeers || (node.Control is not null && node.Cluster.IsUp(peer.Id))),
     ];
 
     private List<NodeRecord> Next(int count)

@@ -19,6 +19,7 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
         "no other node has confirmed this node's clock since its start: start the others, or set the clocks";
 
     private volatile ClockTrust _trust;
+    private volatile bool _hasAdmittedPoints;
 
     public ClockTrust Trust { get => _trust; set => _trust = value; }
 
@@ -46,6 +47,21 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
     /// <summary>Null if writes are taken. Where one copy suffices, a node must take them without its peers.</summary>
     public string? WriteRefusal(RangeKind kind) =>
         Doubt is { } doubt && cluster.Topology.MinCopies(kind) > 1 ? doubt : null;
+
+    /// <summary>The <see cref="WriteRefusal"/> for a client's points or schema change. Call it before each.</summary>
+    public string? AdmitPoints()
+    {
+        var refusal = WriteRefusal(RangeKind.TimeSeries);
+        if (refusal is null && !_hasAdmittedPoints)
+        {
+            _hasAdmittedPoints = true;
+        }
+
+        return refusal;
+    }
+
+    /// <summary>Whether only the store's upkeep asks for a doubted time, which must not raise its bound.</summary>
+    public bool HasOnlyUpkeep(ModelStore store) => Doubt is not null && store == ModelStore.Points && !_hasAdmittedPoints;
 
     /// <summary>Retention has removed points too early from such a store, so it must answer nothing.</summary>
     public string? PointRefusal() => IsAhead(ModelStore.Points) && !ArePeersAhead

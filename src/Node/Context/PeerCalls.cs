@@ -17,13 +17,14 @@ namespace Trefoil.Node.Context;
 internal static class PeerCalls
 {
     /// <summary>Serves gRPC on the transport's HTTP/2 connections. Data models add the methods later.</summary>
-    public static async Task<RpcServer> ServeAsync(NodeContext node, PeerTransport transport, CancellationToken cancellation)
+    public static async Task<RpcServer> ServeAsync(
+        NodeContext node, PeerTransport transport, RpcHandler conditions, CancellationToken cancellation)
     {
         var guard = new RpcGuard(ProofOf(node), node.Security.Access, node.Security.Peers);
         var server = await RpcServer.StartAsync(
             node.Endpoint(node.Config.RpcPort), guard, node.Time, fault => NodeLog.CallFaulted(node.Log, fault), cancellation);
         node.Stops.Push(server.DisposeAsync);
-        server.Add(node.Barriers.Handlers);
+        server.Add([.. node.Barriers.Handlers, conditions]);
         server.CallRefusal = (path, caller) => Refusal(node, path, caller);
         transport.Http2Accepted = server.Accept;
         return server;

@@ -249,7 +249,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             new() { MaxWaitingBytes = _api.Limits.QueueBytes, WallMs = RetentionMs })
         {
             IsClockDoubted = () => node.Status.Clock.Doubt is not null,
-            ClockRefusal = () => node.Status.Clock.WriteRefusal(RangeKind.TimeSeries),
+            ClockRefusal = node.Status.Clock.AdmitPoints,
             Shards = shards,
             Barriers = _barriers,
         };

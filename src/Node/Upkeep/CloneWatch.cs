@@ -15,7 +15,7 @@ internal sealed class CloneWatch(NodeContext node)
     {
         using var held = _gate.EnterScope();
         var topology = node.Cluster.Topology;
-        if (peer.CallerAddress == $"{node.Control!.Address}")
+        if (node.Control is { } control && peer.CallerAddress == $"{control.Address}")
         {
             _recorded = (topology.ClusterId, Math.Max(peer.TopologyVersion, topology.Version));
         }

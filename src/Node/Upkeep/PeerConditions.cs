@@ -6,6 +6,7 @@ using Trefoil.Node.Upkeep.Messages;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
+using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Node.Upkeep;
 
@@ -15,30 +16,38 @@ internal sealed class PeerConditions(NodeContext node, RpcClient calls)
     private static readonly RpcMethod<ConditionRequest, Condition> Get =
         new("trefoil.conditions.v1.Conditions", "Get", RpcRight.Peer);
 
+    private volatile bool _hasOlderPeer;
+
     /// <summary>Raised when a peer asks, which shows that it is up.</summary>
     public event Action<NodeId>? Asked;
 
     public RpcClient Calls => calls;
 
-    public bool HasLevel => FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.SelfRepair;
+    /// <summary>A static cluster has no agreed level, so there it ends once a peer does not know the call.</summary>
+    public bool HasLevel => FeatureLevel.Of(node.Cluster.Topology, IsStatic) >= FeatureLevel.SelfRepair
+        && !(IsStatic && _hasOlderPeer);
 
-    public static PeerConditions Serve(NodeContext node)
-    {
-        var conditions = new PeerConditions(node, PeerCalls.NewClient(node));
-        node.Stops.Push(Shutdown.Step(conditions.Calls.Dispose));
-        node.Calls.Add(
-            [RpcHandler.Unary(Get, (request, _) => Task.FromResult<RpcAnswer<Condition>>(conditions.Answer(request)))]);
-        return conditions;
-    }
+    public RpcHandler Handler =>
+        RpcHandler.Unary(Get, (request, _) => Task.FromResult<RpcAnswer<Condition>>(Answer(request)));
+
+    private bool IsStatic => node.Control is null;
 
     /// <summary>Null if that node does not answer.</summary>
     public async Task<Condition?> AskAsync(NodeRecord peer, TimeSpan within, CancellationToken cancellation)
     {
         var address = MemberDirectory.ControlAddress(peer);
-        var request = new ConditionRequest { Caller = $"{node.Cluster.Self}" };
-        var answer = address.Port == 0 ? null
-            : (await calls.CallAsync(address, Get, request, within, cancellation)).Message;
-        return answer?.Node == $"{peer.Id}" ? answer : null;
+        if (address.Port == 0)
+        {
+            return null;
+        }
+
+        var answer = await calls.CallAsync(address, Get, new() { Caller = $"{node.Cluster.Self}" }, within, cancellation);
+        if (answer.Status.Code == GrpcCode.Unimplemented)
+        {
+            _hasOlderPeer = true;
+        }
+
+        return answer.Message?.Node == $"{peer.Id}" ? answer.Message : null;
     }
 
     private Condition Answer(ConditionRequest request)

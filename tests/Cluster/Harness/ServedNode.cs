@@ -20,6 +20,8 @@ internal sealed class ServedNode : TestCluster, IDisposable
 
     public int Port => _port;
 
+    public Dictionary<string, string> Variables { get; } = [];
+
     /// <summary>Where assertions are served, if the options name it.</summary>
     public int ApiPort => int.Parse(_options[Array.IndexOf(_options, "--api-port") + 1], CultureInfo.InvariantCulture);
 
@@ -121,7 +123,7 @@ internal sealed class ServedNode : TestCluster, IDisposable
     private ChildProcess Start()
     {
         _process?.Dispose();
-        return _process = new(Tool.StartNode([], Tool.Trefoil, _options));
+        return _process = new(Tool.StartNode(Variables, Tool.Trefoil, _options));
     }
 
     private static string WriteMap(string directory)

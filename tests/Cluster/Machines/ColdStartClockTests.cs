@@ -1,6 +1,7 @@
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
+using Trefoil.Cluster.TimeSeries;
 using Xunit;
 using static Trefoil.Cluster.Machines.Health;
 using static Trefoil.Cluster.Managed.SeededNodes;
@@ -67,6 +68,32 @@ public sealed class ColdStartClockTests : IDisposable
         await wrong.LogsAsync("store of points to");
         await AwaitWellAsync(nodes, ledger);
         await AssertKeptAsync(nodes);
+    }
+
+    [Fact]
+    public async Task A_static_node_keeps_its_points_and_stores_no_wrong_time()
+    {
+        using var cluster = await PointCluster.StartAsync(3, copies: 3, "quorum");
+        var (wrong, client) = (cluster.Nodes[0], cluster.Clients[0]);
+        await client.RowsAsync("CREATE RETENTION POLICY month ON k DURATION 30d REPLICATION 3 DEFAULT", "k");
+        await client.MustWriteAsync("k", "kept v=1");
+        await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
+        _clocks.Attach(wrong.Port, wrong.Variables);
+        _clocks.Set(wrong.Port, "+365d");
+
+        await wrong.StartAsync();
+        await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.StartAsync()));
+
+        await Eventually.See(
+            "check", "the clock", () => Tool.TrefoilAsync("cluster", "check", "--node", $"127.0.0.1:{wrong.Port}"),
+            run => run.Output.Contains("s fast, and is ignored"), Deadline);
+        await wrong.StopAsync();
+        _clocks.Set(wrong.Port, "+0");
+        await wrong.StartAsync();
+        await client.MustWriteAsync("k", "kept v=2");
+        await Eventually.Equals("the sum", "[0,3]", SumAsync, Deadline);
+
+        async Task<string> SumAsync() => $"{(await client.RowsAsync("SELECT sum(v) FROM kept", "k")).SingleOrDefault()}";
     }
 
     private static async Task<Ledger> FillAsync(SeededNodes nodes)
