@@ -164,7 +164,7 @@ internal sealed class ControlHosting(
         var swimCore = new Swim(
             Timing.Swim(config), identity.Node, SwimAddress(Source.Endpoints), config.ClusterName, identity.Cluster,
             identity.BootEpoch, Random.Fork());
-        var health = new MemberHealth(log, Source, time, config.ClusterName, input => control?.Post(input));
+        var health = new MemberHealth(log, Source, time, config.ClusterName);
         swim = SwimDriver.Start(
             swimCore, sockets, new SwimDriverConfig { Security = Security.Peers, Unreadable = transport.Unreadable },
             health.Notice, time);
@@ -173,6 +173,7 @@ internal sealed class ControlHosting(
         HasLeft = id => swim.Snapshot.Members.Any(member => member.Id == id && member.State == MemberState.Left);
         var gossip = new SwimCommands(swim, Source);
         control = new ControlDriver(core, store, transport, Address, CallbacksOf(gossip), new BootTime());
+        health.Attach(input => control.Post(input));
         transport.Unreachable = address =>
         {
             control.Post(new ControlInput.Unreachable(address));

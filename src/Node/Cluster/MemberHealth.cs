@@ -9,9 +9,23 @@ using Trefoil.Primitives;
 namespace Trefoil.Node.Cluster;
 
 /// <summary>Forwards SWIM events to the log, the control plane and the clients' view of the cluster.</summary>
-internal sealed class MemberHealth(
-    ILogger log, ConsensusClusterSource source, TimeProvider time, string clusterName, Action<ControlInput> control)
+internal sealed class MemberHealth(ILogger log, ConsensusClusterSource source, TimeProvider time, string clusterName)
 {
+    private readonly Lock _gate = new();
+    private readonly List<ControlInput> _early = [];
+    private Action<ControlInput>? _control;
+
+    /// <summary>Also passes on the events so far: SWIM starts first, and reports a live member only once.</summary>
+    public void Attach(Action<ControlInput> control)
+    {
+        lock (_gate)
+        {
+            _control = control;
+            _early.ForEach(control);
+            _early.Clear();
+        }
+    }
+
     /// <summary>Lets the cluster source query each member's last contact time.</summary>
     public void Watch(SwimDriver swim) => source.WatchContacts(id => ContactOf(swim, id));
 
@@ -36,11 +50,19 @@ internal sealed class MemberHealth(
                 Tell("left", left.Member, PeerHealth.Dead, NodeLiveness.Dead);
                 break;
             case SwimEvent.VersionSeen seen:
-                control(new ControlInput.VersionSeen(seen.Id, seen.Version));
+                Post(new ControlInput.VersionSeen(seen.Id, seen.Version));
                 break;
             case SwimEvent.ForeignCluster foreign when foreign.Name != clusterName:
                 NodeLog.ForeignCluster(log, foreign.From.ToString(), foreign.Name);
                 break;
+        }
+    }
+
+    private void Post(ControlInput input)
+    {
+        lock (_gate)
+        {
+            (_control ?? _early.Add)(input);
         }
     }
 
@@ -55,7 +77,7 @@ internal sealed class MemberHealth(
         var level = what == "joined" ? LogLevel.Debug : LogLevel.Information;
         var (id, address) = (member.Id.ToString(), member.Address.ToString());
         NodeLog.Member(log, level, what, id, address);
-        control(new ControlInput.Health(member.Id, health));
+        Post(new ControlInput.Health(member.Id, health));
         source.HasLeft[member.Id] = what == "left";
         source.SetHealth(member.Id, liveness);
     }
