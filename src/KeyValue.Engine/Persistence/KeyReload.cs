@@ -123,14 +123,16 @@ internal sealed class KeyReload(KeyStorage storage, Keyspace keys, Func<Keyspace
             return snapshot.Refusal ?? TailIsSaved;
         }
 
-        // The WAL begins later than the snapshot ends only after a run without one, and then nothing lies between.
+        // The WAL begins later than the snapshot ends only after a run without one, or after it was cut. Its first
+        // record then says that no other replica has this state, so a rewind must not drop it.
         var first = Math.Max(snapshot.Lsn + 1, storage.Log.FirstWrittenLsn);
         var replay = new LogReplay(aside, workers, snapshot, limit) { Only = only };
         var isWhole = storage.Log.IsWritten
             ? _wal.TryReadAll(first, lastLsn, (lsn, record) => replay.Visit(WalStep.Record, lsn, record))
             : snapshot.Lsn >= lastLsn;
         replay.Finish();
-        var isTrimmed = first > snapshot.LastLsn + 1;
+        var hidesGap = only is not null && first > snapshot.Lsn + 1 && lastLsn < first;
+        var isTrimmed = first > snapshot.LastLsn + 1 || hidesGap;
         return replay.Refusal
             ?? (isWhole && !isTrimmed ? null : "the files lack some changes. Run SAVE")
             ?? (limit is { IsExceeded: true } ? "there is no memory for a second copy of the keys" : null);

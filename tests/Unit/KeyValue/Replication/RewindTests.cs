@@ -162,6 +162,35 @@ public sealed class RewindTests
         Assert.True(copy.Storage.Snapshots.TryStart(isRewrite: true, out saved, mayWait: true) && await saved);
     }
 
+    [Fact]
+    public void A_snapshot_that_has_lost_the_records_of_its_own_time_is_no_state_to_go_back_to()
+    {
+        var disk = new MemoryDisk();
+        ulong shared;
+        using (var copy = Leading(disk))
+        {
+            copy.Session.Call("SET", "{d}early", "1");
+            copy.Pump();
+            var path = $"{KeyStorageOptions.LogDirectory}/{disk.List(KeyStorageOptions.LogDirectory)[0]}";
+            var shorter = disk.ReadAll(path);
+            Task<bool> saved;
+            lock (copy.Keys.Table(HashSlot.Of("{d}"u8)))
+            {
+                Assert.True(copy.Storage.Snapshots.TryStart(isRewrite: true, out saved));
+                copy.Session.Call("SET", "{d}late", "1");
+            }
+
+            Assert.True(SpinWait.SpinUntil(() => saved.IsCompleted, TimeSpan.FromSeconds(20)));
+            (shared, disk) = (copy.Log.LastLsn, disk.Clone());
+            disk.Replace(path, shorter);
+        }
+
+        using var again = Copy.Open(disk);
+
+        Assert.Equal(shared + 1, again.Log.LastLsn);
+        Assert.False(Rewind(again, shared));
+    }
+
     private static Copy Leading(MemoryDisk disk, int segmentBytes = 20_000)
     {
         var copy = Copy.Open(disk, adjust: options => options with { SegmentBytes = segmentBytes });
