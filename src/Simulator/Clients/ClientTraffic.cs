@@ -126,7 +126,7 @@ internal sealed class ClientTraffic
             "quorum" => ReplicationMode.Quorum,
             _ => ReplicationMode.Asynchronous,
         };
-        Flushes = _random.Chance(0.2) && _world.Atomicity is null;
+        Flushes = _random.Chance(0.2) && _world.Atomicity is null && _world.Lifecycle is not { HasSickness: true };
         Operators.Start();
         _world.Queue.At(TimeSpan.FromSeconds(1), Watch);
         _world.Queue.At(TimeSpan.FromSeconds(2), Alternate);

@@ -9,6 +9,9 @@ internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle,
 {
     private const int SegmentHeaderBytes = 48;
 
+    /// <summary>Three hours, because the clocks of healthy machines differ by up to two here.</summary>
+    private const string TtlSeconds = "10800";
+
     private ClusterClient? _client;
 
     private SimulatedNode? Primary => world.Nodes.FirstOrDefault(
@@ -47,7 +50,7 @@ internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle,
     /// <summary>All machines stop, and start again one by one.</summary>
     private void StartWithWrongClock(SimulatedNode sick)
     {
-        Call("SET", "before", "1", "EX", "3600");
+        Call("SET", "before", "1", "EX", TtlSeconds);
         world.Nodes.ToList().ForEach(node => node.Crash(CrashMode.KeepAll));
         var error = TimeSpan.FromHours(random.Chance(0.7) ? 8 : -8);
         sick.Clock.Jump(error);
@@ -57,7 +60,7 @@ internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle,
             world.RunUntil(world.Now + random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(8)));
         }
 
-        Call("SET", "after", "1", "EX", "3600");
+        Call("SET", "after", "1", "EX", TtlSeconds);
         AwaitHolders();
         sick.Crash(CrashMode.KeepAll);
         sick.Clock.Jump(-error);

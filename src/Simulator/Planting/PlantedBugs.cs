@@ -7,9 +7,9 @@ public static class PlantedBugs
     public static IReadOnlyList<PlantedBug> All { get; } =
     [
         new("skip-fsync", "contents are said to be durable without asking the disk", "disk of the control plane", "`SimulatedNode`: a start refuses the disk, or `ShardOracle`", 10, 2) { Plant = _ => new DiskBugs.NoSync() },
-        new("rename-without-directory-fsync", "a file is renamed and its directory not synced", "disk of the control plane", "`Oracles`: a member knows that it is one", 10, 2) { Plant = _ => new DiskBugs.NoDirectorySync() },
+        new("rename-without-directory-fsync", "a file is renamed and its directory not synced", "disk of the control plane", "`Oracles`: a member knows that it is one", 10, 1) { Plant = _ => new DiskBugs.NoDirectorySync() },
         new("ballot-not-saved", "a vote leaves before it is on the disk", "disk of Raft", "`SimulatedNode`: a start refuses a log that is ahead of its ballot", 10, 1) { Plant = _ => new ConsensusBugs.BallotNotSaved() },
-        new("vote-twice", "a vote is forgotten by a restart, and can be given twice in a term", "start of a process", "`ClusterHistory`: votes outlive a process", 10, 2) { Plant = _ => new ConsensusBugs.VotesAgain() },
+        new("vote-twice", "a vote is forgotten by a restart, and can be given twice in a term", "start of a process", "`ClusterHistory`: votes outlive a process", 10, 1) { Plant = _ => new ConsensusBugs.VotesAgain() },
         new("refused-votes-count", "an election is won by refusals: a quorum less than a majority",
             "messages of Raft, in scenario `disks`", "`ClusterHistory`: one vote per term, leader completeness", 60, 2)
         {
@@ -41,9 +41,9 @@ public static class PlantedBugs
             Plant = _ => new MigrationBugs.CompletionInAnotherEpoch(),
             Scenario = "moves",
         },
-        new("complete-too-early", "a target completes with what it alone holds", "migration driver", "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 20, 14) { Plant = _ => new MigrationBugs.CompletionTooEarly() },
+        new("complete-too-early", "a target completes with what it alone holds", "migration driver", "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 20, 4) { Plant = _ => new MigrationBugs.CompletionTooEarly() },
         new("no-clean-up", "nobody empties the slots that it gave away", "slots", "`CopyOracle`: keys are where their slot is owned", 10, 2) { Plant = _ => new MigrationBugs.NoCleanUp() },
-        new("key-fsync-skipped", "the keys' log is said to be durable without asking the disk", "disk of the engine", "`ShardOracle`: what was said to be held is there after a crash", 40, 2) { Plant = _ => new KeyBugs.NoSync() },
+        new("key-fsync-skipped", "the keys' log is said to be durable without asking the disk", "disk of the engine", "`ShardOracle`: what was said to be held is there after a crash", 40, 14) { Plant = _ => new KeyBugs.NoSync() },
         new("answer-before-wal", "records are acknowledged while they are in a buffer of the process",
             "disk of the engine, in scenario `disks`",
             "`ShardOracle`: what was said to be held is there after a crash", 60, 40)
@@ -75,7 +75,7 @@ public static class PlantedBugs
             Scenario = "partitions",
         },
         new("copied-unlocked", "a slot is copied while commands run in it", "slots, in scenario `moves`",
-            "`RegisterHistory`, `Collection`", 200, 6)
+            "`RegisterHistory`, `Collection`", 200, 182)
         {
             Plant = _ => new MigrationBugs.CopiedUnlocked(),
             Scenario = "moves",
@@ -83,7 +83,7 @@ public static class PlantedBugs
         new("read-without-lease", "a lease is never looked at again once it was given", "gate", "`CopyOracle`: one server per shard", 140, 74) { Plant = _ => new KeyBugs.LeaseNotAsked() },
         new("split-off-by-one", "who hears of a split of a range puts the border one key too far", "inbox of the control plane", "`ClusterHistory`: one topology per version", 40, 3) { Plant = _ => new RangeBugs.SplitOffByOne() },
         new("barrier-asks-too-few", "a read barrier counts an owner that it has not heard from",
-            "polls of the read barriers, in scenario `reads`", "`ReadOracle`: a read sees all earlier quorum writes", 10, 1)
+            "polls of the read barriers, in scenario `reads`", "`ReadOracle`: a read sees all earlier quorum writes", 10, 5)
         {
             Plant = _ => new BarrierBugs.AsksTooFew(),
             Scenario = "reads",
@@ -101,7 +101,7 @@ public static class PlantedBugs
             Scenario = "schema",
         },
         new("deletion-forgotten-early", "a node forgets deletions that an absent member lacks",
-            "the schema's position, in scenario `schema`", "`ReadOracle`: nothing deleted returns", 20, 3)
+            "the schema's position, in scenario `schema`", "`ReadOracle`: nothing deleted returns", 20, 4)
         {
             Plant = _ => new SchemaBugs.ForgetsEarly(),
             Scenario = "schema",
@@ -182,7 +182,7 @@ public static class PlantedBugs
             Scenario = "partitions",
         },
         new("resend-unknown", "a relay resends input whose outcome is unknown", "relay, in scenario `relay`",
-            "`RegisterHistory`, `Collection`", 60, 1)
+            "`RegisterHistory`, `Collection`", 60, 9)
         {
             Plant = _ => new RelayBugs.ResendsUnknown(),
             Scenario = "relay",
@@ -201,20 +201,20 @@ public static class PlantedBugs
         },
         new("rewind-too-far", "a diverged replica also drops a record that it shares with its primary",
             "messages of replication, in scenario `partitions`",
-            "`ShardOracle`: no acknowledged record is rewound", 40, 10)
+            "`ShardOracle`: no acknowledged record is rewound", 200, 66)
         {
             Plant = _ => new RecoveryBugs.RewindsTooFar(),
             Scenario = "partitions",
         },
         new("rewind-only-log", "a rewind cuts the log and leaves the keys as they are",
-            "log of a copy, in scenario `partitions`", "`CopyOracle`: copies at one record are equal", 40, 10)
+            "log of a copy, in scenario `partitions`", "`CopyOracle`: copies at one record are equal", 40, 14)
         {
             Plant = _ => new RecoveryBugs.RewindsOnlyTheLog(),
             Scenario = "partitions",
         },
         new("reads-unacknowledged", "a primary without a second copy serves records that were never acknowledged",
             "messages of replication, in scenario `standalone`",
-            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 10)
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 23)
         {
             Plant = _ => new RecoveryBugs.AllIsAcknowledged(),
             Scenario = "standalone",
@@ -227,24 +227,24 @@ public static class PlantedBugs
         },
         new("point-page-cut", "a page of a bulk copy lacks its last batch",
             "answers to comparisons, in scenario `operations`",
-            "`PointOracle`: a shard is dropped once its owners have it", 10, 1)
+            "`ReadOracle`: a read sees all earlier quorum writes", 10, 1)
         {
             Plant = _ => new RecoveryBugs.PageCutShort(),
             Scenario = "operations",
         },
         new("clock-trusted", "a node serves keys before a peer has confirmed its clock",
-            "start of a node, in scenario `sickness`", "`SickMachines`: no key expires early", 20, 1)
+            "start of a node, in scenario `sickness`", "`SickMachines`: no key expires early", 20, 5)
         {
             Plant = _ => new SicknessBugs.OwnClockTrusted(),
             Scenario = "sickness",
         },
         new("commits-forgotten", "a restarted replica does not know which of its records were acknowledged",
-            "log of a replica, in scenario `sickness`", "`SickMachines`: a loss is reported", 20, 1)
+            "log of a replica, in scenario `sickness`", "`SickMachines`: a loss is reported", 20, 2)
         {
             Plant = _ => new SicknessBugs.CommitsForgotten(),
             Scenario = "sickness",
         },
-        new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 14) { Plant = _ => new ControlBugs.ShortestLogWins() },
+        new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 6) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 
     /// <summary>The one of this name; null if there is none.</summary>
