@@ -2,6 +2,7 @@ using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
 using Trefoil.ControlPlane;
+using Trefoil.Primitives;
 using Trefoil.Storage;
 using Xunit;
 using static Trefoil.Cluster.Machines.Health;
@@ -73,7 +74,8 @@ public sealed class SelfRepairTests
         using var nodes = OfSize(3);
         var ledger = await FoundAsync(nodes, nodes.All);
         var node = nodes[2];
-        var points = Enumerable.Range(0, 20_000).Select(n => $"cold v=\"{Guid.NewGuid()}\" {n}\n");
+        var random = new Prng(1);
+        var points = Enumerable.Range(0, 20_000).Select(n => $"cold v=\"{random.Next():x}{random.Next():x}\" {n}\n");
         await NodeCalls.PostAsync($"{node.Influx}/write?db=d&consistency=all", string.Concat(points));
         await node.StopAsync();
         await StartAsync(node);
