@@ -200,11 +200,11 @@ public static class PlantedBugs
             Scenario = "relay",
         },
         new("rewind-too-far", "a diverged replica also drops a record that it shares with its primary",
-            "messages of replication, in scenario `partitions`",
-            "`ShardOracle`: no acknowledged record is rewound", 200, 66)
+            "messages of replication, in scenario `clocks`",
+            "`ShardOracle`: no acknowledged record is rewound", 40, 10)
         {
             Plant = _ => new RecoveryBugs.RewindsTooFar(),
-            Scenario = "partitions",
+            Scenario = "clocks",
         },
         new("rewind-only-log", "a rewind cuts the log and leaves the keys as they are",
             "log of a copy, in scenario `partitions`", "`CopyOracle`: copies at one record are equal", 40, 14)
@@ -227,7 +227,7 @@ public static class PlantedBugs
         },
         new("point-page-cut", "a page of a bulk copy lacks its last batch",
             "answers to comparisons, in scenario `operations`",
-            "`ReadOracle`: a read sees all earlier quorum writes", 10, 1)
+            "`PointOracle`: a shard is dropped once its owners have it", 10, 14)
         {
             Plant = _ => new RecoveryBugs.PageCutShort(),
             Scenario = "operations",
