@@ -1,4 +1,6 @@
+using System.Globalization;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.ControlPlane;
 
@@ -15,4 +17,14 @@ public sealed record ControlStatus(
 {
     /// <summary>This node has committed changes that the leader's log contradicts.</summary>
     internal bool HasDiverged { get; init; }
+
+    internal IReadOnlyList<KeyValuePair<string, string>> InfoFields =>
+    [
+        new("raft_role", Role),
+        new("raft_term", Term.ToString(CultureInfo.InvariantCulture)),
+        new("raft_leader", Leader.IsNone ? "" : NodeRecord.RespIdOf(Leader)),
+        new("raft_voters", string.Join(',', Voters.Select(NodeRecord.RespIdOf))),
+        new("raft_commit", Commit.ToString(CultureInfo.InvariantCulture)),
+        new("raft_elections_won", Elections.ToString(CultureInfo.InvariantCulture)),
+    ];
 }

@@ -30,6 +30,11 @@ internal sealed class ClaimOracle(Simulation world)
     /// <summary>Call when a disk is wiped: claims with only one copy so far need not survive.</summary>
     public void Wiped() => _acknowledged.RemoveAll(each => each.Holders.Count == 1);
 
+    /// <summary>An acknowledged record that fewer than two machines have; null if there is none.</summary>
+    public string? SingleCopy() => _acknowledged.Select(each => each.Record)
+        .Where(record => world.Nodes.Count(node => node.Claims.Has(record) || node.Claims.Hints.Keeps(record)) < 2)
+        .Select(record => $"{record.Key.Kind} of {record.Id}").FirstOrDefault();
+
     public void Acknowledged(Record record, byte[] subject, IReadOnlyList<SimulatedNode> holders) => _acknowledged.Add((record, subject, holders));
 
     /// <summary>Returns a check that a new owner has the acknowledged records that its source has now, and still then.</summary>

@@ -57,6 +57,18 @@ internal sealed class PointOracle(Simulation world)
     /// <summary>A machine loses its disk, and an empty one takes its address.</summary>
     public void Wiped(SimulatedNode node, SimulatedNode successor) => _wiped = (node.Index, successor.Index);
 
+    /// <summary>A machine's points were replaced by older ones. Its next start shows which it has.</summary>
+    public void RolledBack(SimulatedNode node)
+    {
+        Raise(_dropped[node.Index], _kept[node.Index].Select(kept => (kept.Key, kept.Value)));
+        _kept[node.Index].Clear();
+    }
+
+    /// <summary>An acknowledged write that fewer than two machines have; null if there is none.</summary>
+    public string? SingleCopy() => _acknowledged.SelectMany(written => written.Values)
+        .Where(each => _kept.Count(kept => Covers(kept, each)) < 2)
+        .Select(each => $"the points of write {each.Value.Number}").FirstOrDefault();
+
     /// <summary>Checks a node's drop of a shard's points.</summary>
     /// <exception cref="OracleViolation">An owner lacks them.</exception>
     public void Dropped(SimulatedNode node, Shard shard)

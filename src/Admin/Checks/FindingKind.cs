@@ -83,6 +83,11 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
     public static readonly FindingKind NoReplica = new(
         Severity.Warning, "no-replica", "A primary has no replica.", "Add a node.");
 
+    public static readonly FindingKind SingleCopy = new(
+        Severity.Warning, "single-copy",
+        "By the cluster's settings, a write is acknowledged when one node has it, and can be lost with that node.",
+        "Use quorum replication and more than one replica, or accept the risk.");
+
     public static readonly FindingKind TwoNodes = new(
         Severity.Warning, "two-nodes", "Two nodes have one Raft voter, and neither serves keys without it.",
         "Add a third node.");

@@ -2,6 +2,8 @@ using Trefoil.Admin.Snapshots;
 using Trefoil.ControlPlane;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Planning;
+using Trefoil.Sharding.Ranges;
+using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Admin.Checks;
 
@@ -15,7 +17,25 @@ internal static class RedundancyChecks
 
     public static IEnumerable<Finding> Of(ClusterView view) =>
         Replicas(view).Concat(Zones(view)).Concat(Voters(view)).Concat(view.IsManaged ? Managed(view) : Balance(view))
-            .Concat(Draining(view));
+            .Concat(Draining(view)).Concat(SingleCopies(view));
+
+    private static IEnumerable<Finding> SingleCopies(ClusterView view)
+    {
+        if (view.Topology is not { Machines.Count: > 1 } topology)
+        {
+            return [];
+        }
+
+        (bool Holds, string Cause)[] causes =
+        [
+            (topology.WantedMode == ReplicationMode.Asynchronous, "Keys are replicated asynchronously"),
+            (PointSettings.ModeOf(topology) == ReplicationMode.Asynchronous, "Points are replicated asynchronously"),
+            (RangeSettings.Of(topology, RangeKind.Assertions).Replicas == 1, "Claims have one replica"),
+            (RangeSettings.Of(topology, RangeKind.TimeSeries).Replicas == 1, "Points have one replica"),
+        ];
+        return causes.Where(each => each.Holds).Select(each => new Finding(
+            FindingKind.SingleCopy, $"{each.Cause}, so the loss of one node can lose acknowledged writes."));
+    }
 
     private static IEnumerable<Finding> Managed(ClusterView view)
     {

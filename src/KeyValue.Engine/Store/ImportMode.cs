@@ -1,12 +1,12 @@
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>How a command treats an expired key while <c>import-mode</c> is on.</summary>
+/// <summary>How a command treats an expired key that the store keeps.</summary>
 internal enum ExpiredKeys
 {
     /// <summary>A write removes it first, so that its effect replays on an absent key.</summary>
     Removed,
 
-    /// <summary>An ordinary read finds nothing, and leaves the key to the import's source.</summary>
+    /// <summary>An ordinary read finds nothing, and leaves the key.</summary>
     Hidden,
 
     /// <summary>The source (CLIENT IMPORT-SOURCE) sees it as any other key.</summary>
@@ -14,7 +14,7 @@ internal enum ExpiredKeys
 }
 
 /// <summary>The running command's view of expired keys. Used only while
-/// <see cref="Keyspace.IsInImportMode"/>.</summary>
+/// <see cref="Keyspace.KeepsExpired"/>.</summary>
 internal static class ImportMode
 {
     [ThreadStatic]

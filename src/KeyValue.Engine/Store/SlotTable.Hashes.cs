@@ -77,7 +77,7 @@ public sealed partial class SlotTable
     {
         var (nextMs, removed) = (hash.NextExpiryMs, 0);
         if (nextMs > nowMs || _owner.IsFollowing || IsQuiet
-            || (_owner.IsInImportMode && ImportMode.Expired != ExpiredKeys.Removed))
+            || (_owner.KeepsExpired && ImportMode.Expired != ExpiredKeys.Removed))
         {
             return 0;
         }

@@ -263,7 +263,7 @@ public sealed partial class SlotTable
         var found = _index.Find(hash, key);
         if (found.Found && found.Entry.ExpireAtMs <= nowMs)
         {
-            if (_owner.IsInImportMode && ImportMode.Expired != ExpiredKeys.Removed)
+            if (_owner.KeepsExpired && ImportMode.Expired != ExpiredKeys.Removed)
             {
                 return ImportMode.Expired == ExpiredKeys.Visible ? found : default;
             }

@@ -234,7 +234,7 @@ internal sealed class CommandRunner(
         using var garbage = Garbage.Defer();
         try
         {
-            if (context.Store is { Tracking: null, IsInImportMode: false })
+            if (context.Store is { Tracking: null, KeepsExpired: false })
             {
                 spec.Handler!(context);
             }

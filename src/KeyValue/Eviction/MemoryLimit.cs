@@ -116,6 +116,16 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     public LoadLimit? LimitAside(Keyspace aside) =>
         member.Settings.MemoryRoom is > 0 and var room ? new LoadLimit(aside, room - member.Group.KeyBytes) : null;
 
+    /// <summary>False if a snapshot of this size cannot be loaded. Keys take at least as much memory as their file.</summary>
+    public bool MayHold(long snapshotBytes) => member.Settings.MemoryRoom is not (> 0 and var room) || snapshotBytes <= room;
+
+    /// <summary>Warns, and returns the reason for the replica's report.</summary>
+    public string RefuseCopy()
+    {
+        WarnOfFullCopy();
+        return "the primary's keys do not fit in this node's memory. Raise its limit and restart it";
+    }
+
     /// <summary>Warns at most once a minute.</summary>
     public void WarnOfFullCopy()
     {

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Eviction;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.Replication;
 using Trefoil.Storage;
@@ -5,7 +6,8 @@ using Trefoil.Storage;
 namespace Trefoil.KeyValue.Replication;
 
 /// <summary>Receives a primary's snapshot into a file. The core's driver calls it.</summary>
-internal sealed class IncomingSnapshot(IDisk disk, DiskRoom room, Action<string, Action> run) : IDisposable
+internal sealed class IncomingSnapshot(IDisk disk, DiskRoom room, MemoryLimit memory, Action<string, Action> run)
+    : IDisposable
 {
     /// <summary>The file is synced in the background after so many bytes, so that little is left to sync at the end.</summary>
     private const int SyncEveryBytes = 4 << 20;
@@ -29,6 +31,11 @@ internal sealed class IncomingSnapshot(IDisk disk, DiskRoom room, Action<string,
         if (likely - received > room.ForRewrites)
         {
             return $"a snapshot of about {length >> 20} MiB does not fit on its disk. Free space on it, or enlarge it";
+        }
+
+        if (!memory.MayHold(likely))
+        {
+            return memory.RefuseCopy();
         }
 
         return received > 0 ? Problem : null;

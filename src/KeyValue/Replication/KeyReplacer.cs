@@ -152,8 +152,7 @@ internal sealed class KeyReplacer(
         load = SnapshotReader.Load(storage.Disk, SnapshotFiles.Receiving, loaded, workers, limit);
         if (limit is { IsExceeded: true })
         {
-            memory.WarnOfFullCopy();
-            return "the primary's keys do not fit in this node's memory. Raise its limit and restart it";
+            return memory.RefuseCopy();
         }
 
         return load.Refusal ?? (load.IsShipped ? null : "the snapshot is not a primary's");

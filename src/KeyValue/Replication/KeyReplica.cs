@@ -37,7 +37,7 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
         (_server, _keys, _log) = (server, server.Store, storage.Log);
         _log.BacklogLimit = server.Member.BacklogBytes;
         _outgoing = new OutgoingSnapshots(storage, _keys, server.Time, post, run);
-        _incoming = new IncomingSnapshot(storage.Disk, storage.Room, run);
+        _incoming = new IncomingSnapshot(storage.Disk, storage.Room, server.Memory, run);
         _replacer = new KeyReplacer(storage, _keys, server.Memory, server.DiskFailed, post, run);
         _stored = new StoredRecords(storage, run, () => post(new ReplicaInput.Appended()));
         _post = post;

@@ -305,7 +305,7 @@ public sealed class KeyValueServer : IDisposable
         Store.Clock.Advance(now);
         Gate.Tick(Time.GetTimestamp());
         Holds.Tick(Time.GetTimestamp());
-        if (!Pause.IsOn && ExpiresActively && !PausesHousekeeping && Gate.MayRun && !Store.IsInImportMode)
+        if (!Pause.IsOn && ExpiresActively && !PausesHousekeeping && Gate.MayRun && !Store.KeepsExpired)
         {
             // While writes are paused or wait at the gate, keys do not expire either.
             var began = Time.GetTimestamp();

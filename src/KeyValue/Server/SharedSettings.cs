@@ -68,7 +68,16 @@ internal sealed class SharedSettings(KeyValueServer server)
         return Task.FromResult<string?>(null);
     }
 
-    /// <summary>Leaves that to <see cref="Tick"/>.</summary>
+    /// <summary>Shares values that this node has yet to set. Returns null, or why the cluster has not taken one.</summary>
+    public Task<string?> ShareAheadAsync(IEnumerable<(ConfigParameter Parameter, string Value)> changes) => CommitAsync(
+    [
+        .. from change in changes
+           let name = ConfigTable.SharedNameOf(change.Parameter)
+           where name is not null && CanShare
+           select KeyValuePair.Create(name, change.Value),
+    ]);
+
+    /// <summary>Leaves the sharing of this node's values to <see cref="Tick"/>.</summary>
     public void ShareSoon(IEnumerable<ConfigParameter> parameters) =>
         ValuesOf(parameters).ForEach(setting => _unshared[setting.Key] = setting.Value);
 

@@ -36,7 +36,7 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
     private Task _running = Task.CompletedTask;
     private int _turn;
 
-    private bool NeedsPeers => conditions.HasLevel && node.Cluster.Topology.Machines.Count > ClockComparison.FewestPeers;
+    private bool NeedsPeers => conditions.HasLevel && node.Cluster.Topology.Machines.Count > 1;
 
     /// <summary>Await this before any data model starts.</summary>
     public static async Task StartAsync(NodeContext node, PeerConditions conditions, CancellationToken cancellation)
@@ -60,7 +60,7 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
     {
         clock.Trust(clock.OffsetMs);
         _status.Trust = NeedsPeers ? ClockTrust.Doubted : ClockTrust.Assumed;
-        node.Control?.TakesLeases = () => _status.Doubt is null;
+        node.Control?.TakesLeases = () => _status.BlockingDoubt is null;
         conditions.Asked += NoticeCaller;
         var woken = _wake.Reset();
         await CompareAsync(Peers().Count > 1 ? StartTimeout : Interval, cancellation);

@@ -100,22 +100,7 @@ public sealed class ConsensusClusterSource : IClusterSource
     public ClusterStatistics Statistics => _swim is { } swim ? StatisticsOf(swim()) : ClusterStatistics.None;
 
     /// <inheritdoc/>
-    public IReadOnlyList<KeyValuePair<string, string>> Consensus
-    {
-        get
-        {
-            var status = _control!.Status;
-            return
-            [
-                new("raft_role", status.Role),
-                new("raft_term", Invariant((long)status.Term)),
-                new("raft_leader", status.Leader.IsNone ? "" : NodeRecord.RespIdOf(status.Leader)),
-                new("raft_voters", string.Join(',', status.Voters.Select(NodeRecord.RespIdOf))),
-                new("raft_commit", Invariant((long)status.Commit)),
-                new("raft_elections_won", Invariant(status.Elections)),
-            ];
-        }
-    }
+    public IReadOnlyList<KeyValuePair<string, string>> Consensus => _control!.Status.InfoFields;
 
     /// <inheritdoc/>
     public NodeHealth HealthOf(NodeId id)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Store;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -18,10 +19,27 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
     private const string Unconfirmed =
         "no other node has confirmed this node's clock since its start: start the others, or set the clocks";
 
+    private readonly List<Keyspace> _doubtingKeys = [];
     private volatile ClockTrust _trust;
     private volatile bool _hasAdmittedPoints;
 
-    public ClockTrust Trust { get => _trust; set => _trust = value; }
+    /// <summary>A doubt begins only before any store is open.</summary>
+    public ClockTrust Trust
+    {
+        get => _trust;
+        set
+        {
+            lock (_doubtingKeys)
+            {
+                _trust = value;
+                if (value != ClockTrust.Doubted)
+                {
+                    _doubtingKeys.ForEach(keys => keys.IsClockDoubted = false);
+                    _doubtingKeys.Clear();
+                }
+            }
+        }
+    }
 
     /// <summary>How the wall clock differs from the peers' by over a second; null if it does not.</summary>
     public string? Disagreement { get; set; }
@@ -37,12 +55,28 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
 
     public string? Doubt => Trust == ClockTrust.Doubted ? Unconfirmed : null;
 
+    /// <summary>The doubt, where a majority can end it. Of two nodes, one must be able to serve alone.</summary>
+    public string? BlockingDoubt => cluster.Topology.Machines.Count > ClockComparison.FewestPeers ? Doubt : null;
+
     public string? Problem => Doubt ?? Disagreement ?? ClaimProblem() ?? StoresAhead.Select(Describe).FirstOrDefault();
 
     public IEnumerable<ModelStore> StoresAhead => ModelStore.All.Where(IsAhead);
 
     public static string Describe(ModelStore store) =>
         $"the store of {store.Name} has times from a clock that was over ten minutes fast";
+
+    /// <summary>Has a store keep its expired keys until the doubt ends.</summary>
+    public void Register(Keyspace keys)
+    {
+        lock (_doubtingKeys)
+        {
+            if (Doubt is not null)
+            {
+                keys.IsClockDoubted = true;
+                _doubtingKeys.Add(keys);
+            }
+        }
+    }
 
     /// <summary>Null if writes are taken. Where one copy suffices, a node must take them without its peers.</summary>
     public string? WriteRefusal(RangeKind kind) =>

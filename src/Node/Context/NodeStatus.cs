@@ -161,7 +161,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Time
             CertificateProblem(),
             .. models!.Select(model => model.Unready()),
             cluster.Topology.IsManaged() && !cluster.HasMajority ? "a majority of the Raft voters is down" : null,
-            config.ClusterFile.Length == 0 ? Clock.Doubt : null, // A static node serves its keys without a lease.
+            config.ClusterFile.Length == 0 ? Clock.BlockingDoubt : null, // A static node serves keys without a lease.
         ];
         return [.. reasons.OfType<string>()];
     }

@@ -58,6 +58,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         stops.Push(Shutdown.Step(server.Dispose));
         node.Status.Disk.Changed += server.SetDiskStalled;
         stops.Push(Shutdown.Step(() => node.Status.Disk.Changed -= server.SetDiskStalled));
+        node.Status.Clock.Register(server.Store);
 
         // All members have the same settings, so only the first warns of them.
         server.Warn = own is null ? Warn : _ => { };

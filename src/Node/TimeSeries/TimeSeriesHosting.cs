@@ -250,6 +250,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         {
             IsClockDoubted = () => node.Status.Clock.Doubt is not null,
             ClockRefusal = node.Status.Clock.AdmitPoints,
+            QuorumClockRefusal = () => node.Status.Clock.BlockingDoubt,
             Shards = shards,
             Barriers = _barriers,
         };

@@ -63,7 +63,8 @@ internal sealed class Scrubber(NodeContext node) : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or OutOfMemoryException)
         {
-            var isDamage = error is OrderedStoreFailure { IsCorruption: true } or { HResult: inputOutputError };
+            var isDamage = error is OrderedStoreFailure { IsCorruption: true } or { HResult: inputOutputError }
+                or UnauthorizedAccessException;
             return isDamage ? error.Message : null;
         }
     }

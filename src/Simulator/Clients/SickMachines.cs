@@ -1,10 +1,11 @@
 using Trefoil.Primitives;
 using Trefoil.Simulator.Nodes;
 using Trefoil.Storage;
+using static Trefoil.Simulator.Nodes.OldFiles;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Has one machine of a healthy cluster come back wrong. It may lose no key, unless that is reported.</summary>
+/// <summary>Has one machine of a healthy cluster come back wrong. It may lose no write, unless that is reported.</summary>
 internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle, Prng random)
 {
     private const int SegmentHeaderBytes = 48;
@@ -12,6 +13,7 @@ internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle,
     /// <summary>Three hours, because the clocks of healthy machines differ by up to two here.</summary>
     private const string TtlSeconds = "10800";
 
+    private readonly SimulatedCheck _check = new(world);
     private ClusterClient? _client;
 
     private SimulatedNode? Primary => world.Nodes.FirstOrDefault(
@@ -19,6 +21,7 @@ internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle,
 
     public void RunOne()
     {
+        lifecycle.AwaitLayout();
         var holders = AwaitHolders();
         Action[] faults =
         [
@@ -29,23 +32,6 @@ internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle,
         faults[random.Below(faults.Length)]();
         world.Counts.Add(SimulationCounts.Progress.SicknessJudged);
     }
-
-    private static void PutBack(MemoryDisk disk, MemoryDisk old, string prefix = "")
-    {
-        foreach (var path in PathsIn(disk, prefix))
-        {
-            disk.Delete(path);
-            disk.SyncDirectory(path[..Math.Max(0, path.LastIndexOf('/'))]);
-        }
-
-        PathsIn(old, prefix).ForEach(path => disk.Replace(path, old.ReadAll(path)));
-    }
-
-    private static List<string> PathsIn(MemoryDisk disk, string prefix) =>
-    [
-        .. disk.DurableFiles().Select(file => file.Path)
-            .Where(path => path.StartsWith(prefix, StringComparison.Ordinal) && disk.Exists(path)),
-    ];
 
     /// <summary>All machines stop, and start again one by one.</summary>
     private void StartWithWrongClock(SimulatedNode sick)
@@ -74,6 +60,8 @@ internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle,
     /// <summary>The others go on meanwhile, so the other oracles allow no loss and no alarm.</summary>
     private void ReturnDamaged(SimulatedNode sick)
     {
+        var fault = random.Below(3);
+        var rollBack = sick.Claims.PrepareRollback(empties: fault == 2) + sick.Points.PrepareRollback(empties: fault == 2);
         var (keys, control) = (sick.Keys.Disk.Clone(), sick.ControlDisk.Clone());
         Write();
         var replica = AwaitHolders().Skip(1).First(node => node != sick);
@@ -84,7 +72,8 @@ internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle,
         Write();
         world.Oracles.Shards.Unsaid(sick.Members.Own);
         world.Oracles.Of(sick.Identity.Cluster).BallotDestroyed(sick.Identity.MemberId);
-        switch (random.Below(3))
+        rollBack();
+        switch (fault)
         {
             case 0:
                 PutBack(sick.Keys.Disk, keys);
@@ -102,6 +91,7 @@ internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle,
         }
 
         sick.Start();
+        AwaitHolders();
     }
 
     /// <summary>The primary returns with old files, while the only other copy of its last writes is down.</summary>
@@ -129,16 +119,10 @@ internal sealed class SickMachines(Simulation world, ClusterLifecycle lifecycle,
         }
     }
 
-    /// <summary>The three nodes with the keys, the primary first, once every node has caught up.</summary>
+    /// <summary>The three nodes with the keys, the primary first, once the check says that all is well.</summary>
     private List<SimulatedNode> AwaitHolders()
     {
-        lifecycle.AwaitLayout();
-        lifecycle.Await(topology =>
-            Primary?.Replica.Shard!.ReplicaSet.Count != 3 ? "the replica set is not complete"
-            : world.Nodes.Any(node => node.IsPaused || node.Replica.Core.Status().IsIncomplete) ? "a member lacks keys"
-            : world.Nodes.Any(node => node.Control.Topology.Version != topology.Version) ? "a member lacks the topology"
-            : lifecycle.Leader!.Control.Raft!.Progress.Any(voter => voter.Match < topology.Version) ? "a voter lags"
-            : null);
+        lifecycle.Await(_ => _check.Run() ?? (Primary is null ? "no primary serves" : null));
         var (primary, set) = (Primary, Primary!.Replica.Shard!.ReplicaSet);
         return [.. world.Nodes.Where(node => set.Contains(node.Identity.Node)).OrderBy(node => node != primary)];
     }

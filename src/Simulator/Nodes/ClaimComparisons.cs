@@ -2,6 +2,7 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Copies;
 
 namespace Trefoil.Simulator.Nodes;
 
@@ -11,6 +12,8 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
 
     private ClaimRepair _repair = null!;
+
+    public CopyProgress? Progress => _repair.Round.Progress;
 
     /// <summary>True if the node owns no range and has handed all its records to their owners.</summary>
     public bool HasGivenAll =>

@@ -1,6 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Store;
 using Trefoil.TimeSeries.Sync;
@@ -14,6 +15,8 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
     private ShardContents? _contents;
     private ShardRouter? _followed;
     private long _rules;
+
+    public CopyProgress? Progress => _comparisons.Round.Progress;
 
     public void Start()
     {

@@ -1,6 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
+using Trefoil.Simulator.Clients;
 
 namespace Trefoil.Simulator.Nodes;
 
@@ -20,7 +21,7 @@ internal abstract class PointMap
     {
         World = world;
         Placement = new ShardPlacement(Strategies[random.Below(Strategies.Length)], Shards);
-        Mode = world.Options.Scenario is { ChangesSchema: true }
+        Mode = world.Options.Scenario is { ChangesSchema: true } or { Lifecycle: ClusterLifecycle.Sickness }
             ? ReplicationMode.Quorum
             : (ReplicationMode)random.Below(Enum.GetValues<ReplicationMode>().Length);
     }

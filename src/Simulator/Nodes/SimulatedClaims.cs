@@ -26,7 +26,7 @@ internal sealed class SimulatedClaims
     private readonly SimulatedNode _node;
     private readonly Simulation _world;
     private readonly Prng _random;
-    private readonly MemoryOrderedStore _ordered = new();
+    private MemoryOrderedStore _ordered = new();
     private readonly List<Record> _held = []; // what others were told is durable here
     private readonly HashSet<Record> _found = []; // in the current process's store, which never loses a record
     private AssertionStore? _store;
@@ -102,6 +102,18 @@ internal sealed class SimulatedClaims
         Hints.Start(Disk, _world.Sabotage.HintDisk(_node, _node.Space.Limit(Disk)));
         Barriers = new(_node, RangeKind.Assertions, _random.Fork());
         Comparisons.Start();
+    }
+
+    /// <summary>The result takes the store of this machine, which must be down then, back to now, or empties it.</summary>
+    public Action PrepareRollback(bool empties)
+    {
+        var putBack = OldFiles.Copy(Disk, Directory, _ordered, empties);
+        return () =>
+        {
+            _ordered = putBack();
+            _held.Clear();
+            _found.Clear();
+        };
     }
 
     /// <summary>Ends the process. <paramref name="mode"/> decides which unsynced data survives.</summary>

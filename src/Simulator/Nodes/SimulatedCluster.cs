@@ -37,7 +37,7 @@ internal sealed class SimulatedCluster(SimulatedMember member, Topology first) :
 
     public ClusterStatistics Statistics => ClusterStatistics.None;
 
-    public IReadOnlyList<KeyValuePair<string, string>> Consensus => [];
+    public IReadOnlyList<KeyValuePair<string, string>> Consensus => member.Node.Control.Status().InfoFields;
 
     public bool HasMajority
     {

@@ -36,7 +36,7 @@ internal sealed class SimulatedPoints
     private readonly SimulatedNode _node;
     private readonly Simulation _world;
     private readonly Prng _random;
-    private readonly MemoryOrderedStore _ordered = new();
+    private MemoryOrderedStore _ordered = new();
     private readonly PointBatch _received = new();
     private readonly List<Action> _staged = []; // what follows the next sync
     private readonly List<(PointCell Cell, PointValue Value)> _unsynced = [];
@@ -114,6 +114,17 @@ internal sealed class SimulatedPoints
         Schema = _world.Schema is null ? null : new(_node, _random.Fork());
         Comparisons.Start();
         After(TurnEvery * _random.Fraction(), Turn);
+    }
+
+    /// <summary>The result takes the store of this machine, which must be down then, back to now, or empties it.</summary>
+    public Action PrepareRollback(bool empties)
+    {
+        var putBack = OldFiles.Copy(Disk, Log, _ordered, empties);
+        return () =>
+        {
+            _ordered = putBack();
+            _world.Points.Oracle.RolledBack(_node);
+        };
     }
 
     /// <summary>Ends the process. <paramref name="mode"/> decides which unsynced data survives.</summary>

@@ -11,7 +11,9 @@ internal sealed class TopologyPointMap(Simulation world, Prng random) : PointMap
 {
     // // A quorum of two copies survives no outage.
     private readonly int _replicas =
-        random.Chance(0.6) || world.Options.Scenario?.Lifecycle == ClusterLifecycle.Outages ? 3 : 2;
+        random.Chance(0.6) || world.Options.Scenario?.Lifecycle is ClusterLifecycle.Outages or ClusterLifecycle.Sickness
+            ? 3
+            : 2;
     private readonly View?[] _views = new View?[world.Nodes.Count];
 
     /// <summary>The cluster settings that define the drawn map.</summary>

@@ -67,6 +67,9 @@ public sealed class TimeSeriesService : IDisposable
     /// <summary>Why writes and changes are refused meanwhile; null if they are not.</summary>
     internal Func<string?> ClockRefusal { get; init; } = static () => null;
 
+    /// <summary>Why a write that needs another node anyway is refused meanwhile; null if it is not.</summary>
+    internal Func<string?> QuorumClockRefusal { get; init; } = static () => null;
+
     /// <summary>The wall clock: nanoseconds since 1970.</summary>
     public long NowNs => (_time.GetUtcNow().UtcDateTime - DateTime.UnixEpoch).Ticks * NsPerTick;
 

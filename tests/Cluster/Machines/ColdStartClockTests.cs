@@ -82,6 +82,8 @@ public sealed class ColdStartClockTests : IDisposable
         _clocks.Set(wrong.Port, "+365d");
 
         await wrong.StartAsync();
+        var unconfirmed = await client.WriteAsync("k", "kept v=4");
+        Assert.Contains("confirmed this node's clock", unconfirmed.Body);
         await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.StartAsync()));
 
         await Eventually.See(
@@ -96,14 +98,45 @@ public sealed class ColdStartClockTests : IDisposable
         async Task<string> SumAsync() => $"{(await client.RowsAsync("SELECT sum(v) FROM kept", "k")).SingleOrDefault()}";
     }
 
+    [Fact]
+    public async Task One_of_two_nodes_serves_alone_but_removes_nothing_by_its_own_clock()
+    {
+        using var nodes = new SeededNodes("start", 2, seeds: 1);
+        await StartAsync(nodes[0]);
+        await StartAsync(nodes[1]);
+        await nodes.AwaitCopiesAsync();
+        await nodes[0].QueryAsync("CREATE DATABASE d");
+        await WriteExpiringAsync(nodes);
+        await nodes[1].StopAsync();
+        await nodes[0].StopAsync();
+        _clocks.Attach(nodes[0]);
+        _clocks.Set(nodes[0], "+365d");
+
+        await StartAsync(nodes[0]);
+
+        await Eventually.Equals("SET", "OK", () => nodes[0].CallAsync("SET", "alone", "1"), Deadline);
+        Assert.Equal("0", await nodes[0].CallAsync("EXISTS", "{k}before"));
+        await nodes[0].StopAsync();
+        _clocks.Set(nodes[0], "+0");
+        await StartAsync(nodes.All);
+        await AssertKeptAsync(nodes);
+        Assert.Equal("1", await nodes[0].CallAsync("PEXPIRE", "alone", "1"));
+        await Eventually.Equals("the keys once expiry has resumed", "1", () => nodes[0].CallAsync("DBSIZE"), Deadline);
+    }
+
     private static async Task<Ledger> FillAsync(SeededNodes nodes)
     {
         var ledger = await FoundAsync(nodes, nodes.All);
+        await WriteExpiringAsync(nodes);
+        return ledger;
+    }
+
+    private static async Task WriteExpiringAsync(SeededNodes nodes)
+    {
         await nodes[0].QueryAsync("CREATE RETENTION POLICY month ON d DURATION 30d REPLICATION 3");
         var points = string.Concat(Enumerable.Range(0, 100).Select(n => $"kept,s={n} v=1\n"));
         var write = await NodeCalls.PostAsync($"{nodes[0].Influx}/write?db=d&rp=month&consistency=all", points);
         Assert.Equal((204, "OK"), (write.Status, await nodes[0].CallAsync("SET", "{k}before", "1", "EX", "3600")));
-        return ledger;
     }
 
     private static async Task AssertKeptAsync(SeededNodes nodes)

@@ -25,6 +25,10 @@ public sealed class FindingTests
         await AwaitWarningAsync(nodes[0], "continuous-query-failing");
         await nodes[0].QueryAsync("DROP CONTINUOUS QUERY q ON d");
 
+        Assert.Equal("OK", await nodes[0].CallAsync("CONFIG", "SET", "replication-mode", "asynchronous"));
+        await AwaitWarningAsync(nodes[1], "single-copy");
+        Assert.Equal("OK", await nodes[0].CallAsync("CONFIG", "SET", "replication-mode", "quorum"));
+
         await ReportArchiveAsync(nodes[0], age: TimeSpan.FromHours(1));
         await AwaitWarningAsync(nodes[1], "archive-behind");
         await ReportArchiveAsync(nodes[0], age: TimeSpan.Zero);

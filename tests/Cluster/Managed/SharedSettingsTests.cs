@@ -17,8 +17,8 @@ public sealed class SharedSettingsTests
         await SetAsync(nodes[0], "timeout", "300");
         await StartAsync(nodes[1], nodes[2]);
         var shard = (await nodes.ShardsAsync(1))[0];
-        await SetAsync(
-            shard[1], "maxmemory", "100mb", "maxmemory-policy", "allkeys-lru", "lua-time-limit", "7", "save", "");
+        await SetAsync(shard[1], "maxmemory", "100mb", "lua-time-limit", "7", "save", "");
+        await SetAsync(shard[1], "replication-mode", "quorum", "maxmemory-policy", "allkeys-lru");
 
         shard[0].Dispose();
 

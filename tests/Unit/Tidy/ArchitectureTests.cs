@@ -38,7 +38,7 @@ public sealed class ArchitectureTests
         ["TimeSeries"] = ["Http", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "Wire"],
         ["Node"] = ["Admin", "Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "Http", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Security", "Sentinel", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Gateway"] = ["Client", "Http", "KeyValue", "Primitives", "Security", "Sharding", "TimeSeries", "Wire"],
-        ["Simulator"] = ["Assertions", "Consensus", "ControlPlane", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
+        ["Simulator"] = ["Admin", "Assertions", "Consensus", "ControlPlane", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Backup"] = ["Assertions", "KeyValue.Engine", "Primitives", "Sharding", "Storage", "TimeSeries"],
         ["Cli"] = ["Admin", "Assertions", "Backup", "Claims", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
     };
@@ -46,7 +46,7 @@ public sealed class ArchitectureTests
     /// <summary>Which projects see the internal types of each project.</summary>
     private static readonly string[] Friends =
     [
-        "Admin: Cli Node",
+        "Admin: Cli Node Simulator",
         "Assertions: Backup Cli Node Simulator",
         "Backup: Cli",
         "Claims: Cli",

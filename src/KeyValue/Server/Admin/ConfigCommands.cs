@@ -140,6 +140,11 @@ internal static class ConfigCommands
             }
         }
 
+        if (await server.Shared.ShareAheadAsync(changes.Where(change => shared.Contains(change.Parameter))) is { } problem)
+        {
+            return reply => reply.Error($"ERR CONFIG SET may have changed only some of the values: {problem}");
+        }
+
         return reply =>
         {
             Apply(server, changes);

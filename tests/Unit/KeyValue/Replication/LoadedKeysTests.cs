@@ -126,6 +126,8 @@ public sealed class LoadedKeysTests
         Assert.Equal(new ReplicaInput.Installed(1, false), replica.Told());
         Assert.Contains("no memory for its primary's keys", Assert.Single(warnings));
         Assert.True(((IReplicatedLog)replica.Replica).HasRoom);
+        Assert.Null(((IRecoverableLog)replica.Replica).RefusalOf(length: 90_000, received: 20_000));
+        Assert.Contains("memory", ((IRecoverableLog)replica.Replica).RefusalOf(length: 900_000, received: 20_000));
         using var full = Filled(new MemoryDisk(), keys: 200, memoryRoom: 100_000);
         Assert.False(((IReplicatedLog)full.Replica).HasRoom);
     }

@@ -165,10 +165,12 @@ public sealed class RecoveryTests
         shard.AssertLevel(0);
     }
 
-    [Fact]
-    public void A_replica_that_cannot_load_a_copy_gets_its_own_keys_back_and_says_why()
+    [Theory]
+    [InlineData(3_000_000)] // The snapshot's size shows it.
+    [InlineData(4_120_000)] // Only the loading shows it.
+    public void A_replica_that_cannot_load_a_copy_gets_its_own_keys_back_and_says_why(int room)
     {
-        using var shard = Filled(new KeyShard(options => options with { MemoryRoom = 3_000_000 }), keys: 100);
+        using var shard = Filled(new KeyShard(options => options with { MemoryRoom = room }), keys: 100);
         var own = shard.Copies[2].Contents();
         shard.CutOff.UnionWith([1, 2]);
         shard.Bench.SetReplicaSet(0, 1);
