@@ -185,10 +185,10 @@ def three_nodes(folder: str, program: str, strategy: str = '"BySeries"') -> list
     return nodes
 
 
-def started_nodes(folder: str, program: str) -> list[Trefoil]:
-    """Three nodes of `trefoil start` at their defaults, so each has all points."""
-    nodes = [Trefoil(f"{folder}/node{number}", program) for number in range(3)]
-    seeds = ",".join(f"127.0.0.1:{node.base}" for node in nodes)
+def started_nodes(folder: str, program: str, count: int = 3) -> list[Trefoil]:
+    """Nodes of `trefoil start` at their defaults. The first three are the seeds, and on their own have all points."""
+    nodes = [Trefoil(f"{folder}/node{number}", program) for number in range(count)]
+    seeds = ",".join(f"127.0.0.1:{node.base}" for node in nodes[:3])
     for node in nodes:
         ports = node.command[len(node.serve):]
         node.command = [program, "start", "--data-dir", f"{node.folder}/data", "--seeds", seeds, *ports]

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Trefoil.Primitives;
 
@@ -32,6 +33,14 @@ public static class Hash64
         }
 
         return Fold(hash ^ Root3, (ulong)bytes.Length ^ Root2);
+    }
+
+    /// <summary>The hash of the 32 bytes of four little-endian words.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static ulong Of(ulong first, ulong second, ulong third, ulong fourth)
+    {
+        var hash = Fold(third ^ Root2, fourth ^ Fold(first ^ Root2, second ^ Root5));
+        return Fold(hash ^ Root3, (4 * sizeof(ulong)) ^ Root2);
     }
 
     /// <summary>The last one to eight bytes, padded with zeros. Reading them from a copy would stall the CPU.</summary>

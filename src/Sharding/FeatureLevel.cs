@@ -117,6 +117,9 @@ internal static class FeatureLevel
     /// <summary>The settings that a standalone cluster shares, and further key members for a dead node's copies.</summary>
     public const int SharedSettings = 5, SpareMembers = 5;
 
+    /// <summary>Points in partitions of time, and their stored sums by retention policy.</summary>
+    public const int TimePartitions = 5;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 5;
 

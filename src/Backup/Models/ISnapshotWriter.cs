@@ -9,6 +9,9 @@ internal interface ISnapshotWriter
     /// <summary>Begins a part that the rate limit does not hold up: its source keeps records only for a while.</summary>
     IPartWriter BeginUnlimited(string name) => Begin(name);
 
+    /// <summary>Takes over a part of the previous backup that has this note, which must identify its records.</summary>
+    bool TryReuse(string name, ReadOnlyMemory<byte> note) => false;
+
     /// <summary>For the progress display: about how many items the model has.</summary>
     void Expect(long items);
 }

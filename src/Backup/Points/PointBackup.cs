@@ -50,20 +50,24 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
         // Progress from before the scan, which may miss what continuous queries write meanwhile.
         var (beganNs, before) = (NowNs, (await _nodes.SchemaAsync(cancellation)).Queries.ToList());
         var scan = await PointScan.BeginAsync(_nodes, NowNs, cancellation);
+        await scan.FetchSumsAsync(cancellation);
         await scan.ReadAsync(
             async (number, pages, ended) =>
             {
                 await using var part = snapshot.Begin(scan.Layout.NameOf(number));
+                var (read, sum) = (new SeriesRecord(), default(DigestSum));
                 await foreach (var page in pages)
                 {
                     foreach (var (record, points) in page.Records)
                     {
+                        sum.Add(read.TryRead(record) ? read.Sum() : throw Unreadable("A node's answer"));
                         await part.AddAsync(record, points, ended);
                     }
                 }
 
-                await part.CompleteAsync(default, ended);
+                await part.CompleteAsync(NoteOf(sum), ended);
             },
+            (number, sum) => snapshot.TryReuse(scan.Layout.NameOf(number), NoteOf(sum)),
             cancellation);
 
         // Last, so that it has the database and the type of every value that was read.
@@ -146,6 +150,7 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
                     }
                 }
             },
+            tryReuse: static (_, _) => false,
             cancellation);
         return digest.Value;
 
@@ -160,6 +165,13 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
             }
         }
     }
+
+    /// <summary>A part's note is computed from its own records, so it is right even if points change while it is read.</summary>
+    private static ReadOnlyMemory<byte> NoteOf(DigestSum sum) => BackupMessage.Write(writer =>
+    {
+        writer.UInt64(sum.Digest);
+        writer.Varint((ulong)sum.Count);
+    });
 
     private static async Task<(PointLayout, MergedSchema)> ReadSchemaAsync(
         IRestoreSource source, CancellationToken cancellation)

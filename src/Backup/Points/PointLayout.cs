@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Export;
@@ -15,6 +16,14 @@ namespace Trefoil.Backup.Points;
 /// <param name="Bounds">The first time of each period but the first, ascending.</param>
 internal sealed record PointLayout(ShardPlacement? Placement, IReadOnlyList<long> Bounds)
 {
+    /// <summary>A period is halved while its parts have more values than this on average.</summary>
+    private const long PartValues = 1 << 21;
+
+    /// <summary>Reading a part looks at every series, which must stay a small share of its cost.</summary>
+    private const long ValuesPerSeries = 64;
+
+    private const int LongestBits = 62;
+
     /// <summary>Bounds are multiples of about 52 days, 6.5 days and 20 hours, as powers of two in nanoseconds.</summary>
     private static readonly int[] BoundBits = [52, 49, 46];
 
@@ -28,6 +37,20 @@ internal sealed record PointLayout(ShardPlacement? Placement, IReadOnlyList<long
     public static PointLayout Read(ref ByteReader reader) =>
         new(
             PlacementCodec.Read(ref reader), BackupMessage.ReadAll(ref reader, static (ref reader) => (long)reader.UInt64()));
+
+    /// <summary>Divides large periods further. The bounds follow from the data, so those in unchanged data stay.</summary>
+    public PointLayout Dividing(IReadOnlyList<ExportSums> shards)
+    {
+        var perSeries = ValuesPerSeries << BitOperations.Log2((uint)shards.Max(shard => shard.Series));
+        var mostValues = Shards * Math.Max(PartValues, perSeries);
+        var periods = shards.SelectMany(shard => shard.Periods).ToList();
+        var middles =
+            from bits in Enumerable.Range(ExportSums.Bits + 1, LongestBits - ExportSums.Bits)
+            from whole in periods.GroupBy(period => period.StartNs >> bits << bits, period => period.Sum.Count)
+            where whole.Sum() > mostValues
+            select whole.Key + (1L << (bits - 1));
+        return this with { Bounds = [.. Bounds.Union(middles).Order()] };
+    }
 
     public void Write(ByteWriter writer)
     {

@@ -33,6 +33,15 @@ internal sealed class ChunkUploads(BackupRepository repository, HashSet<string> 
         return hash;
     }
 
+    /// <summary>Whether the repository has these chunks, or will have them.</summary>
+    public bool Has(IEnumerable<string> hashes)
+    {
+        lock (_gate)
+        {
+            return known.IsSupersetOf(hashes);
+        }
+    }
+
     /// <summary>Waits until all are stored. Nothing may be added meanwhile.</summary>
     public Task FinishAsync() => Task.WhenAll(_running);
 

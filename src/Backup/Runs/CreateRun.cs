@@ -21,6 +21,9 @@ internal static class CreateRun
             repository, await repository.ChunkHashesAsync(cancellation), cancellation);
         var clusterId = topology.ClusterId.ToString();
         var first = ClusterArchive.FirstNeeded(await new ClusterArchive(repository, clusterId).NewestAsync(cancellation));
+        var previous = await repository.NewestBackupAsync(clusterId, cancellation) is { } newest
+            ? (await repository.ReadManifestAsync(newest.Id, cancellation)).Models
+            : [];
         var limit = new RateLimit(options.BytesPerSecond, repository.Time);
         var begin = repository.NowMs;
         List<ManifestModel> models = [];
@@ -28,7 +31,9 @@ internal static class CreateRun
         {
             if (await model.IsOnAsync(cancellation))
             {
-                var snapshot = new SnapshotWriter(uploads, limit, new(RunPhase.Export, model.Name, options.Progress));
+                var snapshot = new SnapshotWriter(
+                    uploads, limit, new(RunPhase.Export, model.Name, options.Progress),
+                    previous.Where(old => old.Name == model.Name).SelectMany(old => old.Parts));
                 await model.ExportAsync(snapshot, cancellation);
                 models.Add(new(model.Name, snapshot.Parts));
             }

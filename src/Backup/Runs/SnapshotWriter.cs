@@ -10,7 +10,8 @@ namespace Trefoil.Backup.Runs;
 /// A record's own hash decides whether a chunk ends after it, with a chance in proportion to its length. So a change
 /// moves only the boundaries next to it, and the other chunks are found in the repository.
 /// </remarks>
-internal sealed class SnapshotWriter(ChunkUploads uploads, RateLimit limit, ProgressMeter meter) : ISnapshotWriter
+internal sealed class SnapshotWriter(
+    ChunkUploads uploads, RateLimit limit, ProgressMeter meter, IEnumerable<ManifestPart> previous) : ISnapshotWriter
 {
     private const int MaxTailBytes = 256;
     private const int MinChunkBytes = 256 << 10;
@@ -18,12 +19,25 @@ internal sealed class SnapshotWriter(ChunkUploads uploads, RateLimit limit, Prog
     private const int MaxChunkBytes = 4 << 20;
 
     private readonly ConcurrentDictionary<string, ManifestPart> _parts = [];
+    private readonly ILookup<string, ManifestPart> _previous = previous.ToLookup(part => Convert.ToHexString(part.Note));
 
     public IReadOnlyList<ManifestPart> Parts => [.. _parts.Values.OrderBy(part => part.Name, StringComparer.Ordinal)];
 
     public IPartWriter Begin(string name) => new Part(name, _parts, uploads, limit, meter);
 
     public IPartWriter BeginUnlimited(string name) => new Part(name, _parts, uploads, null, meter);
+
+    public bool TryReuse(string name, ReadOnlyMemory<byte> note)
+    {
+        if (_previous[Convert.ToHexString(note.Span)].FirstOrDefault(part => uploads.Has(part.Chunks)) is not { } same)
+        {
+            return false;
+        }
+
+        _parts[name] = same with { Name = name };
+        meter.Add(same.Items, same.Bytes);
+        return true;
+    }
 
     public void Expect(long items) => meter.Expect(items);
 

@@ -16,6 +16,9 @@ internal sealed class PointBackupCalls(
     NodeContext node, TimeSeriesApi api, TimeSeriesService service, Func<ShardRouter> router,
     Func<ShardNode, IReadOnlySet<int>, CancellationToken, Task<bool>> pull) : IAsyncDisposable
 {
+    /// <summary>Well within the timeout of a call.</summary>
+    private static readonly TimeSpan RebuildWait = TimeSpan.FromSeconds(10);
+
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -29,6 +32,7 @@ internal sealed class PointBackupCalls(
         reads["points/schema"] = Call(NoBody, (_, _) => SchemaAsync());
         reads["points/catch-up"] = Call(NoBody, (_, ended) => CatchUpAsync(ended));
         reads["points/export"] = Call(ExportRequest.Read, (request, ended) => Task.FromResult(Export(request, ended)));
+        reads["points/sums"] = Call(ExportRequest.Read, (request, ended) => Task.FromResult(Sums(request, ended)));
         reads["points/changes"] = Call<ulong?>(
             static (ref reader) => reader.Bool() ? reader.Varint() : null, (after, _) => ChangesAsync(after));
         writes["points/database"] = Call(DatabaseSettings.Read, (database, _) => restore.CreateAsync(database));
@@ -162,14 +166,23 @@ internal sealed class PointBackupCalls(
         });
     }
 
-    private ReadOnlyMemory<byte> Export(ExportRequest request, CancellationToken ended)
+    private ReadOnlyMemory<byte> Export(ExportRequest request, CancellationToken ended) =>
+        IfStillOwner(request, ShardExport.Read(service.Store, request, ended).Write);
+
+    private ReadOnlyMemory<byte> Sums(ExportRequest request, CancellationToken ended)
     {
-        var page = ShardExport.Read(service.Store, request, ended);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ended);
+        timeout.CancelAfter(RebuildWait);
+        return IfStillOwner(request, ExportSums.Of(service.Store, request.Shard, timeout.Token).Write);
+    }
+
+    private ReadOnlyMemory<byte> IfStillOwner(ExportRequest request, Action<ByteWriter> answer)
+    {
         var map = Map();
         return map.Placement == request.Placement
             && map.Shards.ElementAtOrDefault(request.Shard)?.Nodes.Contains(node.Cluster.Self) == true
             && api.Obstacle is null
-            ? BackupMessage.Write(page.Write)
+            ? BackupMessage.Write(answer)
             : throw BackupRefusal.NotOwner($"this node does not own shard {request.Shard}");
     }
 

@@ -117,7 +117,7 @@ internal sealed record NodeContext(
         ModelStore model, string setting, bool? isOn, Action<ILogger, string> logOff)
     {
         var directory = Path.Combine(Config.DataDir, "db", model.Folder);
-        var rocks = ResourceLimits.Rocks;
+        var rocks = ResourceLimits.Rocks with { TablePrefixBytes = model.TablePrefixBytes };
         rocks = rocks with { WriteBufferBytes = Math.Min(rocks.WriteBufferBytes, model.WriteBufferBytes) };
         switch (isOn == false ? null : RocksStore.Open(directory, rocks))
         {

@@ -3,6 +3,7 @@ using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.Node.Lifetime;
 
@@ -29,12 +30,15 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
     /// <summary>Points come sorted and each seal flushes, so a larger write buffer would gain little.</summary>
     public static ModelStore Points { get; } =
-        new("points", "ts", RangeKind.TimeSeries) { WriteBufferBytes = 16 << 20 };
+        new("points", "ts", RangeKind.TimeSeries) { WriteBufferBytes = 16 << 20, TablePrefixBytes = Partition.SlotSize };
 
     public static IReadOnlyList<ModelStore> All { get; } = [Keys, Claims, Points];
 
     /// <summary>A cap on RocksDB's write buffer, which applies if it is below the usual size.</summary>
     public long WriteBufferBytes { get; private init; } = long.MaxValue;
+
+    /// <summary>Keys that differ in so many first bytes are kept in different tables of RocksDB.</summary>
+    public int TablePrefixBytes { get; private init; }
 
     /// <summary>The hosted key member whose store this is; none for the node's own stores.</summary>
     public NodeId Hosted { get; init; }

@@ -15,6 +15,7 @@ using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
+using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
@@ -244,6 +245,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         var time = node.Time;
         store.Backlog = new ChangeBacklog(time);
         store.Removed = _reclaimer!.Request;
+        store.Migration.IsReclaiming = () => _reclaimer.IsBusy;
+        store.Migration.HasRoom = () => node.Status.Room.Disk.Level == DiskLevel.Ample;
         var service = new TimeSeriesService(
             store, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, _peers,
             new() { MaxWaitingBytes = _api.Limits.QueueBytes, WallMs = RetentionMs })
@@ -282,6 +285,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         Placement = _staticPeers?.Router.Placement,
         KeepsPlacement = _staticPeers is null,
         UsesGroups = () => Level() >= FeatureLevel.RangeCopies,
+        UsesPartitions = () => Level() >= FeatureLevel.TimePartitions,
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
     };
 

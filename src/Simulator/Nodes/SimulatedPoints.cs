@@ -92,6 +92,7 @@ internal sealed class SimulatedPoints
             SealBatchBytes = 1000,
             ColdAfterNs = salt % 3 == 0 ? long.MaxValue : long.MinValue, // never, or after one seal without a point
             Salt = salt,
+            UsesPartitions = () => salt % 5 > 1, // so that a later process often migrates the store
             UsesGroups = () =>
                 !_world.Points.FollowsTopology || FeatureLevel.Of(_node.Control.Topology) >= FeatureLevel.RangeCopies,
         };

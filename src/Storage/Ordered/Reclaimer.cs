@@ -27,6 +27,8 @@ internal sealed class Reclaimer : IDisposable
     private readonly DiskRoom _room;
     private readonly Action<long, TimeSpan> _freed;
     private readonly Thread _thread;
+    private readonly GarbageRanges _garbage;
+    private bool _isWholeWanted;
     private volatile bool _isWanted;
     private volatile bool _isRunning;
     private volatile bool _isHurried;
@@ -41,6 +43,7 @@ internal sealed class Reclaimer : IDisposable
     public Reclaimer(RocksStore store, DiskRoom room, Action<long, TimeSpan> freed, Func<CancellationToken, bool>? purge = null)
     {
         (_store, _room, _freed, _purge) = (store, room, freed, purge);
+        _garbage = new(store);
         room.CompactionNeeds += Need;
         room.Measured += FollowRoom;
         _thread = new Thread(Run) { IsBackground = true, Name = "reclaim" };
@@ -60,6 +63,21 @@ internal sealed class Reclaimer : IDisposable
     /// <summary>Something has been deleted from the store.</summary>
     /// <remarks>Once this is disposed, the compaction follows the next start.</remarks>
     public void Request()
+    {
+        _isWholeWanted = true;
+        Mark();
+    }
+
+    /// <summary>Compacts only that range, once it has enough garbage. On a full disk, any amount is enough.</summary>
+    public void Request(Garbage garbage)
+    {
+        if (_garbage.Add(_room.Level > DiskLevel.Ample ? garbage with { WorthBytes = Garbage.Everything } : garbage))
+        {
+            Mark();
+        }
+    }
+
+    private void Mark()
     {
         lock (_marking)
         {
@@ -123,7 +141,7 @@ internal sealed class Reclaimer : IDisposable
         }
     }
 
-    /// <summary>Older releases left no mark of their deletions, so the first shortage asks for a compaction too.</summary>
+    /// <summary>Small deletions and those of older releases leave no mark, so the first shortage compacts everything.</summary>
     private void FollowRoom()
     {
         lock (_gate)
@@ -133,7 +151,7 @@ internal sealed class Reclaimer : IDisposable
 
         if (_room.Level > DiskLevel.Ample && !_wasFull)
         {
-            _wasFull = true;
+            _wasFull = _isWholeWanted = true;
             Want();
         }
     }
@@ -189,7 +207,16 @@ internal sealed class Reclaimer : IDisposable
             return _purge(_stopped.Token);
         }
 
-        _store.Compact();
+        var due = _garbage.TakeDue();
+        if (Interlocked.Exchange(ref _isWholeWanted, false))
+        {
+            _store.Compact();
+        }
+        else
+        {
+            due.ForEach(range => _store.Compact(range.From, range.To));
+        }
+
         return true;
     }
 

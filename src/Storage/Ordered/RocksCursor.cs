@@ -12,6 +12,7 @@ internal sealed unsafe class RocksCursor : OrderedCursor
     private readonly RocksStore _store;
     private readonly IteratorHandle _handle;
     private readonly bool _reverse;
+    private bool _wasSought;
     private bool _moves; // the next MoveNext moves: it does not right after a seek
     private bool _stands;
 
@@ -21,14 +22,6 @@ internal sealed unsafe class RocksCursor : OrderedCursor
     {
         (_store, _reverse) = (store, reverse);
         _handle = new IteratorHandle(handle, snapshot, from.IsEmpty ? First : from, to, fillsCache);
-        if (reverse)
-        {
-            RocksNative.SeekToLast(_handle.Value);
-        }
-        else
-        {
-            RocksNative.SeekToFirst(_handle.Value);
-        }
     }
 
     public override ReadOnlySpan<byte> Key
@@ -67,6 +60,14 @@ internal sealed unsafe class RocksCursor : OrderedCursor
         {
             RocksNative.Next(iterator);
         }
+        else if (!_wasSought && _reverse)
+        {
+            RocksNative.SeekToLast(iterator);
+        }
+        else if (!_wasSought)
+        {
+            RocksNative.SeekToFirst(iterator);
+        }
 
         (_moves, _stands) = (true, RocksNative.IsValid(iterator) != 0);
         if (!_stands)
@@ -82,7 +83,7 @@ internal sealed unsafe class RocksCursor : OrderedCursor
     public override void Seek(ReadOnlySpan<byte> key)
     {
         var iterator = _handle.Value;
-        (_moves, _stands) = (false, false);
+        (_moves, _stands, _wasSought) = (false, false, true);
         fixed (byte* bytes = key)
         {
             if (!_reverse)

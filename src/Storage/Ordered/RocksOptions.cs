@@ -26,6 +26,9 @@ public sealed record RocksOptions
     /// <summary>Files held open; beyond it the least used is closed. All of them at 64 MB each is 32 GB of data.</summary>
     public int MaxOpenFiles { get; init; } = 512;
 
+    /// <summary>A compaction begins a new table where so many first bytes of the keys change; 0 if it need not.</summary>
+    internal int TablePrefixBytes { get; init; }
+
     private const int WriteBuffers = 3;
 
     /// <summary>One flush and one compaction at a time: more would take the cores from requests.</summary>
@@ -106,10 +109,11 @@ public sealed record RocksOptions
     }
 
     /// <summary>Options with <see cref="Texts"/>, for which the C interface has no function.</summary>
-    private static nint CreateHinting()
+    private nint CreateHinting()
     {
         var (plain, options) = (Native.Create(), Native.Create());
-        Native.FromText(plain, Texts, options, out var error);
+        var partitioner = $";sst_partitioner_factory={{id=SstPartitionerFixedPrefixFactory;length={TablePrefixBytes}}}";
+        Native.FromText(plain, TablePrefixBytes > 0 ? Texts + partitioner : Texts, options, out var error);
         Native.Destroy(plain);
         return RocksNative.Text(error) is { } text ? throw new InvalidOperationException($"RocksDB does not take '{Texts}': {text}") : options;
     }

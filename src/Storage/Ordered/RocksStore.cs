@@ -195,6 +195,15 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>Rewrites the tables without what was deleted. Waits for it, or until <see cref="AllowCompact"/> ends it.</summary>
     internal void Compact() => RocksNative.Compact(_handle, null, 0, null, 0);
 
+    /// <summary>The same for the tables that overlap a range of keys.</summary>
+    internal void Compact(byte[] from, byte[] to)
+    {
+        fixed (byte* low = from, high = to)
+        {
+            RocksNative.Compact(_handle, low, (nuint)from.Length, high, (nuint)to.Length);
+        }
+    }
+
     internal ReclaimMark ReclaimMark => new(_directory);
 
     /// <inheritdoc cref="RocksPurge.TryRun"/>
@@ -203,7 +212,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>The calls of <see cref="AllowCompact"/> so far. It is odd while compactions are prevented.</summary>
     internal int CompactSwitches => Volatile.Read(ref _switches);
 
-    /// <summary>With false, ends a running <see cref="Compact"/> and prevents others. Calls must alternate.</summary>
+    /// <summary>With false, ends a running <see cref="Compact()"/> and prevents others. Calls must alternate.</summary>
     internal void AllowCompact(bool isAllowed)
     {
         Interlocked.Increment(ref _switches);

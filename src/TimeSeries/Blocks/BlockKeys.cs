@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 namespace Trefoil.TimeSeries.Blocks;
 
 /// <summary>Where blocks are in the ordered store: table, series u32, column u16, time of the group's first row; big-endian, so that they are in the order of time.</summary>
+/// <remarks>From feature level 5 they follow the prefix of a <see cref="Partition"/>, which no checksum covers.</remarks>
 internal static class BlockKeys
 {
     public const byte Table = (byte)'B';
@@ -16,13 +17,6 @@ internal static class BlockKeys
     public const int Times = 0;
 
     private const ulong Sign = 1ul << 63; // times before 1970 come first
-
-    /// <summary>Writes what is just above a key, and below all others that are, into <paramref name="key"/>, which has a byte more than <see cref="Size"/>.</summary>
-    public static void WriteAbove(Span<byte> key, int series, int column, long timeNs)
-    {
-        Write(key, series, column, timeNs);
-        key[Size] = 0;
-    }
 
     /// <summary>Writes a key into <paramref name="key"/>, which has <see cref="Size"/> bytes.</summary>
     public static void Write(Span<byte> key, int series, int column, long timeNs)
@@ -44,7 +38,7 @@ internal static class BlockKeys
 
     public static long TimeOf(ReadOnlySpan<byte> key) => (long)(BinaryPrimitives.ReadUInt64BigEndian(key[7..]) ^ Sign);
 
-    /// <summary>Whether a key is one of this series and column.</summary>
-    public static bool IsOf(ReadOnlySpan<byte> key, int series, int column) =>
-        key.Length == Size && key[0] == Table && BinaryPrimitives.ReadInt32BigEndian(key[1..]) == series && BinaryPrimitives.ReadUInt16BigEndian(key[5..]) == column;
+    /// <summary>Whether a key has the table, series and column of another.</summary>
+    public static bool IsOfColumn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> other) =>
+        key.Length == Size && key.StartsWith(other[..(Size - sizeof(long))]);
 }

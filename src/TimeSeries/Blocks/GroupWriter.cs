@@ -4,10 +4,11 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.TimeSeries.Blocks;
 
 /// <summary>Puts groups of rows into a batch for the ordered store, and takes them away.</summary>
+/// <param name="changes">Of the flush.</param>
 /// <param name="batch">Where to.</param>
 /// <param name="keepsVersions">Each value has one, and each group a block of them.</param>
 /// <param name="atRest">May write the batch and clear it: called where groups do not overlap and none is there in part.</param>
-internal sealed class GroupWriter(OrderedBatch batch, bool keepsVersions, Action? atRest = null)
+internal sealed class GroupWriter(BlockChanges changes, OrderedBatch batch, bool keepsVersions, Action? atRest = null)
 {
     private readonly ByteWriter _block = new(1 << 16);
     private readonly long[] _scratch = new long[SealedBlock.MaxRows];
@@ -16,16 +17,18 @@ internal sealed class GroupWriter(OrderedBatch batch, bool keepsVersions, Action
     private readonly ulong[] _values = new ulong[SealedBlock.MaxRows];
     private readonly VersionBlock _versions = new();
 
+    public BlockChanges Changes => changes;
+
     public bool KeepsVersions => keepsVersions;
 
     /// <summary>Writes the rows from <paramref name="start"/> to <paramref name="end"/>, that not included: at least one, at most <see cref="SealedBlock.MaxRows"/>.</summary>
-    public void Put(int series, RowGroup rows, int start, int end)
+    public void Put(StoredSeries series, RowGroup rows, int start, int end)
     {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
         var times = rows.Times[start..end];
-        BlockKeys.Write(key, series, BlockKeys.Times, times[0]);
+        BlockKeys.Write(key, series.Number, BlockKeys.Times, times[0]);
         SealedBlock.WriteTimes(_block, key, times, _scratch);
-        batch.Put(key, _block.Written);
+        changes.Put(batch, series.Policy, key, _block.Written);
         foreach (var column in rows.Columns)
         {
             var count = column.CountIn(start, end);
@@ -34,7 +37,7 @@ internal sealed class GroupWriter(OrderedBatch batch, bool keepsVersions, Action
                 continue;
             }
 
-            BlockKeys.Write(key, series, column.Field.Number + 1, times[0]);
+            BlockKeys.Write(key, series.Number, column.Field.Number + 1, times[0]);
             if (count == times.Length)
             {
                 SealedBlock.WriteValues(_block, key, column, column.Values[start..end], times, default, _scratch);
@@ -45,31 +48,31 @@ internal sealed class GroupWriter(OrderedBatch batch, bool keepsVersions, Action
                 SealedBlock.WriteValues(_block, key, column, _values.AsSpan(0, count), _times.AsSpan(0, count), _rows.AsSpan(0, count), _scratch);
             }
 
-            batch.Put(key, _block.Written);
+            changes.Put(batch, series.Policy, key, _block.Written);
         }
 
         if (keepsVersions)
         {
-            BlockKeys.WriteVersions(key, series, times[0]);
+            BlockKeys.WriteVersions(key, series.Number, times[0]);
             _versions.Write(_block, key, rows, start, end);
-            batch.Put(key, _block.Written);
+            changes.Put(batch, series.Policy, key, _block.Written);
         }
     }
 
     /// <summary>Takes a group away, whichever of the measurement's fields it has.</summary>
-    public void Delete(int series, int fields, long startNs)
+    public void Delete(StoredSeries series, int fields, long startNs)
     {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
         for (var column = 0; column <= fields; column++)
         {
-            BlockKeys.Write(key, series, column, startNs);
-            batch.Delete(key);
+            BlockKeys.Write(key, series.Number, column, startNs);
+            changes.Delete(batch, series.Policy, key);
         }
 
         if (keepsVersions)
         {
-            BlockKeys.WriteVersions(key, series, startNs);
-            batch.Delete(key);
+            BlockKeys.WriteVersions(key, series.Number, startNs);
+            changes.Delete(batch, series.Policy, key);
         }
     }
 

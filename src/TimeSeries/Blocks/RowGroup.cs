@@ -60,6 +60,9 @@ internal sealed class RowGroup(bool keepsVersions)
     /// <summary>The first that is after it.</summary>
     public int FirstAfter(int start, long timeNs) => timeNs == long.MaxValue ? Count : FirstAt(start, timeNs + 1);
 
+    public bool Has(Field field, long timeNs) =>
+        Times.BinarySearch(timeNs) is >= 0 and var row && _byField.TryGetValue(field, out var column) && column.Has(row);
+
     /// <summary>The column of a field, empty if it is new.</summary>
     public RowColumn Column(Field field)
     {

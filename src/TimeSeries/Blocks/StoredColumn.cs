@@ -1,4 +1,3 @@
-using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Blocks;
@@ -7,33 +6,24 @@ namespace Trefoil.TimeSeries.Blocks;
 internal sealed class StoredColumn : IDisposable
 {
     private readonly UnpackSpace _space;
-    private readonly OrderedCursor _cursor;
+    private readonly BlockCursor _cursor;
     private readonly ColumnBuffer _small; // the values of a block that has no summary
     private readonly FieldType _type;
-    private readonly int _series;
+    private readonly StoredSeries _series;
     private readonly int _column;
-    private readonly long _toNs;
-    private readonly bool _descending;
 
     /// <param name="space">The reader's.</param>
-    /// <param name="series">Its number.</param>
+    /// <param name="series">Whose blocks they are.</param>
     /// <param name="field">One of its measurement's.</param>
     /// <param name="fromNs">The first time that is wanted: blocks that end before it come at most once.</param>
     /// <param name="toNs">The last.</param>
     /// <param name="descending">The last block first.</param>
-    public StoredColumn(UnpackSpace space, int series, Field field, long fromNs, long toNs, bool descending)
+    public StoredColumn(UnpackSpace space, StoredSeries series, Field field, long fromNs, long toNs, bool descending)
     {
         (_space, _small, _cursor) = (space, space.Rent(), space.Cursors.Rent(descending));
-        (_series, _column, _type, _toNs, _descending) = (series, field.Number + 1, field.Type, toNs, descending);
-        Span<byte> start = stackalloc byte[BlockKeys.Size + 1];
-        BlockKeys.WriteAbove(start, _series, _column, toNs);
-        if (!descending)
-        {
-            var first = fromNs <= PointBatch.EarliestNs ? long.MinValue : StartBefore(fromNs);
-            BlockKeys.Write(start, _series, _column, first);
-        }
-
-        _cursor.Seek(descending ? start : start[..BlockKeys.Size]);
+        (_series, _column, _type) = (series, field.Number + 1, field.Type);
+        var isFromStart = descending || fromNs <= Math.Max(series.FirstNs, PointBatch.EarliestNs);
+        _cursor.Seek(series, _column, isFromStart ? long.MinValue : StartBefore(fromNs), toNs);
     }
 
     /// <summary>Values of the block.</summary>
@@ -41,7 +31,7 @@ internal sealed class StoredColumn : IDisposable
 
     public long FirstNs { get; private set; }
 
-    public long LastNs { get; private set; }
+    public long LastNs { get; private set; } = long.MinValue;
 
     public bool HasSummary { get; private set; }
 
@@ -49,7 +39,8 @@ internal sealed class StoredColumn : IDisposable
 
     public bool MoveNext()
     {
-        if (!_cursor.MoveNext() || !BlockKeys.IsOf(_cursor.Key, _series, _column) || (!_descending && BlockKeys.TimeOf(_cursor.Key) > _toNs))
+        _cursor.NoteEnd(LastNs);
+        if (!_cursor.MoveNext())
         {
             return false;
         }
@@ -87,28 +78,26 @@ internal sealed class StoredColumn : IDisposable
 
     public void Dispose()
     {
-        _space.Cursors.Return(_cursor, _descending);
+        _space.Cursors.Return(_cursor);
         _space.Return(_small);
     }
 
     /// <summary>When the last block begins that begins at or before a time: its end may reach behind it.</summary>
     private long StartBefore(long timeNs)
     {
-        Span<byte> above = stackalloc byte[BlockKeys.Size + 1];
-        BlockKeys.WriteAbove(above, _series, _column, timeNs);
         var before = _space.Cursors.Rent(descending: true);
-        before.Seek(above);
-        var start = before.MoveNext() && BlockKeys.IsOf(before.Key, _series, _column) ? BlockKeys.TimeOf(before.Key) : timeNs;
-        _space.Cursors.Return(before, descending: true);
+        before.Seek(_series, _column, long.MinValue, timeNs);
+        var start = before.MoveNext() ? before.StartNs : timeNs;
+        _space.Cursors.Return(before);
         return start;
     }
 
     private void UnpackInto(ColumnBuffer into)
     {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
-        BlockKeys.Write(key, _series, BlockKeys.Times, BlockKeys.TimeOf(_cursor.Key));
+        BlockKeys.Write(key, _series.Number, BlockKeys.Times, _cursor.StartNs);
         _space.TimesBlock.Clear();
-        _space.Cursors.TryGet(key, _space.TimesBlock);
+        _space.Cursors.TryGet(_series.Policy, key, _space.TimesBlock);
         var times = _space.Times;
         var count = SealedBlock.ReadTimes(key, SealedBlock.Check(key, _space.TimesBlock.Written), times);
         var (values, sparse) = SealedBlock.ReadValues(

@@ -1,5 +1,4 @@
 using Trefoil.Primitives;
-using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Blocks;
@@ -20,77 +19,86 @@ internal sealed class StoredGroups(CursorPool cursors)
     private readonly VersionBlock _versions = new();
 
     /// <summary>The last group that begins at or before a time; none if there is none.</summary>
-    public GroupExtent LastUpTo(int series, long timeNs)
+    public GroupExtent LastUpTo(StoredSeries series, long timeNs)
     {
-        Span<byte> above = stackalloc byte[BlockKeys.Size + 1];
-        BlockKeys.WriteAbove(above, series, BlockKeys.Times, timeNs);
         var cursor = cursors.Rent(descending: true);
-        cursor.Seek(above);
-        var extent = cursor.MoveNext() && BlockKeys.IsOf(cursor.Key, series, BlockKeys.Times) ? ExtentAt(cursor) : default;
-        cursors.Return(cursor, descending: true);
+        cursor.Seek(series, BlockKeys.Times, long.MinValue, timeNs);
+        var extent = cursor.MoveNext() ? ExtentAt(cursor) : default;
+        cursors.Return(cursor);
         return extent;
     }
 
     /// <summary>When the first group begins that begins after a time; null if there is none.</summary>
-    public long? StartAfter(int series, long timeNs)
+    public long? StartAfter(StoredSeries series, long timeNs)
     {
-        Span<byte> above = stackalloc byte[BlockKeys.Size + 1];
-        BlockKeys.WriteAbove(above, series, BlockKeys.Times, timeNs);
         var cursor = cursors.Rent(descending: false);
-        cursor.Seek(above);
-        long? start = cursor.MoveNext() && BlockKeys.IsOf(cursor.Key, series, BlockKeys.Times) ? BlockKeys.TimeOf(cursor.Key) : null;
-        cursors.Return(cursor, descending: false);
+        cursor.Seek(series, BlockKeys.Times, timeNs + 1, long.MaxValue);
+        long? start = timeNs < long.MaxValue && cursor.MoveNext() ? cursor.StartNs : null;
+        cursors.Return(cursor);
         return start;
     }
 
     /// <summary>The groups that have rows, or room, between two times, both included; in order.</summary>
-    public List<GroupExtent> Between(int series, long fromNs, long toNs)
+    public List<GroupExtent> Between(StoredSeries series, long fromNs, long toNs)
     {
         var found = new List<GroupExtent>();
-        if (LastUpTo(series, fromNs) is { Rows: > 0 } first && first.LastNs >= fromNs)
+        if (fromNs > long.MinValue && LastUpTo(series, fromNs - 1) is { Rows: > 0 } first && first.LastNs >= fromNs)
         {
             found.Add(first);
+            fromNs = first.LastNs;
         }
 
-        Span<byte> above = stackalloc byte[BlockKeys.Size + 1];
-        BlockKeys.WriteAbove(above, series, BlockKeys.Times, fromNs);
         var cursor = cursors.Rent(descending: false);
-        cursor.Seek(above);
-        while (cursor.MoveNext() && BlockKeys.IsOf(cursor.Key, series, BlockKeys.Times) && BlockKeys.TimeOf(cursor.Key) <= toNs)
+        for (cursor.Seek(series, BlockKeys.Times, fromNs, toNs); cursor.MoveNext(); cursor.NoteEnd(found[^1].LastNs))
         {
             found.Add(ExtentAt(cursor));
         }
 
-        cursors.Return(cursor, descending: false);
+        cursors.Return(cursor);
         return found;
     }
 
+    /// <summary>Estimates the size of a group. Only its texts are read, which may have any length.</summary>
+    public long BytesOf(StoredSeries series, Field[] fields, GroupExtent group)
+    {
+        const int blockBytes = 32, valueBytes = 2;
+        Span<byte> key = stackalloc byte[BlockKeys.Size];
+        _block.Clear();
+        foreach (var field in fields.Where(field => field.Type == FieldType.Text))
+        {
+            BlockKeys.Write(key, series.Number, field.Number + 1, group.StartNs);
+            cursors.TryGet(series.Policy, key, _block);
+        }
+
+        return _block.Length + blockBytes + ((long)fields.Length * (blockBytes + (valueBytes * group.Rows)));
+    }
+
     /// <summary>Reads a group with all its fields, which are among these.</summary>
-    public void Read(int series, Field[] fields, GroupExtent group, RowGroup into)
+    public void Read(StoredSeries series, Field[] fields, GroupExtent group, RowGroup into)
     {
         ReadTimes(series, group, into);
         ReadValues(series, fields, group, into);
     }
 
     /// <summary>Reads its times only.</summary>
-    public void ReadTimes(int series, GroupExtent group, RowGroup into)
+    public void ReadTimes(StoredSeries series, GroupExtent group, RowGroup into)
     {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
-        BlockKeys.Write(key, series, BlockKeys.Times, group.StartNs);
+        BlockKeys.Write(key, series.Number, BlockKeys.Times, group.StartNs);
         _block.Clear();
-        cursors.TryGet(key, _block);
+        cursors.TryGet(series.Policy, key, _block);
         SealedBlock.ReadTimes(key, SealedBlock.Check(key, _block.Written), into.Begin(group.Rows));
     }
 
     /// <summary>Reads the rest, after the times.</summary>
-    public void ReadValues(int series, Field[] fields, GroupExtent group, RowGroup into)
+    public void ReadValues(StoredSeries series, Field[] fields, GroupExtent group, RowGroup into)
     {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
         foreach (var field in fields)
         {
-            BlockKeys.Write(key, series, field.Number + 1, group.StartNs);
+            BlockKeys.Write(key, series.Number, field.Number + 1, group.StartNs);
             _block.Clear();
-            if (cursors.TryGet(key, _block))
+            if (cursors.TryGet(series.Policy, key, _block))
             {
                 ReadField(key, into.Column(field), group.Rows);
             }
@@ -98,19 +106,19 @@ internal sealed class StoredGroups(CursorPool cursors)
 
         if (into.KeepsVersions)
         {
-            BlockKeys.WriteVersions(key, series, group.StartNs);
+            BlockKeys.WriteVersions(key, series.Number, group.StartNs);
             _block.Clear();
-            if (cursors.TryGet(key, _block))
+            if (cursors.TryGet(series.Policy, key, _block))
             {
                 _versions.Read(key, _block.Written, into);
             }
         }
     }
 
-    private static GroupExtent ExtentAt(OrderedCursor cursor)
+    private static GroupExtent ExtentAt(BlockCursor cursor)
     {
         var (count, last) = SealedBlock.ReadExtent(cursor.Key, SealedBlock.Check(cursor.Key, cursor.Value));
-        return new GroupExtent(BlockKeys.TimeOf(cursor.Key), last, count);
+        return new GroupExtent(cursor.StartNs, last, count);
     }
 
     private void ReadField(ReadOnlySpan<byte> key, RowColumn column, int rows)

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Trefoil.Primitives;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Export;
 
@@ -119,6 +120,20 @@ internal sealed class SeriesRecord
         }
 
         return reader.Ended && isOrdered;
+    }
+
+    /// <summary>The sum that a store has for the values that <see cref="TryRead"/> has just read.</summary>
+    public DigestSum Sum()
+    {
+        var series = PointHash.OfSeries(PointHash.OfPolicy(Name.Database, Name.Policy), SeriesKey.IdOf(Name.Key));
+        var (sum, columns) = (default(DigestSum), _fields.ConvertAll(field => PointHash.OfColumn(series, field)));
+        foreach (ref var value in CollectionsMarshal.AsSpan(Values))
+        {
+            var bits = value.Text is null ? value.Bits : Hash64.Of(value.Text);
+            sum.Add(columns[value.Field.Number], value.TimeNs, bits, value.Version);
+        }
+
+        return sum;
     }
 
     private static bool BeginsPoint(Span<PointValue> values, int i) => i == 0 || values[i].TimeNs != values[i - 1].TimeNs;

@@ -15,9 +15,6 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
     private string? _problem; // of the point under way, where it has one
     private RefusalKind _kind;
 
-    /// <summary>Where points came, in a store that keeps versions.</summary>
-    public TouchedSlices Touched { get; } = new();
-
     /// <summary>Takes a new batch in, and marks in it what is refused.</summary>
     public WriteResult.Stored Take(in Intake intake, PointBatch batch)
     {
@@ -114,14 +111,11 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         }
 
         var series = named.Series!;
-        if (catalog.KeepsVersions)
+        var mayLose = catalog.KeepsVersions && !catalog.FrontOf(series).Take(intake.Version, intake.Lsn, reader.Time);
+        if (mayLose && intake.Late is { } late)
         {
-            Touched.Touch(series.Shard, reader.Time, intake.Lsn);
-            if (!catalog.FrontOf(series).Take(intake.Version, intake.Lsn, reader.Time) && intake.Late is { } late)
-            {
-                late.Add(series, reader.Time, reader.Start, shape.Number);
-                return true;
-            }
+            late.Add(series, reader.Time, reader.Start, shape.Number);
+            return true;
         }
 
         intake.Heads.Add(series, reader.Time, intake.Lsn, shape.Number, reader.Values, reader.Texts);

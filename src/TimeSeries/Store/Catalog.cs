@@ -58,6 +58,11 @@ internal sealed partial class Catalog(IOrderedReader stored)
     /// <summary>The oldest whose seal has not ended.</summary>
     public IndexEpoch Epoch => _epoch;
 
+    public IEnumerable<Policy> Policies => Databases.SelectMany(database => database.Policies);
+
+    /// <summary>Whether all blocks are in partitions, so that <see cref="DroppedPolicies"/> can find a policy's.</summary>
+    public Func<bool> IsPartitioned { get; init; } = static () => false;
+
     private ColdReader Cold => _cold ??= new(stored, this, _epoch, ulong.MaxValue);
 
     public Database? Find(string database) => Array.Find(Volatile.Read(ref _databases), other => other.Name == database);
@@ -159,8 +164,9 @@ internal sealed partial class Catalog(IOrderedReader stored)
     public void Sealed() => (_epoch, _cold) = (_epoch.Last, null);
 
     /// <summary>Makes a record of the log true, at its LSN; what it says about points goes into the heads, if there are any.</summary>
-    public void Apply(CatalogRecord record, ulong lsn, Heads? heads)
+    public void Apply(CatalogRecord record, ulong lsn, Heads? heads, SumInvalidation? sums = null)
     {
+        sums?.Note(record, lsn);
         switch (record)
         {
             case CatalogRecord.KeepDatabase(var name) when Find(name) is null:
@@ -181,10 +187,10 @@ internal sealed partial class Catalog(IOrderedReader stored)
                 Drop(policy, lsn);
                 break;
             case CatalogRecord.DropSeries(var numbers):
-                Drop(FindSeries(numbers), lsn);
+                Drop(Losing(numbers, TimeBounds.All), lsn);
                 break;
             case CatalogRecord.DeletePoints(var numbers, var from, var to):
-                foreach (var series in FindSeries(numbers).Where(one => one.Bounds.Overlaps(new(from, to))))
+                foreach (var series in Losing(numbers, new(from, to)))
                 {
                     heads?.Delete(InMemory(series, lsn), from, to, lsn);
                 }
@@ -199,6 +205,13 @@ internal sealed partial class Catalog(IOrderedReader stored)
             default:
                 ApplyAgreed(record, heads);
                 break;
+        }
+
+        Series[] Losing(int[] numbers, TimeBounds times)
+        {
+            var losing = Array.FindAll(FindSeries(numbers), series => series.Bounds.Overlaps(times));
+            sums?.Note(losing, times, lsn, heads!.Removals);
+            return losing;
         }
     }
 
@@ -298,7 +311,15 @@ internal sealed partial class Catalog(IOrderedReader stored)
         }
 
         Drop([.. policy.Series.All()], lsn);
-        Drop(policy.MayHaveCold ? [.. Cold.ByNumber(policy, TimeBounds.All, first: 0)] : [], lsn);
+        if (IsPartitioned())
+        {
+            _removed.AddRange(policy.Measurements); // They stay in the policy, for readers that have begun.
+        }
+        else if (policy.MayHaveCold)
+        {
+            Drop([.. Cold.ByNumber(policy, TimeBounds.All, first: 0)], lsn);
+        }
+
         policy.Database.Remove(policy);
         _policies.Remove(policy.Number);
     }

@@ -78,16 +78,7 @@ internal abstract record CatalogRecord
     /// <summary>The field has lost a conflict of types, so it gets one of the <see cref="ConflictNames"/>.</summary>
     public sealed record RenameConflicting(KeepField Loser) : CatalogRecord;
 
-    /// <summary>From when to when points go, or come back, once it is applied; null if none do.</summary>
-    public (long FromNs, long ToNs)? Reach(Catalog catalog) => this switch
-    {
-        DropDatabase or DropPolicy or DropSeries or RenameConflicting => (long.MinValue, long.MaxValue),
-        KeepPolicy(_, var number, var settings, _) when catalog.Find(number) is { } policy && settings.KeepsLongerThan(policy.Settings) => (long.MinValue, long.MaxValue),
-        DeletePoints(_, var from, var to) => (from, to),
-        Expire(var number, var cutoff) when catalog.Find(number) is { Series.Count: > 0 } policy => (policy.CutoffNs, cutoff),
-        KeepField(var number, var name, var field, var type) when catalog.Find(number)?.Find(name)?.Find(field) is { } known && known.Type != type => (long.MinValue, long.MaxValue),
-        _ => null,
-    };
+    public bool DeletesPoints => this is DropDatabase or DropPolicy or DropSeries or DeletePoints;
 
     public void Write(ByteWriter writer)
     {

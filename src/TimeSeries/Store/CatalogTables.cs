@@ -13,13 +13,15 @@ namespace Trefoil.TimeSeries.Store;
 /// A store with cold series (<see cref="ColdKeys"/>) has format 3: A is that byte, the number of policies, each one's
 /// number and count of series, and then the value of format 1 or 2. S has only the series in memory, and C, with the
 /// key of F, a <see cref="ColdSummary"/>.
+/// A store that has begun to use partitions has format 4: A is that byte, and then the value of an earlier format.
 /// </remarks>
 internal static class CatalogTables
 {
     /// <summary>Of everything in the ordered store; a higher one is refused. Of a node by itself it is 1: versions that know no shards read that.</summary>
-    public const byte Format = 3;
+    public const byte Format = 4;
 
     private const byte Sharded = 2;
+    private const byte WithCold = 3;
     private const byte Cold = (byte)'C';
     private const byte All = (byte)'A';
     private const byte Fields = (byte)'F';
@@ -31,16 +33,19 @@ internal static class CatalogTables
     /// <param name="ahead">Gets new fields of measurements that the store knows, whose groups may be written before the rest is.</param>
     /// <param name="before">The LSN that the store is at.</param>
     /// <param name="cooled">The series that the batch puts into the cold index.</param>
-    public static void Save(Catalog catalog, OrderedBatch batch, OrderedBatch ahead, ulong before, IEnumerable<Series> cooled)
+    /// <param name="isPartitioned">Whether some blocks may be in partitions once the batch is written.</param>
+    public static void Save(
+        Catalog catalog, OrderedBatch batch, OrderedBatch ahead, ulong before, IEnumerable<Series> cooled, bool isPartitioned)
     {
         var (key, value) = (new ByteWriter(), new ByteWriter());
+        value.Raw(isPartitioned ? [Format] : []);
         WriteCounts(value, [.. catalog.Databases.SelectMany(database => database.Policies)]);
         WriteDatabases(value, catalog);
         batch.Put([All], value.Written);
         foreach (var measurement in catalog.Removed)
         {
             batch.Delete(KeyOf(key, Fields, measurement));
-            SaveSummary(measurement, batch);
+            batch.Delete(KeyOf(key, Cold, measurement));
         }
 
         foreach (var measurement in catalog.Databases.SelectMany(database => database.Policies).SelectMany(policy => policy.Measurements))
@@ -98,8 +103,9 @@ internal static class CatalogTables
             return format;
         }
 
-        var counts = format == Format ? ReadCounts(ref reader) : [];
-        if ((format == Format ? reader.Byte() : format) == Sharded)
+        format = format == Format ? reader.Byte() : format;
+        var counts = format == WithCold ? ReadCounts(ref reader) : [];
+        if ((format == WithCold ? reader.Byte() : format) == Sharded)
         {
             // First the placement: the shards of series follow from it.
             catalog.Apply(new CatalogRecord.Place(PlacementCodec.Read(ref reader)), 0, null);
@@ -136,6 +142,31 @@ internal static class CatalogTables
         return Format;
     }
 
+    /// <summary>Gives the stored catalog the format that older releases refuse. They would find no moved block.</summary>
+    public static void MarkPartitioned(IOrderedReader stored, OrderedBatch batch)
+    {
+        var value = new ByteWriter();
+        value.Byte(Format);
+        if (!stored.TryGet([All], value))
+        {
+            WriteDatabases(value, new Catalog(stored));
+        }
+
+        batch.Put([All], value.Written);
+    }
+
+    /// <summary>The number of a stored series' policy; 0, which no policy has, if there is no such series.</summary>
+    public static uint PolicyOf(IOrderedReader stored, int series)
+    {
+        var (key, value) = (new ByteWriter(), new ByteWriter());
+        if (stored.TryGet(SeriesKeyOf(key, series), value))
+        {
+            return new ByteReader(value.Written).UInt32();
+        }
+
+        return stored.TryGet(Numbered(key, ColdKeys.Rows, (uint)series), value) ? new ColdRow(value.Written).Policy : 0;
+    }
+
     private static void WriteCounts(ByteWriter writer, List<Policy> policies)
     {
         if (policies.SelectMany(policy => policy.Measurements).All(measurement => measurement.Cold.Count == 0))
@@ -143,7 +174,7 @@ internal static class CatalogTables
             return;
         }
 
-        writer.Byte(Format);
+        writer.Byte(WithCold);
         writer.Varint((ulong)policies.Count);
         foreach (var policy in policies)
         {

@@ -16,11 +16,11 @@ namespace Trefoil.TimeSeries.Store;
 internal sealed class ColdKeys
 {
     public const byte Rows = (byte)'N';
+    public const byte Names = (byte)'K';
 
     /// <summary>The class, last time and number that end an entry's key.</summary>
     public const int EntryTail = 1 + sizeof(long) + sizeof(int);
 
-    private const byte Names = (byte)'K';
     private const byte Lists = (byte)'T';
     private const int ShortestLifeBits = 42;
     private const ulong Sign = 1ul << 63;
@@ -45,6 +45,9 @@ internal sealed class ColdKeys
     }
 
     public ReadOnlySpan<byte> Row(int number) => Begin(Rows, (uint)number);
+
+    /// <summary>Those of a policy's names, and of its lists.</summary>
+    public byte[][] PrefixesOf(uint policy) => [Begin(Names, policy).ToArray(), Begin(Lists, policy).ToArray()];
 
     /// <summary>The prefix of the names of a measurement's series.</summary>
     public ReadOnlySpan<byte> NamesIn(uint policy, ReadOnlySpan<byte> measurement)

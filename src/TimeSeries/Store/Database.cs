@@ -21,14 +21,17 @@ public sealed class Database
     public Policy? Default => Volatile.Read(ref _default);
 
     /// <summary>Series of all its policies; for the writer.</summary>
-    internal int SeriesCount
+    internal int SeriesCount => Policies.Sum(policy => policy.Series.Count);
+
+    /// <inheritdoc cref="SeriesTable.Active"/>
+    internal int ActiveSeries
     {
         get
         {
             var count = 0;
             foreach (var policy in Volatile.Read(ref _policies))
             {
-                count += policy.Series.Count;
+                count += policy.Series.Active;
             }
 
             return count;

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Trefoil.Primitives;
+using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
 
@@ -13,15 +15,19 @@ internal struct DigestSum
     /// <summary>The highest of their versions.</summary>
     public ulong Highest { get; private set; }
 
+    /// <summary>All that was added has been subtracted again.</summary>
+    public readonly bool IsZero => Count == 0 && Digest == 0;
+
+    /// <summary>Adding it subtracts these values, but does not lower <see cref="Highest"/>.</summary>
+    public readonly DigestSum Negated => this with { Digest = 0 - Digest, Count = -Count };
+
     /// <summary>That of several together.</summary>
     public static DigestSum Of(IEnumerable<DigestSum> parts)
     {
         var sum = new DigestSum();
         foreach (var part in parts)
         {
-            sum.Digest += part.Digest;
-            sum.Count += part.Count;
-            sum.Highest = Math.Max(sum.Highest, part.Highest);
+            sum.Add(part);
         }
 
         return sum;
@@ -35,6 +41,30 @@ internal struct DigestSum
         writer.Varint((ulong)Count);
         writer.UInt64(Digest);
         writer.UInt64(Highest);
+    }
+
+    public void Add(DigestSum other)
+    {
+        Digest += other.Digest;
+        Count += other.Count;
+        Highest = Math.Max(Highest, other.Highest);
+    }
+
+    /// <summary>Adds one value. <paramref name="hash"/> is its <see cref="PointHash.OfColumn"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Add(ulong hash, RowColumn column, int row, long timeNs, ulong version)
+    {
+        var value = column.Texts is { } texts ? Hash64.Of(texts[(int)column.Values[row]]) : column.Values[row];
+        Add(hash, timeNs, value, version);
+    }
+
+    /// <inheritdoc cref="PointHash.OfValue"/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Add(ulong column, long timeNs, ulong value, ulong version)
+    {
+        Digest += PointHash.OfValue(column, timeNs, value, version);
+        Highest = Math.Max(Highest, version);
+        Count++;
     }
 
     /// <summary>Adds the values of some rows.</summary>
@@ -56,10 +86,7 @@ internal struct DigestSum
             {
                 if (column.Has(row) && column.VersionAt(row) is var version && version <= through)
                 {
-                    var value = column.Texts is { } texts ? Hash64.Of(texts[(int)column.Values[row]]) : column.Values[row];
-                    Digest += PointHash.OfValue(hash, times[row], value, version);
-                    Highest = Math.Max(Highest, version);
-                    Count++;
+                    Add(hash, column, row, times[row], version);
                 }
             }
         }

@@ -6,7 +6,7 @@ namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Adds the values of a copied group to the heads, as one row for each time and version. It decides
 /// nothing.</summary>
-internal sealed class GroupHeads(Catalog catalog, TouchedSlices touched)
+internal sealed class GroupHeads(Catalog catalog)
 {
     private readonly ByteWriter _fields = new();
     private readonly ByteWriter _values = new();
@@ -24,7 +24,6 @@ internal sealed class GroupHeads(Catalog catalog, TouchedSlices touched)
             ?? catalog.Create(policy, group.Key, id, shard, lsn);
         catalog.Reach(group.Highest);
         catalog.FrontOf(series).Cover(group.Highest, rows.Times[^1]);
-        touched.Touch(shard, rows.Times, lsn);
         _shapeFields.Clear();
         var columns = rows.Columns.AsSpan();
         for (var row = 0; row < rows.Count; row++)

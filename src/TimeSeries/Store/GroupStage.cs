@@ -10,14 +10,14 @@ namespace Trefoil.TimeSeries.Store;
 /// Limits on series, tag values and fields do not apply: the cluster has acknowledged these points, and an owner
 /// without them would be no copy.
 /// </remarks>
-internal sealed class GroupStage(Catalog catalog, TouchedSlices touched)
+internal sealed class GroupStage(Catalog catalog)
 {
     /// <summary>The keys of blocks number their columns with 16 bits, and the times take one.</summary>
     public const int MaxFields = ushort.MaxValue - 1;
 
     private readonly GroupBatchReader _group = new();
     private readonly GroupBatchWriter _taken = new();
-    private readonly GroupHeads _heads = new(catalog, touched);
+    private readonly GroupHeads _heads = new(catalog);
     private readonly KnownValues _known = new(catalog);
     private readonly DroppedPoints _dropped = new();
 

@@ -25,6 +25,11 @@ internal sealed class Heads(SealSpace space)
     private long _otherBytes;
     private int _holders = 1;
 
+    /// <summary>Counts from 0 at each start.</summary>
+    public int Number { get; init; }
+
+    public Removals Removals { get; } = new();
+
     public HeadArena Words { get; } = new(space.Chunks);
 
     /// <summary>About how much memory this takes.</summary>
@@ -42,9 +47,23 @@ internal sealed class Heads(SealSpace space)
     /// <summary>Series that have rows.</summary>
     public int Count { get; private set; }
 
-    /// <summary>By series number, which is the order of the ordered store; for who seals.</summary>
-    public IEnumerable<SeriesHead> All => _pages.SelectMany(page => page ?? [])
-        .Where(slot => slot.First != 0).Select(slot => new SeriesHead(slot.Series, slot.First));
+    /// <summary>By series number, which is the order of the ordered store.</summary>
+    public IEnumerable<SeriesHead> All
+    {
+        get
+        {
+            foreach (var page in Volatile.Read(ref _pages))
+            {
+                for (var at = 0; at < page?.Length; at++)
+                {
+                    if (Volatile.Read(ref page[at].First) is not 0 and var first)
+                    {
+                        yield return new SeriesHead(page[at].Series, first);
+                    }
+                }
+            }
+        }
+    }
 
     /// <summary>The series' rows; null if it has none.</summary>
     public SeriesHead? Find(Series series)
@@ -162,6 +181,7 @@ internal sealed class Heads(SealSpace space)
 
         if (shape != 0)
         {
+            series.LastOutOfOrder = time <= series.Bounds.LastNs ? Number : series.LastOutOfOrder;
             series.Cover(time);
         }
 

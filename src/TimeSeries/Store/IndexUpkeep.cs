@@ -70,8 +70,8 @@ internal sealed class IndexUpkeep
         foreach (var series in _unmeasured)
         {
             // No point is as early as the least time.
-            _measured.Add(groups.StartAfter(series.Number, long.MinValue) is { } firstNs
-                ? new(firstNs, groups.LastUpTo(series.Number, long.MaxValue).LastNs)
+            _measured.Add(groups.StartAfter(series.Stored, long.MinValue) is { } firstNs
+                ? new(firstNs, groups.LastUpTo(series.Stored, long.MaxValue).LastNs)
                 : TimeBounds.None);
         }
 

@@ -1,4 +1,3 @@
-using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 
@@ -40,7 +39,7 @@ internal sealed class LatePoints
     public void Add(Series series, long timeNs, int start, int shape) => _points.Add(new LatePoint(series, timeNs, start, shape));
 
     /// <summary>Adds what counts to the heads, and marks the rest in the batch.</summary>
-    public void Settle(in Intake intake, PointBatch batch, Heads? sealing, IOrderedStore ordered)
+    public void Settle(in Intake intake, PointBatch batch, Heads? sealing, BlockStore blocks)
     {
         if (_points.Count == 0)
         {
@@ -48,8 +47,7 @@ internal sealed class LatePoints
         }
 
         _points.Sort();
-        using var snapshot = ordered.Snapshot();
-        using var cursors = new CursorPool(snapshot);
+        using var cursors = blocks.Read();
         var groups = new StoredGroups(cursors);
         for (int start = 0, end; start < _points.Count; start = end)
         {
@@ -86,7 +84,7 @@ internal sealed class LatePoints
         var series = points[0].Series;
         if (!series.Front!.KnowsLast)
         {
-            var last = groups.LastUpTo(series.Number, long.MaxValue);
+            var last = groups.LastUpTo(series.Stored, long.MaxValue);
             series.Front.Know(last.Rows > 0 ? last.LastNs : long.MinValue);
         }
 
@@ -102,21 +100,21 @@ internal sealed class LatePoints
         for (var next = 0; next < _known.Count;)
         {
             var time = _known.Times[next];
-            var group = groups.LastUpTo(series.Number, time);
+            var group = groups.LastUpTo(series.Stored, time);
             if (group.Rows == 0 || group.LastNs < time)
             {
                 // Between two groups there is nothing.
-                var start = groups.StartAfter(series.Number, time);
+                var start = groups.StartAfter(series.Stored, time);
                 next = start is null ? _known.Count : _known.FirstAt(next, start.Value);
                 continue;
             }
 
             // Most points that another node missed are at times that it does not know: then no values are read.
             var behind = _known.FirstAfter(next, group.LastNs);
-            groups.ReadTimes(series.Number, group, _group);
+            groups.ReadTimes(series.Stored, group, _group);
             if (HasAny(_group.Times, _known.Times[next..behind]))
             {
-                groups.ReadValues(series.Number, series.Measurement.ByNumber, group, _group);
+                groups.ReadValues(series.Stored, series.Measurement.ByNumber, group, _group);
                 PutGroup();
             }
 

@@ -17,7 +17,7 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options)
 
     /// <summary>So many new series cannot exceed the limits on series and tag values. Any thread.</summary>
     public static int RoomIn(Database database, TimeSeriesOptions options) => Math.Max(0, Math.Min(
-        options.MaxSeriesPerDatabase - database.SeriesCount, options.MaxValuesPerTag - database.MostTagValues));
+        options.MaxSeriesPerDatabase - database.ActiveSeries, options.MaxValuesPerTag - database.MostTagValues));
 
     /// <summary>Null if a measurement may have so many fields.</summary>
     public static Excess? OfFields(string measurement, int count, int limit) => count <= limit ? null : new(
@@ -31,7 +31,7 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options)
             return null;
         }
 
-        if (policy.Database.SeriesCount + _series.Count >= options.MaxSeriesPerDatabase)
+        if (policy.Database.ActiveSeries + _series.Count >= options.MaxSeriesPerDatabase)
         {
             return new(RefusalKind.SeriesLimit, $"max-series-per-database limit exceeded: ({options.MaxSeriesPerDatabase})");
         }

@@ -1,6 +1,5 @@
 using Trefoil.Primitives;
 using Trefoil.Storage;
-using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Model;
 
@@ -12,7 +11,7 @@ namespace Trefoil.TimeSeries.Store;
 /// count and <see cref="CatalogRecord"/>s, each with its length; for copied groups the policy's number and the
 /// <see cref="Blocks.GroupBatch"/>.
 /// </remarks>
-internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, SealSpace space)
+internal sealed class LogRecords(StoreParts parts, SealSpace space)
 {
     private const byte Points = 1;
     private const byte Changes = 2;
@@ -34,10 +33,12 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
     private readonly ByteWriter _change = new();
     private readonly LatePoints _late = new();
     private readonly DroppedPoints _dropped = new();
+    private readonly SumInvalidation _sums = new(parts.Catalog, parts.Sums);
     private GroupStage? _groups;
-    private ShardDigests? _digests;
 
-    public Catalog Catalog => catalog;
+    public Catalog Catalog => parts.Catalog;
+
+    public StoreParts Stored => parts;
 
     public ChangeBacklog? Backlog { get; set; }
 
@@ -54,29 +55,16 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
     {
         get
         {
-            var usual = Math.Min(options.SealBytes, MaxSealBytes);
+            var usual = Math.Min(parts.Options.SealBytes, MaxSealBytes);
             var limit = Math.Clamp(FullGroupBytes * Heads.Count, usual / 4, usual);
             limit = Math.Clamp(FewRowsBytes * Heads.Count, limit, 4 * usual);
-            return Heads.UnpackedBytes >= limit || catalog.NewSeries >= MaxNewSeries;
+            return Heads.UnpackedBytes >= limit || Catalog.NewSeries >= MaxNewSeries;
         }
     }
 
-    /// <summary>Where points came or went, for those who compare them.</summary>
-    public TouchedSlices Touched => Stage.Touched;
+    private BatchStage Stage { get; } = new(parts.Catalog, parts.Options);
 
-    /// <summary>The first call is that of the store's opener; from then on any thread may use it.</summary>
-    public ShardDigests Digests => _digests ??= new ShardDigests(Touched);
-
-    public StoredSums Sums { get; } = new();
-
-    private BatchStage Stage { get; } = new(catalog, options);
-
-    private GroupStage GroupStage => _groups ??= new GroupStage(catalog, Touched);
-
-    /// <summary>The sums to store with everything that is committed; null if none are to be. Nothing may be
-    /// staged.</summary>
-    public SortedDictionary<int, List<WindowSum>>? SumsToStore() =>
-        catalog.KeepsVersions && options.UsesGroups() ? Digests.Capture() : null;
+    private GroupStage GroupStage => _groups ??= new GroupStage(Catalog);
 
     /// <summary>Takes copied groups in, and puts what is new on its way to the log; see
     /// <see cref="GroupStage.Take"/>.</summary>
@@ -111,17 +99,16 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
     /// <param name="batch">Is marked.</param>
     /// <param name="at">When it was accepted: the version of its values.</param>
     /// <param name="sealing">What is on its way into the ordered store.</param>
-    /// <param name="ordered">The ordered store.</param>
     /// <param name="hasLimits">See <see cref="Intake.HasLimits"/>.</param>
     public WriteResult.Stored Take(
-        Wal wal, Policy policy, PointBatch batch, HybridTime at, Heads? sealing, IOrderedStore ordered, bool hasLimits)
+        Wal wal, Policy policy, PointBatch batch, HybridTime at, Heads? sealing, bool hasLimits)
     {
         var dropped = _dropped.Mark(Catalog.Agreed, policy, batch, at.Packed);
         _late.Begin();
         var intake = IntakeOf(policy, wal.NextLsn, at) with { Late = Catalog.KeepsVersions ? _late : null, IsNew = true };
         var keepsConflicts = batch.HasAcceptedTypes && Catalog.Registers.Position is not null;
         var result = Stage.Take(intake with { HasLimits = hasLimits, KeepsConflicts = keepsConflicts }, batch);
-        _late.Settle(intake, batch, sealing, ordered);
+        _late.Settle(intake, batch, sealing, parts.Blocks);
         if (result.Written > _late.Superseded + dropped)
         {
             Append(wal, policy, batch, at);
@@ -159,17 +146,7 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
         return wal.Append(_head.Written);
     }
 
-    /// <summary>Notes what changes will take away, or bring back; before they are made.</summary>
-    public void Touch(List<CatalogRecord> changes, ulong lsn)
-    {
-        foreach (var change in changes)
-        {
-            if (Catalog.KeepsVersions && change.Reach(Catalog) is var (from, to))
-            {
-                Touched.Touch(from, to, lsn);
-            }
-        }
-    }
+    public void Apply(CatalogRecord change, ulong lsn) => Catalog.Apply(change, lsn, Heads, _sums);
 
     /// <summary>Takes a record of the log in; false if it is none that this version knows.</summary>
     public bool TryReplay(ulong lsn, ReadOnlySpan<byte> record)
@@ -224,8 +201,7 @@ internal sealed class LogRecords(Catalog catalog, TimeSeriesOptions options, Sea
                 return false;
             }
 
-            Touch([known], lsn);
-            Catalog.Apply(known, lsn, Heads);
+            Apply(known, lsn);
         }
 
         return reader.Ended;

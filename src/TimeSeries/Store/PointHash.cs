@@ -24,7 +24,8 @@ public static class PointHash
     /// <param name="timeNs">When.</param>
     /// <param name="value">Its bits; of a text its hash.</param>
     /// <param name="version">Of the value.</param>
-    internal static ulong OfValue(ulong column, long timeNs, ulong value, ulong version) => Of([column, (ulong)timeNs, value, version]);
+    internal static ulong OfValue(ulong column, long timeNs, ulong value, ulong version) =>
+        Hash64.Of(column, (ulong)timeNs, value, version);
 
     private static ulong Of(ReadOnlySpan<ulong> words) => Hash64.Of(MemoryMarshal.AsBytes(words));
 }

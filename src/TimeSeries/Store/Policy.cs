@@ -22,6 +22,12 @@ public sealed class Policy
     /// <summary>Points before this time, in nanoseconds since 1970, are gone: no reader sees them, and none is taken.</summary>
     public long CutoffNs => Volatile.Read(ref _cutoff);
 
+    /// <summary>The times that have not expired.</summary>
+    internal TimeBounds Kept => new(CutoffNs, long.MaxValue);
+
+    /// <summary>Of the last record that dropped or deleted any of its points. It is set before they go.</summary>
+    internal ulong LastRemovalLsn { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>The cutoff up to which the ordered store was swept; for the writer.</summary>
     internal long SweptNs { get; set; } = long.MinValue;
 

@@ -19,7 +19,12 @@ internal sealed class RetentionSweep
     /// <summary>The series that have no point left. One may come twice.</summary>
     public List<Series> Emptied { get; } = [];
 
-    private TimeBounds Expired => new(long.MinValue, _cutoffNs - 1);
+    public Policy Policy => _policy;
+
+    /// <summary>The retention was extended while it ran, so it has removed points that counted again.</summary>
+    public bool WasOvertaken => _policy.CutoffNs < _cutoffNs;
+
+    public TimeBounds Expired => new(long.MinValue, _cutoffNs - 1);
 
     /// <summary>On the seal's thread.</summary>
     public void Run(SeriesSealer sealer, ColdReader index, Heads heads)
@@ -34,6 +39,7 @@ internal sealed class RetentionSweep
                 return;
             }
 
+            Array.ForEach(some, series => series.MayHaveOldBounds = true);
             Sweep(some, sealer, heads);
         }
 

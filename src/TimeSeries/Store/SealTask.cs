@@ -14,29 +14,34 @@ namespace Trefoil.TimeSeries.Store;
 /// </remarks>
 public sealed class SealTask
 {
-    private readonly IOrderedStore _ordered;
+    /// <summary>About what the cold index takes for a series.</summary>
+    private const int IndexBytes = 200;
+
+    private readonly StoreParts _stored;
+    private readonly FlushedState _state;
+    private readonly BlockChanges _changes;
     private readonly OrderedBatch _ahead;
     private readonly OrderedBatch _last;
-    private readonly int _batchBytes;
     private readonly ulong _before;
     private readonly Series[] _dropped;
-    private readonly Catalog _catalog;
     private readonly IndexUpkeep? _upkeep;
-    private readonly ulong _lsn;
     private readonly bool _keepsVersions;
-    private readonly StoredSums _storedSums;
-    private readonly SortedDictionary<int, List<WindowSum>>? _sums;
+    private readonly bool _migrates;
 
     /// <summary>Takes the current heads, and puts empty ones in their place.</summary>
     /// <remarks>A seal that nobody will end has no <paramref name="upkeep"/>, and sweeps nothing.</remarks>
-    internal SealTask(IOrderedStore ordered, LogRecords records, ulong lsn, int batchBytes, IndexUpkeep? upkeep)
+    internal SealTask(LogRecords records, ulong lsn, IndexUpkeep? upkeep)
     {
         var (catalog, heads) = (records.Catalog, records.Heads);
-        (_ahead, _last, records.Heads) = (records.Space.Ahead, records.Space.Last, new Heads(records.Space));
-        (_ordered, Heads, _lsn, _before, _batchBytes, _keepsVersions) = (ordered, heads, lsn, ordered.AppliedLsn, batchBytes, catalog.KeepsVersions);
-        (_storedSums, _sums) = (records.Sums, records.SumsToStore());
+        (_stored, _ahead, _last) = (records.Stored, records.Space.Ahead, records.Space.Last);
+        records.Heads = new Heads(records.Space) { Number = heads.Number + 1 };
+        _state = new FlushedState(heads, lsn, catalog);
+        _changes = new BlockChanges(_stored.Blocks, _state.RetentionOf);
+        (_before, _keepsVersions) = (Ordered.AppliedLsn, catalog.KeepsVersions);
+        _migrates = (upkeep is not null || _before == 0) && _stored.Migration.IsDue;
+        _stored.Sums.BeginFlush(_state);
         _dropped = [.. catalog.Dropped];
-        (_catalog, _upkeep) = (catalog, upkeep);
+        _upkeep = upkeep;
         Sweeps = upkeep is null ? [] : [.. Expiry.Due(catalog).Select(policy => new RetentionSweep(policy))];
         upkeep?.Begin(heads);
         foreach (var series in catalog.Created)
@@ -45,74 +50,94 @@ public sealed class SealTask
         }
 
         // Now: what the catalog gets later is not part of this.
-        CatalogTables.Save(catalog, _last, _ahead, _before, upkeep?.Cooled ?? []);
+        var isPartitioned = _migrates || _stored.Blocks.Layout.Watermark.Length > 0;
+        CatalogTables.Save(catalog, _last, _ahead, _before, upkeep?.Cooled ?? [], isPartitioned);
     }
 
     internal IReadOnlyList<RetentionSweep> Sweeps { get; }
 
-    /// <inheritdoc cref="SeriesSealer.HasRemoved"/>
-    internal bool HasRemoved { get; private set; }
+    /// <summary>What a compaction could free after it has run.</summary>
+    internal List<Garbage> Garbage { get; } = [];
 
     /// <summary>What is sealed; nobody adds to it any more.</summary>
-    internal Heads Heads { get; }
+    internal Heads Heads => _state.Memtable;
+
+    private IOrderedStore Ordered => _stored.Blocks.Ordered;
 
     /// <summary>Writes it, and waits until it is on disk.</summary>
     /// <exception cref="IOException">The disk failed: the process must end.</exception>
     public void Run()
     {
-        using (var snapshot = _ordered.Snapshot())
-        using (var cursors = new CursorPool(snapshot, readsOnce: true))
+        Garbage.AddRange(_migrates ? _stored.Migration.Step(_changes) : []);
+        var sums = _stored.Sums.Count(_state);
+        using (var cursors = _stored.Blocks.Read(readsOnce: true))
         {
-            var (ahead, last) = (new GroupWriter(_ahead, _keepsVersions, () => WriteAhead(_batchBytes)), new GroupWriter(_last, _keepsVersions));
-            var sealer = new SeriesSealer(cursors, ahead);
-            Remove(sealer, snapshot);
-            Fill(sealer, new SeriesSealer(cursors, last));
-            _upkeep?.Run(new StoredGroups(cursors), new ColdWriter(snapshot, _last));
+            var sealer = new SeriesSealer(cursors, new GroupWriter(_changes, _ahead, _keepsVersions, WriteAheadIfFull));
+            Sweep(sealer, cursors.Snapshot);
+            if (sums is not null && _stored.Options.UsesPartitions())
+            {
+                _stored.Sums.Save(sums, _ahead);
+            }
+
+            Drop(sealer, cursors.Snapshot);
+            Fill(sealer, new SeriesSealer(cursors, new GroupWriter(_changes, _last, _keepsVersions)));
+            _upkeep?.Run(new StoredGroups(cursors), new ColdWriter(cursors.Snapshot, _last));
         }
 
         WriteAhead(atLeast: 1);
-        if (_sums is not null)
+        _last.AppliedLsn = _state.Lsn;
+        _changes.Write(_last);
+        if (_upkeep is not null && _stored.DroppedPolicies.Next(_state.Has) is { } dropped)
         {
-            _storedSums.Save(_sums, _lsn, _last);
+            _stored.DroppedPolicies.Step(dropped, _changes, _ahead);
         }
 
-        _last.AppliedLsn = _lsn;
-        Write(_last);
-        _ordered.Flush();
+        Ordered.Flush();
+        Garbage.AddRange(_changes.End());
     }
+
+    private void WriteAheadIfFull() => WriteAhead(_stored.Options.SealBatchBytes);
 
     private void WriteAhead(int atLeast)
     {
         if (_ahead.Bytes >= atLeast)
         {
-            Write(_ahead);
+            _changes.Write(_ahead);
         }
     }
 
-    private void Write(OrderedBatch batch)
+    private void Sweep(SeriesSealer sealer, OrderedSnapshot snapshot)
     {
-        batch.Sort();
-        _ordered.Write(batch);
-        batch.Clear();
+        foreach (var sweep in Sweeps)
+        {
+            sweep.Run(sealer, new ColdReader(snapshot, _stored.Catalog, _stored.Catalog.Epoch, _state.Lsn), Heads);
+        }
+
+        // In one table with the catalog, these deletions would overlap all partitions, and their compaction too.
+        if (_changes.HasRemoved)
+        {
+            WriteAhead(atLeast: 1);
+            Ordered.Flush();
+        }
     }
 
-    private void Remove(SeriesSealer sealer, OrderedSnapshot snapshot)
+    private void Drop(SeriesSealer sealer, OrderedSnapshot snapshot)
     {
         var index = new ColdWriter(snapshot, _last);
         foreach (var series in _dropped.OrderBy(series => series.Number))
         {
-            sealer.Drop(series);
+            var goesWithPolicy = _stored.Blocks.Layout.IsMigrated && !_state.Has(series.Measurement.Policy.Number);
+            if (!goesWithPolicy)
+            {
+                sealer.Drop(series);
+            }
+
             if (series.IsInColdIndex)
             {
                 index.Remove(series, _ahead);
-                WriteAhead(_batchBytes);
-                HasRemoved = true;
+                WriteAheadIfFull();
+                _changes.NoteRemoval(Partition.None, BlockChanges.DeletedWorth * IndexBytes);
             }
-        }
-
-        foreach (var sweep in Sweeps)
-        {
-            sweep.Run(sealer, new ColdReader(snapshot, _catalog, _catalog.Epoch, _lsn), Heads);
         }
     }
 
@@ -123,13 +148,11 @@ public sealed class SealTask
         foreach (var head in Heads.All)
         {
             // What was dropped since is still there at this record of the log.
-            if (head.Series.IsAt(_lsn))
+            if (head.Series.IsAt(_state.Lsn))
             {
-                (head.Series.IsStoredAt(_before) ? sealer : newcomers).Seal(Heads, head, _lsn);
+                (head.Series.IsStoredAt(_before) ? sealer : newcomers).Seal(Heads, head, _state.Lsn);
                 head.Series.Measurement.Policy.NoteEnd(head.Series);
             }
         }
-
-        HasRemoved |= sealer.HasRemoved;
     }
 }

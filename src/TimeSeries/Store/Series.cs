@@ -61,6 +61,16 @@ public sealed class Series
     /// <summary>It has no committed point outside these times. They never shrink once they are known.</summary>
     internal TimeBounds Bounds => _knowsBounds ? new(_firstNs, _lastNs) : TimeBounds.All;
 
+    internal StoredSeries Stored => Bounds is var (firstNs, lastNs) && !MayHaveOldBounds
+        ? new(Number, Measurement.Policy.Number, firstNs, lastNs)
+        : new(Number, Measurement.Policy.Number);
+
+    /// <summary>It was read from the cold index, by someone who cannot tell whether it has had points since.</summary>
+    internal bool MayHaveOldBounds { get; set; }
+
+    /// <summary>The last <see cref="Heads.Number"/> in which it got a point that was not its latest.</summary>
+    internal int LastOutOfOrder { get; set; }
+
     /// <summary>Its bounds are known, and it has had a point.</summary>
     internal bool HasBounds => _knowsBounds && _firstNs <= _lastNs;
 

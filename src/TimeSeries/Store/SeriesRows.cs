@@ -9,7 +9,7 @@ namespace Trefoil.TimeSeries.Store;
 internal readonly record struct RowSlice(RowGroup Rows, int Start, int End);
 
 /// <summary>Series as a reader sees them, whole rows with the version of each value: what other nodes compare and take. One thread.</summary>
-internal sealed class SeriesRows(Generations generations, CursorPool cursors, ulong lsn)
+internal sealed class SeriesRows(Heads? older, Heads? newer, CursorPool cursors, ulong lsn)
 {
     private readonly StoredGroups _groups = new(cursors);
     private readonly RowUnion _union = new();
@@ -21,7 +21,8 @@ internal sealed class SeriesRows(Generations generations, CursorPool cursors, ul
     private readonly List<(long FromNs, long ToNs)> _deleted = []; // of what is sealed
 
     /// <summary>The rows from one time to another, both included, that have not expired.</summary>
-    public IEnumerable<RowSlice> Read(Series series, long fromNs, long toNs)
+    /// <remarks>Rows within a stored group that is not <paramref name="wanted"/> are left out.</remarks>
+    public IEnumerable<RowSlice> Read(Series series, long fromNs, long toNs, Func<GroupExtent, bool>? wanted = null)
     {
         fromNs = Math.Max(fromNs, series.Measurement.Policy.CutoffNs);
         if (series.Front?.EndsBefore(fromNs) == true)
@@ -31,7 +32,7 @@ internal sealed class SeriesRows(Generations generations, CursorPool cursors, ul
 
         var fresh = Fresh(series);
         var next = fresh.FirstAt(0, fromNs);
-        foreach (var group in _groups.Between(series.Number, fromNs, toNs))
+        foreach (var group in _groups.Between(series.Stored, fromNs, toNs))
         {
             var start = fresh.FirstAt(next, group.StartNs);
             if (start > next)
@@ -40,7 +41,12 @@ internal sealed class SeriesRows(Generations generations, CursorPool cursors, ul
             }
 
             next = fresh.FirstAfter(start, group.LastNs);
-            _groups.Read(series.Number, series.Measurement.ByNumber, group, _group);
+            if (wanted?.Invoke(group) == false)
+            {
+                continue;
+            }
+
+            _groups.Read(series.Stored, series.Measurement.ByNumber, group, _group);
             var rows = _group;
             if (next > start || _deleted.Exists(range => range.FromNs <= group.LastNs && range.ToNs >= group.StartNs))
             {
@@ -64,13 +70,13 @@ internal sealed class SeriesRows(Generations generations, CursorPool cursors, ul
 
     /// <summary>The last time of what is sealed of a series; <see cref="long.MinValue"/> if nothing is.</summary>
     public long LastSealedNs(Series series) =>
-        _groups.LastUpTo(series.Number, long.MaxValue) is { Rows: > 0 } last ? last.LastNs : long.MinValue;
+        _groups.LastUpTo(series.Stored, long.MaxValue) is { Rows: > 0 } last ? last.LastNs : long.MinValue;
 
     /// <summary>What the heads have of a series, and into <see cref="_deleted"/> what they took away.</summary>
     private RowGroup Fresh(Series series)
     {
         _deleted.Clear();
-        var (sealing, current) = (Load(generations.Sealing, series, _sealing), Load(generations.Current, series, _current));
+        var (sealing, current) = (Load(older, series, _sealing), Load(newer, series, _current));
         if (sealing is null || current is null)
         {
             return current ?? sealing ?? _fresh.Emptied();

@@ -15,14 +15,11 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
     private readonly RowUnion _union = new();
     private RowGroup _united = new(writer.KeepsVersions);
 
-    /// <summary>It has dropped, expired or deleted rows that were stored.</summary>
-    public bool HasRemoved { get; private set; }
-
     public void Seal(Heads heads, SeriesHead head, ulong lsn)
     {
         var series = head.Series;
         _head.Load(heads, head, lsn);
-        var last = series.LastGroup ?? _groups.LastUpTo(series.Number, long.MaxValue);
+        var last = series.LastGroup ?? _groups.LastUpTo(series.Stored, long.MaxValue);
         if (_head.Deleted.Count == 0 && (last.Rows == 0 || _head.Rows.Times[0] > last.LastNs))
         {
             Append(series, last);
@@ -30,7 +27,6 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
         else
         {
             series.LastGroup = null;
-            HasRemoved |= _head.Deleted.Count > 0;
             Rewrite(series);
         }
 
@@ -40,32 +36,38 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
     /// <summary>Takes everything away that a series has.</summary>
     public void Drop(Series series)
     {
-        foreach (var group in _groups.Between(series.Number, long.MinValue, long.MaxValue))
+        foreach (var group in _groups.Between(series.Stored, long.MinValue, long.MaxValue))
         {
-            writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
-            writer.Rest();
-            HasRemoved = true;
+            Remove(series, group, BlockChanges.DeletedWorth);
         }
     }
 
     /// <summary>Takes the groups away that end before a time; true if none is left.</summary>
     public bool Sweep(Series series, long cutoffNs)
     {
-        foreach (var group in _groups.Between(series.Number, long.MinValue, cutoffNs))
+        foreach (var group in _groups.Between(series.Stored, long.MinValue, cutoffNs))
         {
             if (group.LastNs >= cutoffNs)
             {
                 return false;
             }
 
-            writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
-            writer.Rest();
-            HasRemoved = true;
+            Remove(series, group, BlockChanges.ExpiredWorth);
             series.LastGroup = null;
         }
 
-        return _groups.StartAfter(series.Number, cutoffNs) is null;
+        return _groups.StartAfter(series.Stored, cutoffNs) is null;
     }
+
+    private void Remove(Series series, GroupExtent group, int worth)
+    {
+        NoteRemoval(series, group, worth);
+        writer.Delete(series.Stored, series.Measurement.ByNumber.Length, group.StartNs);
+        writer.Rest();
+    }
+
+    private void NoteRemoval(Series series, GroupExtent group, int worth) => writer.Changes.NoteRemoval(
+        series.Stored, group.StartNs, worth * _groups.BytesOf(series.Stored, series.Measurement.ByNumber, group));
 
     private void Append(Series series, GroupExtent last)
     {
@@ -73,7 +75,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
         int before = series.RowsBeforeLast;
         while (IsTakenUp(last.Rows))
         {
-            _groups.Read(series.Number, series.Measurement.ByNumber, last, _old);
+            _groups.Read(series.Stored, series.Measurement.ByNumber, last, _old);
             if (_old.TextBytes(0, _old.Count) + _head.Rows.TextBytes(0, _head.Rows.Count) > SealedBlock.MaxTextBytes)
             {
                 break;
@@ -81,12 +83,12 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
 
             Unite(0, _head.Rows.Count);
             _united = _head.Exchange(_united);
-            writer.Delete(series.Number, series.Measurement.ByNumber.Length, last.StartNs);
+            writer.Delete(series.Stored, series.Measurement.ByNumber.Length, last.StartNs);
 
             // Looking for a group costs as much as reading one. Of one that stays, only the size is needed.
             last = last.StartNs == long.MinValue ? default
                 : before >= 0 && !IsTakenUp(before) ? new GroupExtent(0, 0, before)
-                : _groups.LastUpTo(series.Number, last.StartNs - 1);
+                : _groups.LastUpTo(series.Stored, last.StartNs - 1);
             before = -1;
         }
 
@@ -107,19 +109,25 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
         var from = _head.Deleted.Select(range => range.FromNs).Append(rows.Count > 0 ? rows.Times[0] : long.MaxValue).Min();
         var to = _head.Deleted.Select(range => range.ToNs).Append(rows.Count > 0 ? rows.Times[^1] : long.MinValue).Max();
         var next = 0; // row of the head
-        foreach (var group in _groups.Between(series.Number, from, to))
+        foreach (var group in _groups.Between(series.Stored, from, to))
         {
             var before = rows.FirstAt(next, group.StartNs);
             var behind = rows.FirstAfter(before, group.LastNs);
-            if (behind == before && !_head.Deleted.Exists(range => range.FromNs <= group.LastNs && range.ToNs >= group.StartNs))
+            var losesRows = _head.Deleted.Exists(range => range.FromNs <= group.LastNs && range.ToNs >= group.StartNs);
+            if (losesRows)
+            {
+                NoteRemoval(series, group, BlockChanges.DeletedWorth);
+            }
+
+            if (behind == before && !losesRows)
             {
                 PutEvenly(series, rows, next, before);
             }
             else
             {
-                _groups.Read(series.Number, series.Measurement.ByNumber, group, _old);
+                _groups.Read(series.Stored, series.Measurement.ByNumber, group, _old);
                 Unite(next, behind);
-                writer.Delete(series.Number, series.Measurement.ByNumber.Length, group.StartNs);
+                writer.Delete(series.Stored, series.Measurement.ByNumber.Length, group.StartNs);
                 PutEvenly(series, _united, 0, _united.Count);
             }
 
@@ -150,7 +158,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
             return Put(series, rows, middle, end);
         }
 
-        writer.Put(series.Number, rows, start, end);
+        writer.Put(series.Stored, rows, start, end);
         return new GroupExtent(rows.Times[start], rows.Times[end - 1], end - start);
     }
 

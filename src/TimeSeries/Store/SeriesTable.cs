@@ -10,6 +10,9 @@ internal sealed class SeriesTable
     /// <summary>How many the policy has, with the cold ones: one whose points lie in several shards counts once.</summary>
     public int Count { get; set; }
 
+    /// <summary>How many count against the limit. Cold ones take no memory, so they do not.</summary>
+    public int Active => Math.Min(Count, _linked);
+
     /// <summary>The series with this key and id, in a shard or in any.</summary>
     public Series? Find(ReadOnlySpan<byte> key, ulong id, int shard = AnyShard)
     {

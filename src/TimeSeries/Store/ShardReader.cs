@@ -25,9 +25,6 @@ public sealed class ShardReader : IDisposable
     /// <param name="reader">Of this shard only; disposed with this.</param>
     internal ShardReader(StoreReader reader) => (_reader, _rows) = (reader, reader.Rows());
 
-    /// <summary>The record of the log up to which it is.</summary>
-    internal ulong Lsn => _reader.Lsn;
-
     /// <summary>What points come to by time: parts of 2^<paramref name="bits"/> ns, each under its first nanosecond. Those without points are left out.</summary>
     /// <param name="bits">0..62.</param>
     /// <param name="fromNs">The first time, included.</param>
@@ -36,13 +33,13 @@ public sealed class ShardReader : IDisposable
     /// <param name="cancel">Looked at between series.</param>
     public SortedDictionary<long, ulong> DigestTimes(int bits, long fromNs, long toNs, ulong through, CancellationToken cancel = default)
     {
-        var sums = new SortedDictionary<long, ulong>();
-        foreach (var (start, sum) in Sum(bits, fromNs, toNs, through, cancel))
+        var (sums, query) = (new Dictionary<long, DigestSum>(), new SumQuery(Shard: 0, bits, through, cancel));
+        foreach (var (key, series) in ByPlace(fromNs, toNs))
         {
-            sums.Add(start, sum.Digest);
+            query.AddTo(sums, key, _rows.Read(series, fromNs, toNs));
         }
 
-        return sums;
+        return new(sums.Where(sum => sum.Value.Count > 0).ToDictionary(sum => sum.Key, sum => sum.Value.Digest));
     }
 
     /// <summary>What they come to by series; those without points are left out.</summary>
@@ -140,32 +137,6 @@ public sealed class ShardReader : IDisposable
         }
 
         return null;
-    }
-
-    /// <summary>The same as <see cref="DigestTimes"/>, in no order, with what is needed to remember it.</summary>
-    internal Dictionary<long, DigestSum> Sum(int bits, long fromNs, long toNs, ulong through, CancellationToken cancel)
-    {
-        var sums = new Dictionary<long, DigestSum>();
-        foreach (var (key, series) in ByPlace(fromNs, toNs))
-        {
-            cancel.ThrowIfCancellationRequested();
-            foreach (var (rows, start, end) in _rows.Read(series, fromNs, toNs))
-            {
-                for (int from = start, to; from < end; from = to)
-                {
-                    var part = rows.Times[from] >> bits << bits;
-                    to = Math.Min(end, rows.FirstAfter(from, part + (1L << bits) - 1));
-                    var sum = sums.GetValueOrDefault(part);
-                    sum.Add(key, new RowSlice(rows, from, to), through);
-                    if (sum.Count > 0)
-                    {
-                        sums[part] = sum;
-                    }
-                }
-            }
-        }
-
-        return sums;
     }
 
     /// <summary>Orders series by policy, and within one as the ordered store does.</summary>

@@ -28,7 +28,9 @@ public sealed record StoreReport(ulong SealedLsn, long Replayed, long ReplayedBy
 /// <summary>Opens a time-series store: loads the catalog, replays the WAL and checks the placement.</summary>
 internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions options)
 {
-    private readonly LogRecords _records = new(new Catalog(ordered), options, new SealSpace());
+    private readonly LogRecords _records = new(new StoreParts(ordered, options), new SealSpace());
+
+    private ShardSums Sums => _records.Stored.Sums;
 
     public StoreOpenResult Open(IDisk disk, string directory)
     {
@@ -39,7 +41,8 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
                 + $"{CatalogTables.Format} only: start the version that wrote it. Upgrade Trefoil on this node.");
         }
 
-        _records.Digests.Restore(_records.Sums.Load(ordered), sealedLsn);
+        _records.Stored.Blocks.Load();
+        Sums.Load();
         var recovery = new StoreRecovery("store of time series", sealedLsn, TryReplay) { AllowsReset = true };
         var log = recovery.Run(disk, directory, new() { SegmentBytes = options.SegmentBytes, Salt = options.Salt });
         if (log is not WalOpenResult.Opened(var wal, var found))
@@ -54,11 +57,16 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
             return new StoreOpenResult.Refused(refusal);
         }
 
+        if (Sums.Lsn >= wal.NextLsn)
+        {
+            Sums.Discard();
+        }
+
         var wasInCluster = catalog.Placement is not null && catalog.Databases.Any();
         if (catalog.Placement != placement)
         {
             var place = new CatalogRecord.Place(placement);
-            catalog.Apply(place, _records.Append(wal, [place], default), _records.Heads);
+            _records.Apply(place, _records.Append(wal, [place], default));
             wal.Commit(sync: true);
         }
 
@@ -70,9 +78,11 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
     private bool TryReplay(ulong lsn, ReadOnlySpan<byte> record)
     {
         var isKnown = _records.TryReplay(lsn, record);
-        if (isKnown && _records.IsSealDue)
+
+        // A flush stores its sums first. If it was interrupted, it is repeated at the same record, and not counted again.
+        if (isKnown && (_records.IsSealDue || lsn == Sums.Lsn))
         {
-            var task = new SealTask(ordered, _records, lsn, options.SealBatchBytes, upkeep: null);
+            var task = new SealTask(_records, lsn, upkeep: null);
             task.Run();
             _records.Catalog.Sealed();
             task.Heads.Release();

@@ -1,4 +1,3 @@
-using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 
@@ -11,21 +10,23 @@ public sealed class StoreReader : IDisposable
 {
     private readonly Catalog _catalog;
     private readonly Generations _generations;
-    private readonly OrderedSnapshot _snapshot;
+    private readonly IndexEpoch _epoch;
     private readonly UnpackSpace _space;
     private readonly ulong _lsn;
     private bool _isDisposed;
 
     internal StoreReader(
-        Catalog catalog, IndexEpoch epoch, Generations generations, OrderedSnapshot snapshot, ulong lsn,
+        Catalog catalog, IndexEpoch epoch, Generations generations, CursorPool cursors, ulong lsn,
         IReadOnlySet<int>? shards)
     {
-        (_catalog, _generations, _snapshot, _lsn) = (catalog, generations, snapshot, lsn);
-        _space = new UnpackSpace(new CursorPool(snapshot, firstUnsealed: epoch.FirstSeries));
-        Finder = new SeriesFinder(catalog, epoch, snapshot, lsn, shards);
+        (_catalog, _generations, _epoch, _lsn) = (catalog, generations, epoch, lsn);
+        _space = new UnpackSpace(cursors);
+        Finder = FinderOf(shards);
     }
 
     internal SeriesFinder Finder { get; }
+
+    internal Generations Generations => _generations;
 
     /// <summary>The record of the log up to which it sees.</summary>
     internal ulong Lsn => _lsn;
@@ -108,7 +109,7 @@ public sealed class StoreReader : IDisposable
         Add(_generations.Sealing, series, column);
         Add(_generations.Current, series, column);
         column.Complete();
-        return new ColumnCursor(field.Type, _space, new StoredColumn(_space, series.Number, field, fromNs, toNs, descending), column, descending);
+        return new ColumnCursor(field.Type, _space, new StoredColumn(_space, series.Stored, field, fromNs, toNs, descending), column, descending);
     }
 
     /// <summary>Those of all policies.</summary>
@@ -116,13 +117,17 @@ public sealed class StoreReader : IDisposable
         Databases.SelectMany(database => database.Policies).SelectMany(policy => Finder.ByNumber(policy, TimeBounds.All));
 
     /// <summary>Reads whole rows, of one series after the other.</summary>
-    internal SeriesRows Rows() => new(_generations, _space.Cursors, _lsn);
+    internal SeriesRows Rows() => new(_generations.Sealing, _generations.Current, _space.Cursors, _lsn);
+
+    /// <summary>The rows as they were when the current memtable was empty.</summary>
+    internal SeriesRows EarlierRows() => new(_generations.Sealing, null, _space.Cursors, _lsn);
+
+    internal SeriesFinder FinderOf(IReadOnlySet<int>? shards) => new(_catalog, _epoch, _space.Cursors.Snapshot, _lsn, shards);
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _space.Dispose();
-        _snapshot.Dispose();
         if (!Interlocked.Exchange(ref _isDisposed, true))
         {
             _generations.Release();

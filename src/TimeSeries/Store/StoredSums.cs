@@ -1,106 +1,149 @@
-using System.Buffers.Binary;
 using Trefoil.Primitives;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>What a window of a shard comes to. A sum without values means that the window must be read again.</summary>
-internal readonly record struct WindowSum(long StartNs, DigestSum Sum);
+/// <summary>The sums of all records up to an LSN, and the ranges in which they are wrong.</summary>
+internal sealed record SavedSums(ulong Lsn, SumTable Table, List<StaleRange> Stale);
 
-/// <summary>The sums of windows in the ordered store, from feature level 4, so that a start need not read the
-/// points.</summary>
+/// <summary>The sums in the ordered store, so that a start need not read the points. One flush uses it at a time.</summary>
 /// <remarks>
-/// W: the LSN of the seal that wrote them as u64, and the shards that have sums as u16. They count only while the store
-/// is at that LSN, so a seal that does not write them, as that of an older release, voids them. W, shard u16, and the
-/// number of a run of 256 windows u16: for each window its place in the run as a byte, and a <see cref="DigestSum"/>.
-/// A seal writes only the runs that have changed. One seal uses this at a time.
+/// Numbers are little-endian. The key X has the LSN u64, and for each stale range its policy u32, shard u16 and two times.
+/// The key of a page is X, a zero byte, the policy, the shard and its first time. For each cell it has the number of its
+/// first slice in the page as u16, plus 0x8000 for a whole window, and a <see cref="DigestSum"/>.
+/// The sums are void once the store is beyond their LSN, as after a flush by an older release.
 /// </remarks>
 internal sealed class StoredSums
 {
-    private const byte Table = (byte)'W';
-    private const int RunBits = ShardDigests.WindowBits + 8;
-    private const int KeySize = 1 + sizeof(ushort) + sizeof(short);
+    private const byte Table = (byte)'X';
 
-    private SortedDictionary<(int Shard, short Run), ulong> _hashes = []; // of what is stored
+    /// <summary>Release 0.4.0 keeps sums there, which do not tell policies apart.</summary>
+    private const byte OldTable = (byte)'W';
 
-    /// <summary>The sums by shard; none if they are not of the store as it is.</summary>
-    public SortedDictionary<int, List<WindowSum>> Load(IOrderedStore ordered)
+    private const int WholeWindow = 0x8000;
+
+    private SumTable? _saved;
+
+    public static void Void(IOrderedStore ordered)
     {
-        var shards = new SortedDictionary<int, List<WindowSum>>();
-        var isWhole = true;
+        var batch = new OrderedBatch();
+        batch.Delete([Table]);
+        ordered.Write(batch);
+        ordered.Flush();
+    }
+
+    /// <summary>Null if there are none, or they are void or malformed.</summary>
+    public SavedSums? Load(IOrderedStore ordered)
+    {
         using var cursor = ordered.Scan([Table], [Table + 1]);
+        var header = new ByteReader(cursor.MoveNext() && cursor.Key.Length == 1 ? cursor.Value : []);
+        var (lsn, stale) = (header.UInt64(), new List<StaleRange>());
+        while (header.Remaining > 0 && !header.Failed)
+        {
+            stale.Add(new(ReadOwner(ref header), new((long)header.UInt64(), (long)header.UInt64()), lsn: 0));
+        }
+
+        _saved = header.Failed || lsn < ordered.AppliedLsn ? null : ReadPages(cursor);
+        return _saved is null ? null : new(lsn, _saved, stale);
+    }
+
+    /// <summary>Puts what differs from the stored sums into a batch, which must then be written.</summary>
+    public void Save(SavedSums sums, IOrderedReader stored, OrderedBatch batch)
+    {
+        if (_saved is null)
+        {
+            DeleteAll(stored, batch);
+        }
+
+        var (value, before) = (new ByteWriter(), _saved ?? SumTable.Empty);
+        value.UInt64(sums.Lsn);
+        foreach (var range in sums.Stale)
+        {
+            Write(value, range.Owner, range.Windows.FirstNs);
+            value.UInt64((ulong)range.Windows.LastNs);
+        }
+
+        batch.Put([Table], value.Written);
+        foreach (var owner in before.Owners.Union(sums.Table.Owners))
+        {
+            var (old, pages) = (before.PagesOf(owner), sums.Table.PagesOf(owner));
+            foreach (var startNs in old.Keys.Where(startNs => !pages.ContainsKey(startNs)))
+            {
+                batch.Delete(KeyOf(owner, startNs));
+            }
+
+            foreach (var (startNs, page) in pages.Where(page => old.GetValueOrDefault(page.Key) != page.Value))
+            {
+                Write(value, startNs, page);
+                batch.Put(KeyOf(owner, startNs), value.Written);
+            }
+        }
+
+        _saved = sums.Table;
+    }
+
+    private static void DeleteAll(IOrderedReader stored, OrderedBatch batch)
+    {
+        using var cursor = stored.Scan([OldTable], [Table + 1]);
         while (cursor.MoveNext())
         {
-            var reader = new ByteReader(cursor.Value);
-            if (cursor.Key.Length == KeySize)
-            {
-                var (shard, run) = PlaceOf(cursor.Key);
-                _hashes[(shard, run)] = Hash64.Of(cursor.Value);
-                ReadRun(ref reader, run, shards.GetValueOrDefault(shard) ?? []);
-            }
-            else if (reader.UInt64() == ordered.AppliedLsn)
-            {
-                while (reader.Remaining > 0 && !reader.Failed)
-                {
-                    shards[reader.UInt16()] = [];
-                }
-            }
-
-            isWhole &= !reader.Failed;
+            batch.Delete(cursor.Key);
         }
-
-        return isWhole ? shards : [];
     }
 
-    /// <summary>Puts the sums as of an LSN into the batch that brings the store to it. Windows ascend.</summary>
-    public void Save(SortedDictionary<int, List<WindowSum>> shards, ulong lsn, OrderedBatch batch)
+    private static SumTable? ReadPages(OrderedCursor cursor)
     {
-        var (value, before) = (new ByteWriter(), _hashes);
-        value.UInt64(lsn);
-        shards.Keys.ToList().ForEach(shard => value.UInt16((ushort)shard));
-        batch.Put([Table], value.Written);
-        _hashes = [];
-        foreach (var (shard, windows) in shards)
+        var pages = new Dictionary<PolicyShard, Dictionary<long, SumPage>>();
+        while (cursor.MoveNext())
         {
-            foreach (var run in windows.GroupBy(window => (short)(window.StartNs >> RunBits)))
+            var key = new ByteReader(cursor.Key[2..]);
+            var value = new ByteReader(cursor.Value);
+            var (owner, startNs) = (ReadOwner(ref key), (long)key.UInt64());
+            var cells = new List<KeyValuePair<SumCell, DigestSum>>();
+            while (value.Remaining > 0 && !value.Failed)
             {
-                WriteRun(value, run);
-                var hash = _hashes[(shard, run.Key)] = Hash64.Of(value.Written);
-                if (!before.Remove((shard, run.Key), out var stored) || stored != hash)
-                {
-                    batch.Put(KeyOf(shard, run.Key), value.Written);
-                }
+                var place = value.UInt16();
+                var bits = place >= WholeWindow ? SumCell.WindowBits : SumCell.SliceBits;
+                var cell = new SumCell(startNs + ((long)(place % WholeWindow) << SumCell.SliceBits), bits, Version: 0);
+                cells.Add(new(cell, DigestSum.Read(ref value)));
             }
+
+            if (!key.Ended || value.Failed)
+            {
+                return null;
+            }
+
+            pages.TryAdd(owner, []);
+            pages[owner][startNs] = new SumPage(cells, cell => cell);
         }
 
-        foreach (var (shard, run) in before.Keys)
-        {
-            batch.Delete(KeyOf(shard, run));
-        }
+        return new(pages);
     }
 
-    private static void WriteRun(ByteWriter value, IEnumerable<WindowSum> windows)
+    private static PolicyShard ReadOwner(ref ByteReader reader) => new(reader.UInt32(), reader.UInt16());
+
+    private static ReadOnlySpan<byte> KeyOf(PolicyShard owner, long startNs)
+    {
+        var key = new ByteWriter();
+        key.Raw([Table, 0]);
+        Write(key, owner, startNs);
+        return key.Written;
+    }
+
+    private static void Write(ByteWriter writer, PolicyShard owner, long timeNs)
+    {
+        writer.UInt32(owner.Policy);
+        writer.UInt16((ushort)owner.Shard);
+        writer.UInt64((ulong)timeNs);
+    }
+
+    private static void Write(ByteWriter value, long startNs, SumPage page)
     {
         value.Clear();
-        foreach (var (start, sum) in windows)
+        foreach (var (cell, sum) in new SumPage(page.Cells, cell => cell with { Version = 0 }).Cells)
         {
-            value.Byte((byte)(start >> ShardDigests.WindowBits));
+            value.UInt16((ushort)(((cell.StartNs - startNs) >> SumCell.SliceBits) + (cell.IsWindow ? WholeWindow : 0)));
             sum.Write(value);
         }
     }
-
-    private static void ReadRun(ref ByteReader reader, short run, List<WindowSum> windows)
-    {
-        while (reader.Remaining > 0 && !reader.Failed)
-        {
-            var start = ((long)run << RunBits) + ((long)reader.Byte() << ShardDigests.WindowBits);
-            windows.Add(new WindowSum(start, DigestSum.Read(ref reader)));
-        }
-    }
-
-    private static byte[] KeyOf(int shard, short run) =>
-        [Table, (byte)(shard >> 8), (byte)shard, (byte)(run >> 8), (byte)run];
-
-    private static (int Shard, short Run) PlaceOf(ReadOnlySpan<byte> key) =>
-        (BinaryPrimitives.ReadUInt16BigEndian(key[1..]), BinaryPrimitives.ReadInt16BigEndian(key[3..]));
 }

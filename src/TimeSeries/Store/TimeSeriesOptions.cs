@@ -14,7 +14,7 @@ public sealed record TimeSeriesOptions
     /// <summary>Opens with the placement that the store has, and not with <see cref="Placement"/>: of a node that learns later what its cluster goes by, see <see cref="TimeSeriesStore.Place"/>.</summary>
     public bool KeepsPlacement { get; init; }
 
-    /// <summary>Series of one database; a point of one more is refused. InfluxDB's default. About 175 bytes of memory each, and its key, until it is cold.</summary>
+    /// <summary>Series of one database that are not cold; a point of one more is refused. InfluxDB's default. About 175 bytes of memory each, and its key, until it is cold.</summary>
     public int MaxSeriesPerDatabase { get; init; } = 1_000_000;
 
     /// <summary>Values of one tag in one measurement; a point with one more is refused. InfluxDB's default.</summary>
@@ -39,9 +39,12 @@ public sealed record TimeSeriesOptions
     /// <summary>A random number for a new log: records are clients' bytes, and must not pass for groups of it (<c>WalOptions.Salt</c>).</summary>
     public uint Salt { get; init; }
 
-    /// <summary>Whether the feature level allows a <see cref="Blocks.GroupBatch"/>, <see cref="StoredSums"/> and the
-    /// cold index. Any thread.</summary>
+    /// <summary>Whether the feature level allows a <see cref="Blocks.GroupBatch"/> and the cold index.
+    /// Any thread.</summary>
     internal Func<bool> UsesGroups { get; init; } = static () => false;
+
+    /// <summary>The same for each <see cref="Blocks.Partition"/>, and for <see cref="StoredSums"/>.</summary>
+    internal Func<bool> UsesPartitions { get; init; } = static () => false;
 
     /// <summary>A series leaves memory when its last point is this much older than the newest of its policy.</summary>
     internal long ColdAfterNs { get; init; } = 24 * Model.RetentionPolicy.HourNs;

@@ -1,6 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage;
+using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Schema;
 
@@ -33,6 +34,11 @@ public sealed class TimeSeriesPump : IDisposable
     private readonly Func<HybridTime> _clock;
     private readonly Func<long> _wallMs;
     private readonly GroupCommitWriter<IPost> _writer;
+#pragma warning disable CA2213 // It has no timer, and callers may use it after the pump has stopped.
+    private readonly CancellationTokenSource _stopped = new();
+#pragma warning restore CA2213
+    private volatile bool _hasRebuildFailed;
+    private Thread? _rebuilder;
     private Thread? _sealer; // with those below: the pump's thread, and this one while it runs
     private SealTask? _sealing;
     private IOException? _sealFailure;
@@ -111,8 +117,18 @@ public sealed class TimeSeriesPump : IDisposable
 
     /// <summary>Has all points of a shard taken away that come to a digest: see <see cref="TimeSeriesStore.LetGo"/>. False if they are still there.</summary>
     /// <exception cref="IOException">The disk failed: whether they are there is unknown.</exception>
-    public Task<bool> LetGoAsync(int shard, ulong digest) =>
-        _writer.PostAsync(new Post<bool>(ChangeBytes, at => _store.LetGo(shard, digest, at)), whenFull: false, whenClosed: false);
+    public async Task<bool> LetGoAsync(int shard, ulong digest)
+    {
+        // Stale sums may take long to rebuild, which must not hold up writes.
+        await Task.Run(() => RebuildSums(shard));
+        return await _writer.PostAsync(new Post<bool>(ChangeBytes, LetGo), whenFull: false, whenClosed: false);
+
+        bool LetGo(HybridTime at)
+        {
+            _store.Commit();
+            return !_store.Rebuild.IsDue(shard) && _store.LetGo(shard, digest, at);
+        }
+    }
 
     /// <summary>Has the points put into the shards of a cluster: see <see cref="TimeSeriesStore.Place"/>. Why not; null if they are.</summary>
     /// <exception cref="IOException">The disk failed: whether they are is unknown.</exception>
@@ -145,7 +161,34 @@ public sealed class TimeSeriesPump : IDisposable
         _writer.PostAsync(new Post<T?>(0, work), whenFull: null, whenClosed: null);
 
     /// <summary>Takes no more posts, commits those that wait, ends the thread.</summary>
-    public void Dispose() => _writer.Dispose();
+    public void Dispose()
+    {
+        _writer.Dispose();
+        _stopped.Cancel();
+        _rebuilder?.Join();
+    }
+
+    private void RebuildSums(int? shard)
+    {
+        try
+        {
+            _store.Rebuild.Finish(shard, _stopped.Token);
+        }
+        catch (Exception error) when (error is OperationCanceledException or OrderedStoreFailure or OutOfMemoryException)
+        {
+            _hasRebuildFailed = true; // The next query of the sums tries again, and reports the failure.
+        }
+    }
+
+    /// <summary>Only a cluster compares its sums routinely. A lone node rebuilds them when a backup asks.</summary>
+    private void StartRebuild()
+    {
+        if (_rebuilder?.IsAlive != true && !_hasRebuildFailed && _store.Placement is not null && _store.Rebuild.IsDue())
+        {
+            _rebuilder = new Thread(() => RebuildSums(shard: null)) { IsBackground = true, Name = "time-series-sums" };
+            _rebuilder.Start();
+        }
+    }
 
     private void Begin()
     {
@@ -153,6 +196,7 @@ public sealed class TimeSeriesPump : IDisposable
         {
             _store.Begin(_clock());
             _store.Commit();
+            StartRebuild();
         }
     }
 
@@ -177,6 +221,7 @@ public sealed class TimeSeriesPump : IDisposable
             EndSeal();
         }
 
+        StartRebuild();
         var isUpkeepDue = (isIdle || _committedMs - _sealedMs >= UpkeepPauseMs) && _store.WantsUpkeep(Room.AdmitsWrites);
         if (_sealer is null && (_store.WantsSeal || (isIdle && _store.WantsSealWhenIdle) || isUpkeepDue))
         {

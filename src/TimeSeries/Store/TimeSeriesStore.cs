@@ -18,10 +18,10 @@ namespace Trefoil.TimeSeries.Store;
 public sealed class TimeSeriesStore : IDisposable
 {
     /// <summary>Window size of <see cref="DigestWindows"/>: about 73 minutes.</summary>
-    public const int WindowBits = ShardDigests.WindowBits;
+    public const int WindowBits = SumCell.WindowBits;
 
     /// <summary>Slice size of <see cref="DigestSlices"/>: about 69 seconds.</summary>
-    public const int SliceBits = TouchedSlices.SliceBits;
+    public const int SliceBits = SumCell.SliceBits;
 
     /// <summary>Deleted points leave the ordered store with a seal, which a busy store begins after this time.</summary>
     private const long SealAfterDeletionMs = 10_000;
@@ -32,7 +32,7 @@ public sealed class TimeSeriesStore : IDisposable
     private readonly LogRecords _records;
     private readonly Catalog _catalog;
     private readonly ChangePlanner _planner;
-    private readonly ShardDigests _digests;
+    private readonly StoreParts _stored;
     private readonly SchemaMutation _said;
     private readonly AgreedSchema _agreed;
     private Generations _generations;
@@ -48,7 +48,8 @@ public sealed class TimeSeriesStore : IDisposable
     {
         (_wal, _ordered, _options, _records, _catalog) = (wal, ordered, options, records, records.Catalog);
         _planner = new ChangePlanner(_catalog, () => Read(_wal.NextLsn, null));
-        _digests = records.Digests;
+        _stored = records.Stored;
+        Rebuild = new SumRebuild(_stored.Sums, () => Read(), () => Volatile.Read(ref _visible));
         _said = new SchemaMutation(_catalog, _planner, _options.MaxFieldsPerMeasurement);
         _agreed = new AgreedSchema(_catalog, _said, _planner, Apply);
         _generations = new Generations(records.Heads, null);
@@ -56,6 +57,7 @@ public sealed class TimeSeriesStore : IDisposable
         _position = _catalog.Registers.Position;
         _deletedAtMs = _catalog.Dropped.Any() ? 0 : null;
         _upkeep = new IndexUpkeep(_catalog, options, nowNs: long.MinValue);
+        _isSweepUnfinished = HasDroppedPolicy;
     }
 
     /// <summary>True if enough is unsealed to need a seal. At twice that amount, writers should wait for it.</summary>
@@ -117,9 +119,17 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>Approximate memory used by unsealed points, in bytes.</summary>
     public long UnsealedBytes => _records.Heads.Bytes + (_generations.Sealing?.Bytes ?? 0);
 
-    /// <summary>The series index has work for a seal, even if no point has come: see <see cref="BeginUpkeep"/>.</summary>
+    /// <summary>There is work for a seal, even if no point has come: see <see cref="BeginUpkeep"/>.</summary>
     internal bool WantsUpkeep(bool hasRoom = true) =>
-        _generations.Sealing is null && ((hasRoom && _upkeep.IsDue) || _isSweepUnfinished);
+        _generations.Sealing is null && ((hasRoom && _upkeep.IsDue) || _isSweepUnfinished || WantsMigration);
+
+    internal SumRebuild Rebuild { get; }
+
+    internal PartitionMigration Migration => _stored.Migration;
+
+    private bool WantsMigration => _ordered.AppliedLsn > 0 && Migration.IsDue;
+
+    private bool HasDroppedPolicy => _stored.DroppedPolicies.Next(policy => _catalog.Find(policy) is not null) is not null;
 
     /// <summary>The continuous queries of the databases that exist. Any thread.</summary>
     internal IEnumerable<SchemaRecord.KeepQuery> ContinuousQueries =>
@@ -132,7 +142,7 @@ public sealed class TimeSeriesStore : IDisposable
     internal bool AdmitsOnce => UsesGroups;
 
     /// <summary>Raised on the owner's thread when a seal has removed points, whose room a compaction can free.</summary>
-    internal Action? Removed { get; set; }
+    internal Action<Garbage>? Removed { get; set; }
 
     /// <summary>Gets every commit for the archive. Set it before anything is staged.</summary>
     internal ChangeBacklog? Backlog { get => _records.Backlog; set => _records.Backlog = value; }
@@ -162,7 +172,7 @@ public sealed class TimeSeriesStore : IDisposable
         }
 
         _failed = true;
-        var result = _records.Take(_wal, target, batch, at, _generations.Sealing, _ordered, hasLimits);
+        var result = _records.Take(_wal, target, batch, at, _generations.Sealing, hasLimits);
         _failed = false;
         return result;
     }
@@ -236,7 +246,6 @@ public sealed class TimeSeriesStore : IDisposable
         var result = _planner.Plan(change);
         if (_planner.Records.Count > 0)
         {
-            _records.Touch(_planner.Records, _wal.NextLsn);
             Apply(_planner.Records, at);
             Backlog?.Stage(_wal.NextLsn - 1, said);
         }
@@ -256,7 +265,6 @@ public sealed class TimeSeriesStore : IDisposable
 
         using var reader = Read(new HashSet<int> { shard });
         List<CatalogRecord> records = [new CatalogRecord.DropSeries([.. reader.AllSeries().Select(series => series.Number).Order()])];
-        _records.Touch(records, _wal.NextLsn);
         Apply(records, at);
         return true;
     }
@@ -293,6 +301,7 @@ public sealed class TimeSeriesStore : IDisposable
         ThrowIfFailed();
         if (Agreed is not null)
         {
+            _stored.Sums.Activate();
             _agreed.Begin(at, others);
         }
     }
@@ -305,7 +314,6 @@ public sealed class TimeSeriesStore : IDisposable
         var records = Expiry.Records(_catalog, now.PhysicalMs * 1_000_000);
         if (records.Count > 0)
         {
-            _records.Touch(records, _wal.NextLsn);
             Apply(records, now);
             _isSweepDue = Expiry.Due(_catalog).Any();
         }
@@ -361,7 +369,7 @@ public sealed class TimeSeriesStore : IDisposable
             throw new InvalidOperationException("A seal begins when the one before has ended, everything staged is committed, and something came since.");
         }
 
-        var task = new SealTask(_ordered, _records, _visible, _options.SealBatchBytes, upkeep);
+        var task = new SealTask(_records, _visible, upkeep);
         Volatile.Write(ref _generations, new Generations(_records.Heads, task.Heads));
         (_isSweepDue, _deletedAtMs, _records.ChangeBytes) = (false, null, 0);
         return task;
@@ -382,7 +390,12 @@ public sealed class TimeSeriesStore : IDisposable
         var emptied = task.Sweeps.SelectMany(sweep => sweep.Emptied)
             .Where(series => series.Until == ulong.MaxValue && _records.Heads.Find(series) is null)
             .Select(series => series.Number).Distinct().Order().ToArray();
-        _isSweepUnfinished = task.Sweeps.Aggregate(false, (any, sweep) => sweep.End() || any);
+        _isSweepUnfinished = task.Sweeps.Aggregate(HasDroppedPolicy, (any, sweep) => sweep.End() || any);
+        foreach (var sweep in task.Sweeps.Where(sweep => sweep.WasOvertaken))
+        {
+            _stored.Sums.Invalidate(sweep.Policy, sweep.Expired, _visible);
+        }
+
         _upkeep.End(_records.Heads, _wal.NextLsn);
         _catalog.Sealed(); // Before the heads go: a reader with the old epoch looks for its new series only in them.
         Volatile.Write(ref _generations, new Generations(_records.Heads, null));
@@ -399,13 +412,7 @@ public sealed class TimeSeriesStore : IDisposable
         ReportRemoval(task);
     }
 
-    private void ReportRemoval(SealTask task)
-    {
-        if (task.HasRemoved)
-        {
-            Removed?.Invoke();
-        }
-    }
+    private void ReportRemoval(SealTask task) => task.Garbage.ForEach(garbage => Removed?.Invoke(garbage));
 
     /// <summary>Frees the memory reserved for further writes. No seal may be running.</summary>
     internal void Rest() => _records.Space.Trim();
@@ -430,24 +437,39 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>Digests of a shard's points per window of 2^<see cref="WindowBits"/> ns, keyed by the window's first
     /// nanosecond. Empty windows are omitted. Versions above <paramref name="through"/> are ignored, since they may
     /// still be in flight to other nodes.</summary>
-    /// <remarks>Only windows that changed since their digest was last taken, or stored, are read. Cancellation
+    /// <remarks>Flushes maintain the digests, so usually no flushed point is read. Cancellation
     /// throws <see cref="OperationCanceledException"/>. Any thread.</remarks>
     public SortedDictionary<long, ulong> DigestWindows(int shard, ulong through, CancellationToken cancel = default) =>
         new(SumWindows(shard, through, cancel).ToDictionary(window => window.Key, window => window.Value.Digest));
 
     /// <summary>The same as <see cref="DigestWindows"/>, with the number of values.</summary>
     internal SortedDictionary<long, DigestSum> SumWindows(int shard, ulong through, CancellationToken cancel) =>
-        _digests.Windows(shard, () => ReadShard(shard), through, cancel);
+        Sum(new(shard, WindowBits, through, cancel));
+
+    /// <summary>The sums of one shard, or of all, as of the last commit. It first helps to rebuild stale ones.</summary>
+    internal SumView ViewSums(int? shard, CancellationToken cancel)
+    {
+        Rebuild.Finish(shard, cancel);
+        return _stored.Sums.View(() => Read(), shard);
+    }
+
+    internal SortedDictionary<long, DigestSum> Sum(SumQuery query)
+    {
+        using var view = ViewSums(query.Shard, query.Cancel);
+        return view.Sums(query);
+    }
 
     /// <summary>Digests per slice of 2^<see cref="SliceBits"/> ns for the window that starts at nanosecond
     /// <paramref name="window"/>. Versions above <paramref name="through"/> are ignored. Cancellation throws
     /// <see cref="OperationCanceledException"/>.</summary>
     public SortedDictionary<long, ulong> DigestSlices(int shard, long window, ulong through, CancellationToken cancel = default) =>
-        _digests.Slices(shard, window, () => ReadShard(shard), through, cancel);
+        new(Sum(new(shard, SliceBits, through, cancel) { Windows = TimeBounds.Around(window, WindowBits) })
+            .ToDictionary(slice => slice.Key, slice => slice.Value.Digest));
 
     /// <summary>Closes the WAL and the ordered store as they are. Uncommitted data is lost, as in a crash.</summary>
     public void Dispose()
     {
+        Rebuild.Dispose();
         _wal.Dispose();
         _ordered.Dispose();
     }
@@ -462,10 +484,10 @@ public sealed class TimeSeriesStore : IDisposable
             task.Run();
             ReportRemoval(task);
         }
-        else if (_records.SumsToStore() is { Count: > 0 } sums)
+        else if (_options.UsesPartitions() && _stored.Sums.Capture() is { } sums)
         {
             var batch = new OrderedBatch();
-            _records.Sums.Save(sums, _visible, batch);
+            _stored.Sums.Save(sums, batch);
             _ordered.Write(batch);
             _ordered.Flush();
         }
@@ -493,13 +515,13 @@ public sealed class TimeSeriesStore : IDisposable
     private void Apply(List<CatalogRecord> records, HybridTime at)
     {
         _failed = true;
-        if (records.Exists(record => record is not CatalogRecord.Expire && record.Reach(_catalog) is not null))
+        if (records.Exists(record => record.DeletesPoints))
         {
             _deletedAtMs ??= at.PhysicalMs;
         }
 
         var lsn = _records.Append(_wal, records, at);
-        records.ForEach(record => _catalog.Apply(record, lsn, _records.Heads));
+        records.ForEach(record => _records.Apply(record, lsn));
         Backlog?.Stage(lsn, records.OfType<CatalogRecord.Agree>().Select(agreed => agreed.Record));
         _failed = false;
     }
@@ -511,7 +533,6 @@ public sealed class TimeSeriesStore : IDisposable
             _wal.Commit(sync: false); // so that what follows is in one group of the log: a crash leaves all of it or nothing
         }
 
-        _records.Touch(records, _wal.NextLsn);
         Apply(records, at);
         var batch = new PointBatch();
         foreach (var points in rest)
@@ -534,7 +555,7 @@ public sealed class TimeSeriesStore : IDisposable
             }
 
             var (epoch, through) = (_catalog.Epoch, lsn ?? Volatile.Read(ref _visible));
-            var snapshot = _ordered.Snapshot();
+            var snapshot = _stored.Blocks.Read(firstUnsealed: epoch.FirstSeries);
             if (generations == Volatile.Read(ref _generations))
             {
                 return new StoreReader(_catalog, epoch, generations, snapshot, through, shards);

@@ -47,9 +47,13 @@ public sealed class ShardContents(TimeSeriesStore store, ShardPlacement placemen
 
     private bool IsShard(int shard) => shard >= 0 && shard < placement.ShardCount;
 
-    private IEnumerable<PartDigest> DigestShards(ulong through, CancellationToken ended) => store.Shards()
-        .Select(shard => PartOf(shard, DigestSum.Of(store.SumWindows(shard, through, ended).Values)))
-        .Where(shard => shard.Count > 0);
+    private List<PartDigest> DigestShards(ulong through, CancellationToken ended)
+    {
+        using var view = store.ViewSums(shard: null, ended);
+        var shards = view.Table.Owners.Select(owner => owner.Shard).Distinct().Order()
+            .Select(shard => PartOf(shard, DigestSum.Of(view.Sums(new(shard, SumPage.Bits, through, ended)).Values)));
+        return [.. shards.Where(shard => shard.Count > 0)];
+    }
 
     private IEnumerable<PartDigest> Digest(ShardRequest.GetDigests question, CancellationToken ended)
     {

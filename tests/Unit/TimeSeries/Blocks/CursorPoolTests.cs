@@ -17,22 +17,30 @@ public sealed class CursorPoolTests
         int[] lengths = [0, 0, 1, 1, 2, 3, 5, 24, 25, 40];
         using var store = Filled(60, _ => lengths[random.Below(lengths.Length)]);
         using var snapshot = store.Snapshot();
-        using var pool = new CursorPool(snapshot);
+        using var pool = new CursorPool(snapshot, new([], []));
         for (var (turn, series) = (0, 0); turn < 2000; turn++)
         {
             series = (series + (random.Chance(0.9) ? random.Below(3) : random.Below(60))) % 62;
             var (key, descending) = (Key(series, random.Below(2), random.Below(12) - 1), random.Chance(0.5));
             var (expected, found) = (new ByteWriter(), new ByteWriter());
-            Assert.Equal(snapshot.TryGet(key, expected), pool.TryGet(key, found));
+            Assert.Equal(snapshot.TryGet(key, expected), pool.TryGet(1, key, found));
             Assert.Equal(expected.ToArray(), found.ToArray());
 
             using var plain = snapshot.Scan([BlockKeys.Table], [BlockKeys.Table + 1], descending);
             var cursor = pool.Rent(descending);
             plain.Seek(key);
-            cursor.Seek(key);
-            _ = random.Chance(0.1) && pool.TryGet(Key(series + 1, 0, 0), found);
-            Assert.Equal(Rest(plain, series), Rest(cursor, series));
-            pool.Return(cursor, descending);
+            var timeNs = BlockKeys.TimeOf(key);
+            cursor.Seek(new(series, 1), key[6], descending ? long.MinValue : timeNs, descending ? timeNs - 1 : long.MaxValue);
+            _ = random.Chance(0.1) && pool.TryGet(1, Key(series + 1, 0, 0), found);
+            while (plain.MoveNext() && BlockKeys.IsOfColumn(plain.Key, key))
+            {
+                Assert.True(cursor.MoveNext());
+                Assert.Equal(plain.Key, cursor.Key);
+                Assert.Equal(plain.Value, cursor.Value);
+            }
+
+            Assert.False(cursor.MoveNext());
+            pool.Return(cursor);
         }
     }
 
@@ -43,8 +51,8 @@ public sealed class CursorPoolTests
     {
         using var store = Filled(1000, _ => groups);
         using var counted = new Counted(store.Snapshot());
-        using var pool = new CursorPool(counted);
-        Assert.All(Enumerable.Range(0, 1000), series => Assert.True(pool.TryGet(Key(series, 1, 1), new())));
+        using var pool = new CursorPool(counted, new([], []));
+        Assert.All(Enumerable.Range(0, 1000), series => Assert.True(pool.TryGet(1, Key(series, 1, 1), new())));
         Assert.Equal(gets, counted.Gets);
         Assert.InRange(counted.Seeks, 1, seeks);
     }
@@ -69,17 +77,6 @@ public sealed class CursorPoolTests
         var key = new byte[BlockKeys.Size];
         BlockKeys.Write(key, series, column, time);
         return key;
-    }
-
-    private static List<string> Rest(OrderedCursor cursor, int series)
-    {
-        var blocks = new List<string>();
-        while (cursor.MoveNext() && BlockKeys.SeriesOf(cursor.Key) == series)
-        {
-            blocks.Add(Convert.ToHexString([.. cursor.Key, .. cursor.Value]));
-        }
-
-        return blocks;
     }
 
     private sealed class Counted(OrderedSnapshot inner) : OrderedSnapshot

@@ -96,8 +96,28 @@ public sealed class ColdSeriesTests
         }
 
         Assert.Single(pairs.Skip(10).Distinct());
+        var ended = Enumerable.Range(0, isLevel4 ? 120 : 0); // The series of six days are cold, and leave their room.
+        Assert.All(ended, room => Assert.Equal(0, world.Write($"other,pod={room} v=1 {39 * Day}").Refused));
         Assert.Equal(1, world.Write($"m,pod=more v=1 {39 * Day}").Refused);
         Assert.Equal(0, world.Write($"m,app=0,pod=33-0 v=1 {39 * Day}").Refused);
+    }
+
+    [Fact]
+    public void A_dropped_database_leaves_in_bounded_steps_also_through_a_restart()
+    {
+        using var world = Open(options: new() { UsesPartitions = () => true, SealBatchBytes = 500 });
+        WriteDays(world, 0, 50);
+        world.Cool();
+        var before = CountPairs(world);
+
+        world.Change(new StoreChange.DropDatabase(SeriesWorld.Database));
+        world.Seal();
+
+        Assert.InRange(CountPairs(world), before * 3 / 4, before - 1);
+        world.Restart();
+        Assert.True(world.Store.WantsUpkeep());
+        world.Cool();
+        Assert.Equal(2, world.KeysBetween([], [])); // the catalog and the watermark
     }
 
     [Fact]

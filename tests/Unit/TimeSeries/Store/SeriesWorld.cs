@@ -168,6 +168,12 @@ internal sealed class SeriesWorld : IDisposable
         return string.Join('\n', lines.Select(line => line.Key + string.Join(' ', line.Value.OrderBy(value => long.Parse(value.Split('=')[0])))));
     }
 
+    public int KeysBetween(byte[] from, byte[] to)
+    {
+        using var cursor = Ordered.Scan(from, to);
+        return Enumerable.InfiniteSequence(0, 1).First(_ => !cursor.MoveNext());
+    }
+
     public void Dispose() => Store?.Dispose();
 
     public ChangeResult Change(StoreChange change)

@@ -68,7 +68,7 @@ public sealed class StoredSumsTests : IDisposable
     {
         _world.Digest(0);
         var options = _world.Options;
-        _world.Options = options with { UsesGroups = () => false };
+        _world.Options = options with { UsesPartitions = () => false };
         _world.Restart(cleanly: true);
         _world.Merge(2 << 16, "old v=2 0");
         var changed = _world.Digest(0);
@@ -81,8 +81,9 @@ public sealed class StoredSumsTests : IDisposable
     [Fact]
     public void Below_the_feature_level_no_sums_are_stored()
     {
-        _world.Options = _world.Options with { UsesGroups = () => false };
+        _world.Options = _world.Options with { UsesPartitions = () => false };
         _world.Restart();
+        _world.Merge(2 << 16, "new v=2 0");
         _world.Digest(0);
         _world.Restart(cleanly: true);
         RuinOldSeries();
@@ -90,10 +91,35 @@ public sealed class StoredSumsTests : IDisposable
         Assert.Throws<OrderedStoreFailure>(() => _world.Digest(0));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public void Writing_overwriting_and_dropping_a_series_reads_no_other(int others)
+    {
+        Enumerable.Range(0, others).ToList().ForEach(other => _world.Merge(1 << 16, $"other,n={other} v=1 0"));
+        var before = _world.Digest(0);
+        var timeNs = others > 0 ? 0 : 1000 * Window; // Where most series go, their own windows are summed anew.
+        RuinOldSeries();
+
+        _world.Merge(2 << 16, $"new v=1 {timeNs}");
+        _world.Seal();
+        var first = _world.Digest(0);
+        Assert.Equal(before, _world.Digest(0, through: 1 << 16));
+        _world.Merge(3 << 16, $"new v=2 {timeNs}");
+        Assert.NotEqual(first, _world.Digest(0));
+        _world.Store.Stage(SeriesWorld.ChangeOf(new Operation.Drop("new")), SeriesWorld.At(5));
+        _world.Store.Commit();
+
+        Assert.Equal(before, _world.Digest(0));
+        _world.Seal();
+        Assert.Equal(before, _world.Digest(0));
+    }
+
     private void RuinOldSeries()
     {
         var (batch, key) = (new OrderedBatch(), new byte[BlockKeys.Size]);
         BlockKeys.WriteVersions(key, series: 1, -300 * Window);
+        key = BlockLayout.Load(_world.Ordered).Find(policy: 1, key)!.Value.KeyOf(key);
         Assert.True(_world.Ordered.Contains(key));
         batch.Put(key, "ruined"u8);
         _world.Ordered.Write(batch);

@@ -35,8 +35,9 @@ public sealed class CopyCostTests : IDisposable
         var copy = new StoreSession(_short, _full).Finish(maxCalls: 1 + (2 * Placement.ShardCount));
 
         Assert.InRange(copy.Syncs, 1, 3 * Placement.ShardCount);
-        Assert.InRange(
-            copy.Report.Bytes, 1, _full.Ordered.ApproximateBytes([BlockKeys.Table], [BlockKeys.VersionTable + 1]));
+        var prefixes = Partition.PrefixSize * _full.KeysBetween([Partition.FirstByte], []);
+        var catalog = _full.Ordered.ApproximateBytes([BlockKeys.Table], [BlockKeys.VersionTable + 1]);
+        Assert.InRange(copy.Report.Bytes, 1, catalog + _full.Ordered.ApproximateBytes([Partition.FirstByte], []) - prefixes);
         Assert.Equal((long)series * rows, copy.Report.Values);
         Assert.Equal(StoreSession.Digests(_full), StoreSession.Digests(_short));
         Assert.Equal(1, new StoreSession(_short, _full).Finish().Calls);

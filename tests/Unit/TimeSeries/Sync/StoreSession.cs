@@ -32,7 +32,8 @@ internal sealed class StoreSession(SeriesWorld here, SeriesWorld there)
     /// <summary>A store with one database, at feature level 4 unless it is said otherwise.</summary>
     public static SeriesWorld Open(ShardPlacement placement, TimeSeriesOptions options, bool usesGroups = true)
     {
-        var world = new SeriesWorld { Options = options with { Placement = placement, UsesGroups = () => usesGroups } };
+        options = options with { Placement = placement, UsesGroups = () => usesGroups, UsesPartitions = () => usesGroups };
+        var world = new SeriesWorld { Options = options };
         world.Start();
         world.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
         return world;

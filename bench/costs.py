@@ -1,0 +1,103 @@
+"""What three copies of points cost, with their background work. See docs/benchmarks.md."""
+import signal
+import tempfile
+import time
+from argparse import ArgumentParser, Namespace
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+
+from costs_store import ACTS, store_costs
+from kv import positive
+from kv_report import Row, show
+from servers import cpu_seconds, info
+from sizing import BATCH, LAUNCHED, Figures
+from ts_load import START_NS, ingest, wide_batches
+from ts_servers import Server, Trefoil, Victoria, running, started_nodes
+
+STEADY_SERIES, WIDE_SERIES, WIDE_POINTS = 100_000, 1_000_000, 4
+ROUND_SECONDS, AFTER_SECONDS, CONNECTIONS = 10, 30, 4
+
+
+def arguments() -> Namespace:
+    parser = ArgumentParser(prog="./build.sh bench costs")
+    parser.add_argument("part", choices=["steady", "wide", "store"])
+    parser.add_argument("--minutes", type=positive, default=10, help="of the steady load (10)")
+    parser.add_argument("--points", type=positive, nargs="+", default=[30_000_000, 300_000_000],
+                        help="the sizes of the store (30000000 300000000)")
+    parser.add_argument("--acts", choices=ACTS, nargs="+", default=ACTS, help="what is done to the store (all)")
+    parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
+    return parser.parse_args()
+
+
+def seconds(nodes: Sequence[Server]) -> float:
+    return cpu_seconds([node.pid for node in nodes])
+
+
+def beside_one(what: str, figures: Figures, most: float) -> Row:
+    ratio = figures["three"] / figures["one"]
+    return Row(what, figures, ratio, f"<= {most} x one", ratio <= most)
+
+
+def steady(folder: str, options: Namespace) -> list[Row]:
+    """One node and three take turns, each with a point for every series in every round."""
+    kinds = {name: started_nodes(f"{folder}/{name}", options.program, count) for name, count in (("one", 1), ("three", 3))}
+    bodies = wide_batches(STEADY_SERIES, 1, BATCH)
+    with running(*kinds["one"]), running(*kinds["three"]):
+        before = {name: seconds(nodes) for name, nodes in kinds.items()}
+        for _ in range(options.minutes * 60 // ROUND_SECONDS):
+            for nodes in kinds.values():
+                began, now = time.monotonic(), b"%d000000000" % time.time()
+                ingest(nodes[0], [body.replace(b"%d" % START_NS, now) for body in bodies], 1)
+                time.sleep(max(0.0, began + ROUND_SECONDS / len(kinds) - time.monotonic()))
+        time.sleep(AFTER_SECONDS)
+        return [
+            beside_one("CPU s", {name: seconds(nodes) - before[name] for name, nodes in kinds.items()}, 4.5),
+            beside_one("peak MiB of a node", {name: max(map(Server.peak, nodes)) for name, nodes in kinds.items()}, 1.5),
+        ]
+
+
+def term(nodes: Sequence[Server]) -> int:
+    return max(int(info(node.base, "raft", local=True)["raft_term"]) if isinstance(node, Trefoil) else 0 for node in nodes)
+
+
+def wide_load(nodes: Sequence[Server], bodies: list[bytes]) -> Figures:
+    """Each process of VictoriaMetrics gets its own copy from the client."""
+    targets = nodes if isinstance(nodes[0], Victoria) else nodes[:1]
+    with running(*nodes), ThreadPoolExecutor() as clients:
+        time.sleep(ROUND_SECONDS)  # The cluster gets all its voters.
+        first_term, before, began = term(nodes), seconds(nodes), time.monotonic()
+        list(clients.map(lambda node: ingest(node, bodies, CONNECTIONS), targets))
+        rate = WIDE_SERIES * WIDE_POINTS / (time.monotonic() - began)
+        time.sleep(AFTER_SECONDS)
+        return {"points a second": rate, "CPU s": seconds(nodes) - before,
+                "peak MiB of a node": max(map(Server.peak, nodes)), "elections": term(nodes) - first_term}
+
+
+def wide(folder: str, options: Namespace) -> list[Row]:
+    bodies = wide_batches(WIDE_SERIES, WIDE_POINTS, BATCH)
+    return rows_of({
+        "one": wide_load(started_nodes(f"{folder}/one", options.program, 1), bodies),
+        "three": wide_load(started_nodes(f"{folder}/three", options.program), bodies),
+        "victoria": wide_load([Victoria(f"{folder}/victoria{number}") for number in range(3)], bodies),
+    })
+
+
+def store(folder: str, options: Namespace) -> list[Row]:
+    return rows_of({f"{points / 1e6:g} M": store_costs(f"{folder}/{points}", options.program, points, options.acts)
+                    for points in options.points})
+
+
+def rows_of(columns: dict[str, Figures]) -> list[Row]:
+    first = next(iter(columns.values()))
+    return [Row(what, {name: figures[what] for name, figures in columns.items()}) for what in first]
+
+
+def main() -> None:
+    options = arguments()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stops the servers, as Ctrl-C does.
+    with tempfile.TemporaryDirectory(prefix="trefoil-bench-") as folder:
+        show(options.part, {"steady": steady, "wide": wide, "store": store}[options.part](folder, options))
+
+
+if __name__ == "__main__":
+    main()

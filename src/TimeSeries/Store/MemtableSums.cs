@@ -1,0 +1,66 @@
+using Trefoil.TimeSeries.Blocks;
+
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>Computes how a memtable changes the sums: it adds its values, and subtracts those that it replaces or
+/// removes. Only series with a removal, or with a point out of order, need any earlier rows. One thread.</summary>
+/// <param name="earlier">The rows as they were when the memtable was empty.</param>
+/// <param name="grain">Chooses the cells.</param>
+internal sealed class MemtableSums(SeriesRows earlier, SumGrain grain)
+{
+    private readonly SumChanges _changes = new(grain);
+    private readonly HeadRows _head = new(keepsVersions: true);
+
+    /// <summary>The changes up to an LSN, in one shard or in all.</summary>
+    public SumChanges Of(Heads memtable, ulong lsn, int? shard)
+    {
+        var removals = memtable.Removals.Through(lsn);
+        foreach (var head in memtable.All.Where(head => IsWanted(head.Series) && head.Series.IsAt(lsn)))
+        {
+            _head.Load(memtable, head, lsn);
+            var (series, rows) = (head.Series, _head.Rows);
+            _changes.Add(series, new(rows, rows.FirstAt(0, series.Measurement.Policy.CutoffNs), rows.Count));
+            if (removals.Remove(series.Number, out var own) || series.LastOutOfOrder >= memtable.Number)
+            {
+                Subtract(series, rows, own ?? []);
+            }
+        }
+
+        foreach (var own in removals.Values.Where(own => IsWanted(own[^1].Series)))
+        {
+            Subtract(own[^1].Series, _head.Rows.Emptied(), own);
+        }
+
+        return _changes;
+
+        bool IsWanted(Series series) => (shard ?? series.Shard) == series.Shard;
+    }
+
+    private void Subtract(Series series, RowGroup added, List<Removal> removals)
+    {
+        var written = added.Count > 0 ? new TimeBounds(added.Times[0], added.Times[^1]) : TimeBounds.None;
+        var subtracted = removals.FindAll(removal => removal.IsSubtracted);
+        var times = subtracted.Aggregate(written, (all, removal) => all.Union(removal.Times));
+        foreach (var rows in times.IsEmpty ? [] : earlier.Read(series, times.FirstNs, times.LastNs, IsAffected))
+        {
+            _changes.Subtract(series, rows, IsLost);
+        }
+
+        bool IsAffected(GroupExtent group) => added.FirstAt(0, group.StartNs) < added.FirstAfter(0, group.LastNs)
+            || subtracted.Exists(removal => removal.Times.Overlaps(new(group.StartNs, group.LastNs)));
+
+        // The first removal decides, so that a value is not subtracted from a window that was summed anew without it.
+        bool IsLost(RowColumn column, long timeNs)
+        {
+            foreach (var removal in removals)
+            {
+                if (removal.Times.Contains(timeNs))
+                {
+                    return removal.IsSubtracted;
+                }
+            }
+
+            return added.Has(column.Field, timeNs);
+        }
+    }
+}
