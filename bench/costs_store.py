@@ -58,7 +58,9 @@ class Store:
         return sum(int(Path(f"/proc/{node.pid}/io").read_text().split("write_bytes:")[1].split()[0]) for node in self.nodes)
 
     def command(self, *words: str) -> None:
-        subprocess.run([self.program, *words], stdout=subprocess.DEVNULL, check=True)
+        done = subprocess.run([self.program, *words], capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            sys.exit(done.stderr)
 
     def on_cluster(self, *words: str) -> None:
         self.command(*words, "--node", f"127.0.0.1:{self.nodes[0].base}")

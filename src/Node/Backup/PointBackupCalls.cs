@@ -173,7 +173,7 @@ internal sealed class PointBackupCalls(
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ended);
         timeout.CancelAfter(RebuildWait);
-        return IfStillOwner(request, ExportSums.Of(service.Store, request.Shard, timeout.Token).Write);
+        return IfStillOwner(request, ExportSums.Of(service.Store, request, timeout.Token).Write);
     }
 
     private ReadOnlyMemory<byte> IfStillOwner(ExportRequest request, Action<ByteWriter> answer)

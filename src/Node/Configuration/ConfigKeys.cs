@@ -213,7 +213,8 @@ public static class ConfigKeys
     [
         new Automatic("timeseries", "Serve time series on line_protocol_port (auto = if the bundled RocksDB loads).",
             c => c.TimeSeries, (c, v) => c with { TimeSeries = v }),
-        Limit("max_series_per_database", "series in a database", c => c.PointLimits.Store.MaxSeriesPerDatabase,
+        Limit("max_series_per_database", "series in a database that are not cold",
+            c => c.PointLimits.Store.MaxSeriesPerDatabase,
             (c, v) => With(c, c.PointLimits.Store with { MaxSeriesPerDatabase = (int)v })),
         Limit("max_values_per_tag", "values of a tag in a measurement", c => c.PointLimits.Store.MaxValuesPerTag,
             (c, v) => With(c, c.PointLimits.Store with { MaxValuesPerTag = (int)v })),

@@ -11,7 +11,7 @@ internal sealed class BlockChanges(BlockStore store, Func<uint, long> retentionO
     public const int DeletedWorth = 32;
 
     /// <summary>The same for expired bytes. The rest of their partition will soon expire too.</summary>
-    public const int ExpiredWorth = 2;
+    public const int ExpiredWorth = 8;
 
     private readonly Dictionary<Partition, long> _worthBytes = [];
     private readonly HashSet<Partition> _shrunk = [];

@@ -44,7 +44,7 @@ internal sealed class BlockStore(IOrderedStore ordered)
     public bool TryForget(Partition partition)
     {
         var (from, to) = partition.Keys();
-        using var cursor = ordered.Scan(from, to);
+        using var cursor = ordered.Scan(from, to, reverse: true); // Deletions begin at the other end.
         if (cursor.MoveNext())
         {
             return false;

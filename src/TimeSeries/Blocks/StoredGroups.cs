@@ -17,6 +17,8 @@ internal sealed class StoredGroups(CursorPool cursors)
     private readonly ulong[] _values = new ulong[SealedBlock.MaxRows];
     private readonly long[] _rows = new long[SealedBlock.MaxRows];
     private readonly VersionBlock _versions = new();
+    private (Field[]? Fields, int Rows, long Bytes) _sample;
+    private int _estimates;
 
     /// <summary>The last group that begins at or before a time; none if there is none.</summary>
     public GroupExtent LastUpTo(StoredSeries series, long timeNs)
@@ -58,19 +60,25 @@ internal sealed class StoredGroups(CursorPool cursors)
         return found;
     }
 
-    /// <summary>Estimates the size of a group. Only its texts are read, which may have any length.</summary>
+    /// <summary>Estimates the size of a group, by reading a sample of those that have the same fields.</summary>
     public long BytesOf(StoredSeries series, Field[] fields, GroupExtent group)
     {
-        const int blockBytes = 32, valueBytes = 2;
-        Span<byte> key = stackalloc byte[BlockKeys.Size];
-        _block.Clear();
-        foreach (var field in fields.Where(field => field.Type == FieldType.Text))
+        const int groupsPerSample = 16;
+        var isLikeSample = fields == _sample.Fields && int.Log2(group.Rows) == int.Log2(_sample.Rows);
+        if (!isLikeSample || ++_estimates % groupsPerSample == 0)
         {
-            BlockKeys.Write(key, series.Number, field.Number + 1, group.StartNs);
-            cursors.TryGet(series.Policy, key, _block);
+            Span<byte> key = stackalloc byte[BlockKeys.Size];
+            _block.Clear();
+            for (var column = 0; column <= fields.Length; column++)
+            {
+                BlockKeys.Write(key, series.Number, column, group.StartNs);
+                _block.Raw(cursors.TryGet(series.Policy, key, _block) ? key : []);
+            }
+
+            _sample = (fields, Math.Max(1, group.Rows), _block.Length);
         }
 
-        return _block.Length + blockBytes + ((long)fields.Length * (blockBytes + (valueBytes * group.Rows)));
+        return _sample.Bytes * group.Rows / _sample.Rows;
     }
 
     /// <summary>Reads a group with all its fields, which are among these.</summary>

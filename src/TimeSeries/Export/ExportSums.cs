@@ -11,11 +11,14 @@ internal sealed record ExportSums(bool IsReady, int Series, List<(long StartNs, 
 {
     public const int Bits = 46;
 
-    public static ExportSums Of(TimeSeriesStore store, int shard, CancellationToken timeout)
+    public static ExportSums Of(TimeSeriesStore store, ExportRequest request, CancellationToken timeout)
     {
         try
         {
-            var sums = store.Sum(new(shard, Bits, ulong.MaxValue, timeout));
+            // A node that is alone now exports everything as one shard, but its store may still have several.
+            using var view = store.ViewSums(request.Placement is null ? null : request.Shard, timeout);
+            var shards = request.Placement is null ? view.Shards : [request.Shard];
+            var sums = shards.SelectMany(shard => view.Sums(new(shard, Bits, ulong.MaxValue, timeout)));
             return new(IsReady: true, store.SeriesCount, [.. sums.Select(sum => (sum.Key, sum.Value))]);
         }
         catch (OperationCanceledException)

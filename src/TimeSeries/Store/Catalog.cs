@@ -108,7 +108,7 @@ internal sealed partial class Catalog(IOrderedReader stored)
     {
         var id = SeriesKey.IdOf(key);
         policy.Series.Count += SplitsSeries && policy.Series.Find(key, id) is not null ? 0 : 1;
-        Add(policy, number, key, id, shard ?? ShardOf(key, id, 0), lsn: 0);
+        Add(policy, number, key, id, shard ?? ShardOf(key, id, 0), lsn: 0).WasLoaded = true;
         _unmeasured.Enqueue(number);
     }
 

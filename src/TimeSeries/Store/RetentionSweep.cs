@@ -39,7 +39,6 @@ internal sealed class RetentionSweep
                 return;
             }
 
-            Array.ForEach(some, series => series.MayHaveOldBounds = true);
             Sweep(some, sealer, heads);
         }
 

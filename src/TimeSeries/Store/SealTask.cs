@@ -78,6 +78,10 @@ public sealed class SealTask
             {
                 _stored.Sums.Save(sums, _ahead);
             }
+            else if (sums is not null)
+            {
+                StoredSums.Void(_ahead);
+            }
 
             Drop(sealer, cursors.Snapshot);
             Fill(sealer, new SeriesSealer(cursors, new GroupWriter(_changes, _last, _keepsVersions)));

@@ -61,12 +61,18 @@ public sealed class Series
     /// <summary>It has no committed point outside these times. They never shrink once they are known.</summary>
     internal TimeBounds Bounds => _knowsBounds ? new(_firstNs, _lastNs) : TimeBounds.All;
 
-    internal StoredSeries Stored => Bounds is var (firstNs, lastNs) && !MayHaveOldBounds
-        ? new(Number, Measurement.Policy.Number, firstNs, lastNs)
-        : new(Number, Measurement.Policy.Number);
+    /// <summary>Where readers find its blocks.</summary>
+    internal StoredSeries Stored
+    {
+        get
+        {
+            var (firstNs, lastNs) = Bounds;
+            return new(Number, Measurement.Policy.Number, WasLoaded ? long.MinValue : firstNs, lastNs);
+        }
+    }
 
-    /// <summary>It was read from the cold index, by someone who cannot tell whether it has had points since.</summary>
-    internal bool MayHaveOldBounds { get; set; }
+    /// <summary>Its bounds come from one snapshot. In an older one, its first group may begin earlier.</summary>
+    internal bool WasLoaded { get; set; }
 
     /// <summary>The last <see cref="Heads.Number"/> in which it got a point that was not its latest.</summary>
     internal int LastOutOfOrder { get; set; }

@@ -19,7 +19,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
     {
         var series = head.Series;
         _head.Load(heads, head, lsn);
-        var last = series.LastGroup ?? _groups.LastUpTo(series.Stored, long.MaxValue);
+        var last = series.LastGroup ?? _groups.LastUpTo(Searched(series), long.MaxValue);
         if (_head.Deleted.Count == 0 && (last.Rows == 0 || _head.Rows.Times[0] > last.LastNs))
         {
             Append(series, last);
@@ -36,7 +36,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
     /// <summary>Takes everything away that a series has.</summary>
     public void Drop(Series series)
     {
-        foreach (var group in _groups.Between(series.Stored, long.MinValue, long.MaxValue))
+        foreach (var group in _groups.Between(Searched(series), long.MinValue, long.MaxValue))
         {
             Remove(series, group, BlockChanges.DeletedWorth);
         }
@@ -45,7 +45,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
     /// <summary>Takes the groups away that end before a time; true if none is left.</summary>
     public bool Sweep(Series series, long cutoffNs)
     {
-        foreach (var group in _groups.Between(series.Stored, long.MinValue, cutoffNs))
+        foreach (var group in _groups.Between(Searched(series), long.MinValue, cutoffNs))
         {
             if (group.LastNs >= cutoffNs)
             {
@@ -56,8 +56,12 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
             series.LastGroup = null;
         }
 
-        return _groups.StartAfter(series.Stored, cutoffNs) is null;
+        return _groups.StartAfter(Searched(series), cutoffNs) is null;
     }
+
+    /// <summary>Bounds from the cold index lack the points that came later, or that an interrupted flush has stored.</summary>
+    private static StoredSeries Searched(Series series) =>
+        series.IsInColdIndex ? new(series.Number, series.Measurement.Policy.Number) : series.Stored;
 
     private void Remove(Series series, GroupExtent group, int worth)
     {
@@ -88,7 +92,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
             // Looking for a group costs as much as reading one. Of one that stays, only the size is needed.
             last = last.StartNs == long.MinValue ? default
                 : before >= 0 && !IsTakenUp(before) ? new GroupExtent(0, 0, before)
-                : _groups.LastUpTo(series.Stored, last.StartNs - 1);
+                : _groups.LastUpTo(Searched(series), last.StartNs - 1);
             before = -1;
         }
 
@@ -109,7 +113,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
         var from = _head.Deleted.Select(range => range.FromNs).Append(rows.Count > 0 ? rows.Times[0] : long.MaxValue).Min();
         var to = _head.Deleted.Select(range => range.ToNs).Append(rows.Count > 0 ? rows.Times[^1] : long.MinValue).Max();
         var next = 0; // row of the head
-        foreach (var group in _groups.Between(series.Stored, from, to))
+        foreach (var group in _groups.Between(Searched(series), from, to))
         {
             var before = rows.FirstAt(next, group.StartNs);
             var behind = rows.FirstAfter(before, group.LastNs);

@@ -39,7 +39,10 @@ internal sealed class ShardSums(Catalog catalog, BlockStore blocks)
     /// <summary>Gives up the loaded sums, because the WAL lacks records that they include.</summary>
     public void Discard()
     {
-        StoredSums.Void(blocks.Ordered);
+        var batch = new OrderedBatch();
+        StoredSums.Void(batch);
+        blocks.Ordered.Write(batch);
+        blocks.Ordered.Flush();
         (_table, Lsn, _isActive) = (SumTable.Empty, 0, false);
     }
 

@@ -24,13 +24,7 @@ internal sealed class StoredSums
 
     private SumTable? _saved;
 
-    public static void Void(IOrderedStore ordered)
-    {
-        var batch = new OrderedBatch();
-        batch.Delete([Table]);
-        ordered.Write(batch);
-        ordered.Flush();
-    }
+    public static void Void(OrderedBatch batch) => batch.Delete([Table]);
 
     /// <summary>Null if there are none, or they are void or malformed.</summary>
     public SavedSums? Load(IOrderedStore ordered)

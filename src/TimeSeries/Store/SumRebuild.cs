@@ -11,10 +11,14 @@ internal sealed class SumRebuild(ShardSums sums, Func<StoreReader> open, Func<ul
     private const int RowsPerSeries = 100;
 
     private readonly Lock _gate = new();
-    private IEnumerator<int>? _work;
+    private volatile IEnumerator<int>? _work;
     private bool _isDisposed;
 
-    public bool IsDue(int? shard = null) => sums.IsActive && sums.Stale.Any && sums.Stale.At(committed(), shard).Count > 0;
+    /// <summary>It holds a snapshot until someone finishes its work.</summary>
+    public bool IsUnderWay => _work is not null;
+
+    public bool IsDue(int? shard = null) => (shard is null && IsUnderWay)
+        || (sums.IsActive && sums.Stale.Any && sums.Stale.At(committed(), shard).Count > 0);
 
     /// <summary>Returns when the sums of a shard, or of all, are right for everything committed before the call.</summary>
     public void Finish(int? shard, CancellationToken cancel)

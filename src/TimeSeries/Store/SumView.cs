@@ -5,6 +5,9 @@ internal sealed class SumView(StoreReader reader, SumTable table) : IDisposable
 {
     public SumTable Table => table;
 
+    /// <summary>Those that may have values, ascending.</summary>
+    public IEnumerable<int> Shards => table.Owners.Select(owner => owner.Shard).Distinct().Order();
+
     public ulong Lsn => reader.Lsn;
 
     public SeriesRows Rows => field ??= reader.Rows();

@@ -180,10 +180,11 @@ public sealed class TimeSeriesPump : IDisposable
         }
     }
 
-    /// <summary>Only a cluster compares its sums routinely. A lone node rebuilds them when a backup asks.</summary>
+    /// <summary>Only a cluster compares its sums routinely. A lone node begins only when a backup asks.</summary>
     private void StartRebuild()
     {
-        if (_rebuilder?.IsAlive != true && !_hasRebuildFailed && _store.Placement is not null && _store.Rebuild.IsDue())
+        var isWanted = _store.Placement is not null || _store.Rebuild.IsUnderWay;
+        if (isWanted && _rebuilder?.IsAlive != true && !_hasRebuildFailed && _store.Rebuild.IsDue())
         {
             _rebuilder = new Thread(() => RebuildSums(shard: null)) { IsBackground = true, Name = "time-series-sums" };
             _rebuilder.Start();

@@ -453,7 +453,7 @@ public sealed class TimeSeriesStore : IDisposable
         return _stored.Sums.View(() => Read(), shard);
     }
 
-    internal SortedDictionary<long, DigestSum> Sum(SumQuery query)
+    private SortedDictionary<long, DigestSum> Sum(SumQuery query)
     {
         using var view = ViewSums(query.Shard, query.Cancel);
         return view.Sums(query);

@@ -50,7 +50,7 @@ public sealed class ShardContents(TimeSeriesStore store, ShardPlacement placemen
     private List<PartDigest> DigestShards(ulong through, CancellationToken ended)
     {
         using var view = store.ViewSums(shard: null, ended);
-        var shards = view.Table.Owners.Select(owner => owner.Shard).Distinct().Order()
+        var shards = view.Shards
             .Select(shard => PartOf(shard, DigestSum.Of(view.Sums(new(shard, SumPage.Bits, through, ended)).Values)));
         return [.. shards.Where(shard => shard.Count > 0)];
     }

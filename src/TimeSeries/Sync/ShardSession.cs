@@ -20,6 +20,9 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
     /// <summary>Where more of 64 parts differ, all of it is compared by series: further steps would cost more than they spare.</summary>
     private const int MaxParts = 16;
 
+    /// <summary>So many neighbouring slices that differ are compared by series together. Each look decodes the same groups.</summary>
+    private const int LeastJoinedSlices = 3;
+
     private readonly Stack<Place> _open = new([new Place(DigestLevel.Shards, 0, 0, 0)]);
     private readonly PointFetch _fetch = new();
     private ShardStep? _asked;
@@ -99,7 +102,7 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
                 var request =
                     new ShardRequest.GetDigests(level, place.Shard, place.StartNs, place.Bits, place.From, through);
                 return new ShardStep(
-                    _there is null ? from : To, request with { UsesGroups = UsesGroups, LastNs = place.Run?.LastNs });
+                    _there is null ? from : To, request with { UsesGroups = UsesGroups, LastNs = place.LastNs });
             }
 
             Close(_open.Pop());
@@ -201,7 +204,7 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
                 break;
 
             case DigestLevel.Slices:
-                differing.ForEach(part => _open.Push(new Place(DigestLevel.Moments, shard, part.Key, ShardWindows.SliceBits)));
+                OpenSlices(shard, differing, usesGroups);
                 break;
 
             case DigestLevel.Moments:
@@ -209,7 +212,7 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
                 break;
 
             case DigestLevel.Series when usesGroups:
-                var last = parent.Run?.LastNs ?? (parent.StartNs + (1L << parent.Bits) - 1);
+                var last = parent.LastNs ?? (parent.StartNs + (1L << parent.Bits) - 1);
                 _fetch.BeginGroups(shard, parent.StartNs, last, differing.Select(part => part.Key));
                 break;
 
@@ -259,6 +262,22 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
                 run = null;
                 _open.Push(new Place(null, shard, there.Key, 0) { Digest = there.Digest });
                 _open.Push(new Place(DigestLevel.Slices, shard, there.Key, ShardWindows.WindowBits));
+            }
+        }
+    }
+
+    private void OpenSlices(int shard, List<PartDigest> differing, bool usesGroups)
+    {
+        const int bits = ShardWindows.SliceBits;
+        foreach (var run in differing.Index().GroupBy(slice => (slice.Item.Key >> bits) - slice.Index, slice => slice.Item.Key))
+        {
+            if (usesGroups && run.Count() >= LeastJoinedSlices)
+            {
+                _open.Push(new Place(DigestLevel.Series, shard, run.First(), 0) { LastNs = run.Last() + (1L << bits) - 1 });
+            }
+            else
+            {
+                run.ToList().ForEach(startNs => _open.Push(new Place(DigestLevel.Moments, shard, startNs, bits)));
             }
         }
     }
@@ -329,5 +348,8 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
 
         /// <summary>It is these windows.</summary>
         public WindowRun? Run { get; init; }
+
+        /// <summary>The end of several windows or slices; null for a single part of time.</summary>
+        public long? LastNs { get => field ?? Run?.LastNs; init; }
     }
 }

@@ -1,6 +1,9 @@
 using Trefoil.Backup;
 using Trefoil.Backup.Models;
 using Trefoil.Backup.Points;
+using Trefoil.Backup.Repository;
+using Trefoil.Backup.Runs;
+using Trefoil.Backup.Stores;
 using Trefoil.Cluster.Harness;
 using Trefoil.Sharding;
 using Trefoil.TimeSeries.Export;
@@ -126,6 +129,42 @@ public sealed class PointBackupTests
         Assert.Equal(await source.AskAsync(Query), await target.AskAsync(Query));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_backup_reads_only_the_parts_that_have_changed_or_lost_a_chunk(bool fromCluster)
+    {
+        await using var source = await (fromCluster ? PointHosts.ThreeAsync("\"BySeries\"") : PointHosts.AloneAsync());
+        using var folder = new ModelHarness();
+        var repository = new BackupRepository(new DirectoryStore(folder.Scratch, TimeProvider.System), TimeProvider.System);
+        await source.RunAsync("CREATE DATABASE db");
+        await source.WriteAsync(string.Join('\n', Enumerable.Range(0, 1000).Select(i => $"m v={i} {i}")));
+        IReadOnlyList<ManifestPart> previous = [];
+
+        Assert.Equal((1, 1000), await BackUpAsync());
+        Assert.Equal((0, 1000), await BackUpAsync());
+        await source.WriteAsync("m v=1 4000000000000000000");
+        Assert.Equal((1, 1001), await BackUpAsync());
+        await source.WriteAsync("m v=-5 5");
+        Assert.Equal((1, 1001), await BackUpAsync());
+        await source.RunAsync("DELETE FROM m WHERE time < 10");
+        Assert.Equal((1, 991), await BackUpAsync());
+        Directory.Delete(Path.Combine(folder.Scratch, "chunks"), recursive: true);
+        Assert.Equal((1, 991), await BackUpAsync());
+
+        async Task<(int Pages, long Points)> BackUpAsync()
+        {
+            var pages = 0;
+            var link = new WatchedLink(source.Link, (_, _) => Task.FromResult(Interlocked.Increment(ref pages)));
+            await using var uploads = new ChunkUploads(repository, await repository.ChunkHashesAsync(Ended), Ended);
+            var writer = new SnapshotWriter(uploads, new(0, TimeProvider.System), new(RunPhase.Export, "", null), previous);
+            await new PointBackup(link, TimeProvider.System).ExportAsync(writer, Ended);
+            await uploads.FinishAsync();
+            previous = writer.Parts;
+            return (pages, previous.Sum(part => part.Items));
+        }
+    }
+
     [Fact]
     public async Task An_export_has_what_its_owner_missed_goes_on_when_that_stops_and_refuses_to_read_a_minority()
     {
@@ -223,7 +262,7 @@ public sealed class PointBackupTests
         [
             "backup/points/map", "backup/points/schema", "backup/points/catch-up", "backup/points/export",
             "backup/points/changes", "restore/points/database", "restore/points/fields", "restore/points/write",
-            "restore/points/queries",
+            "restore/points/queries", "backup/points/sums",
         ];
         foreach (var path in paths)
         {

@@ -2,6 +2,7 @@ using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage;
+using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.Testing;
@@ -60,7 +61,7 @@ public sealed class RandomStoreTests
             Action[] steps =
             [
                 Write, Write, Write, Write, Write, Write, Delete, Flush, Flush, Flush, Interrupt, Restart, Retain, Advance,
-                Check, Check,
+                Check, Check, Export,
             ];
             while (Steps.Count < 80)
             {
@@ -159,6 +160,21 @@ public sealed class RandomStoreTests
             _isUpgraded |= random.Chance(0.3);
             Assert.Null(random.Chance(0.5) ? Store.Place(Placement, Now()) : null);
             Store.Commit();
+        }
+
+        /// <summary>A backup skips a part by the store's sum, so that must be the sum of the records.</summary>
+        private void Export()
+        {
+            var request = new ExportRequest(random.Chance(0.5) ? Store.Placement : null, 0, long.MinValue, long.MaxValue, null);
+            var (record, exported) = (new SeriesRecord(), default(DigestSum));
+            foreach (var (bytes, _) in ShardExport.Read(Store, request, CancellationToken.None).Records)
+            {
+                Assert.True(record.TryRead(bytes));
+                exported.Add(record.Sum());
+            }
+
+            var sum = ExportSums.Of(Store, request, CancellationToken.None).Between(request.FromNs, request.ToNs);
+            Assert.Equal((exported.Digest, exported.Count), (sum.Digest, sum.Count));
         }
 
         private void Check()

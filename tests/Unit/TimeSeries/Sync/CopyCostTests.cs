@@ -60,6 +60,18 @@ public sealed class CopyCostTests : IDisposable
     }
 
     [Fact]
+    public void Missed_minutes_take_a_few_calls_and_not_several_for_each()
+    {
+        Write(_full, 200, 2000, Second, (_, _) => true);
+        Write(_short, 200, 2000, Second, (_, row) => row is < 1000 or >= 1600);
+
+        var repair = new StoreSession(_short, _full).Finish(maxCalls: 1 + (4 * Placement.ShardCount));
+
+        Assert.InRange(repair.Report.Values, 200 * 600, 200 * (600 + (2 * 69)));
+        Assert.Equal(StoreSession.Digests(_full), StoreSession.Digests(_short));
+    }
+
+    [Fact]
     public void A_copy_that_was_broken_off_goes_on_with_the_series_that_are_missing()
     {
         Write(_full, 160, 1000, 300 * Second, (_, _) => true);
