@@ -14,9 +14,6 @@ namespace Trefoil.TimeSeries.Cluster;
 public sealed class WriteCoordinator
 {
     private const string SchemaChanged = "the schema changed during the write";
-    private const int ClockPolls = 40;
-
-    private static readonly TimeSpan ClockPoll = TimeSpan.FromMilliseconds(50);
 
     private readonly TimeSeriesService _service;
     private readonly Func<ShardRouter> _router;
@@ -63,28 +60,14 @@ public sealed class WriteCoordinator
     public PendingWrite Write(string database, string policy, PointBatch batch, Consistency? level, TimeSpan within)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        var request = new Request(database, policy, batch, level, within);
-        return _service.QuorumClockRefusal() is not null && NeedsPeer(_router(), level)
-            ? PendingWrite.After(AwaitClockAsync(), refusal => PrepareUnless(refusal, request))
-            : PrepareUnless(_service.ClockRefusal(), request);
+        return _service.ClockRefusal() is { } doubt
+            ? PendingWrite.Of(TooFewCopies(new(0, _router().MinCopies), doubt))
+            : Prepare(new(database, policy, batch, level, within));
     }
 
-    private static bool NeedsPeer(ShardRouter router, Consistency? level) =>
-        router.Shards.Any(shard => Consistencies.CopiesOf(LevelOf(router, level), shard.Owners.Count) > 1);
-
-    /// <summary>A peer that has just started confirms the clock within this wait. Returns the refusal otherwise.</summary>
-    private async Task<string?> AwaitClockAsync()
-    {
-        for (var polls = 0; polls < ClockPolls && _service.QuorumClockRefusal() is not null; polls++)
-        {
-            await Task.Delay(ClockPoll, _paths.Time);
-        }
-
-        return _service.QuorumClockRefusal();
-    }
-
-    private PendingWrite PrepareUnless(string? clockRefusal, Request request) =>
-        clockRefusal is null ? Prepare(request) : PendingWrite.Of(TooFewCopies(new(0, 2), clockRefusal));
+    /// <summary>Whether a write of this consistency needs more than one node.</summary>
+    internal bool NeedsPeer(Consistency? level) => _router() is var router
+        && router.Shards.Any(shard => Consistencies.CopiesOf(LevelOf(router, level), shard.Owners.Count) > 1);
 
     /// <summary>Finds the write's policy, and has the types of its new fields agreed.</summary>
     /// <remarks>Where a concurrent write has used up a measurement's room, it tries again with the fields that fit.</remarks>

@@ -269,7 +269,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
             _ when target is null => null,
 
             // Parsing already gives points the time.
-            _ when opened.Service.ClockRefusal() is { } doubt => new(StatusCodes.Status503ServiceUnavailable, doubt),
+            _ when await opened.Write.ClockRefusalAsync(target) is { } doubt =>
+                new(StatusCodes.Status503ServiceUnavailable, doubt),
             WriteRoute.SamplesPath => await opened.Write.WriteSamplesAsync(context, target),
             DeleteRoute.Path => await DeleteRoute.DeleteAsync(Buckets(), context.Request, target),
             Version3Write.Path =>

@@ -33,6 +33,9 @@ internal sealed class WriteRoute(
     private const int LongestKept = 2 << 20; // bytes of text, 20 000 points of a usual agent: a loader's buffers are a few times as long
     private const string Version1 = "prometheus.WriteRequest";
     private const int MostKept = 32;
+    private const int ClockPolls = 40;
+
+    private static readonly TimeSpan ClockPoll = TimeSpan.FromMilliseconds(50);
     private readonly BodyBudget _memory = new(limits.BodyMemory);
     private readonly Stack<PointLoader> _idle = [];
 
@@ -61,6 +64,25 @@ internal sealed class WriteRoute(
         var found = WriteTarget.OfBucket(parameters["bucket"].ToString(), TimePrecision.Nanoseconds);
         target = found ?? new WriteTarget("", "", TimePrecision.Nanoseconds);
         return found is null ? Bad("bucket is required: database/policy, or database") : WithPrecision(parameters, ref target);
+    }
+
+    /// <summary>Why this node's time may not be used for a write; null if it may.</summary>
+    /// <remarks>A write that needs a peer anyway waits briefly for one that has just started to confirm the time.</remarks>
+    public async ValueTask<string?> ClockRefusalAsync(WriteTarget target)
+    {
+        for (var polls = 0; service.QuorumClockRefusal() is { } doubt && NeedsPeer(); polls++)
+        {
+            if (polls == ClockPolls)
+            {
+                return doubt;
+            }
+
+            await Task.Delay(ClockPoll, service.Time);
+        }
+
+        return service.ClockRefusal();
+
+        bool NeedsPeer() => coordinator?.NeedsPeer(target.Consistency) == true;
     }
 
     /// <summary>Stores what can be; null if that was everything.</summary>

@@ -70,6 +70,8 @@ public sealed class TimeSeriesService : IDisposable
     /// <summary>Why a write that needs another node anyway is refused meanwhile; null if it is not.</summary>
     internal Func<string?> QuorumClockRefusal { get; init; } = static () => null;
 
+    internal TimeProvider Time => _time;
+
     /// <summary>The wall clock: nanoseconds since 1970.</summary>
     public long NowNs => (_time.GetUtcNow().UtcDateTime - DateTime.UnixEpoch).Ticks * NsPerTick;
 

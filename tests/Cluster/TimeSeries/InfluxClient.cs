@@ -39,7 +39,11 @@ internal sealed class InfluxClient(int port) : IDisposable
         SendAsync("POST", $"/write?db={Uri.EscapeDataString(database)}{more}", points, "text/plain");
 
     /// <summary>Writes line protocol that must be taken.</summary>
-    public async Task MustWriteAsync(string database, string points) => Assert.Equal((204, ""), await WriteAsync(database, points));
+    public async Task MustWriteAsync(string database, string points)
+    {
+        var (status, body) = await WriteAsync(database, points);
+        Assert.True((status, body) == (204, ""), $"{status} {body}");
+    }
 
     /// <summary>Asks in InfluxQL, times as nanoseconds; the whole answer.</summary>
     public async Task<string> QueryAsync(string query, string database = "", string more = "&epoch=ns") =>
