@@ -15,7 +15,7 @@ from ts_load import START_NS, ingest, wide_batches
 from ts_servers import Server, Trefoil, Victoria, running, started_nodes
 
 STEADY_SERIES, WIDE_SERIES, WIDE_POINTS = 100_000, 1_000_000, 4
-ROUND_SECONDS, AFTER_SECONDS, CONNECTIONS = 10, 30, 4
+ROUND_SECONDS, AFTER_SECONDS, CONNECTIONS = 10, 75, 4  # An idle node flushes after a minute.
 
 
 def arguments() -> Namespace:
@@ -40,7 +40,8 @@ def beside_one(what: str, figures: Figures, most: float) -> Row:
 
 def steady(folder: str, options: Namespace) -> list[Row]:
     """One node and three take turns, each with a point for every series in every round."""
-    kinds = {name: started_nodes(f"{folder}/{name}", options.program, count) for name, count in (("one", 1), ("three", 3))}
+    counts = {"one": 1, "three": 3}
+    kinds = {name: started_nodes(f"{folder}/{name}", options.program, count) for name, count in counts.items()}
     bodies = wide_batches(STEADY_SERIES, 1, BATCH)
     with running(*kinds["one"]), running(*kinds["three"]):
         before = {name: seconds(nodes) for name, nodes in kinds.items()}
@@ -50,14 +51,16 @@ def steady(folder: str, options: Namespace) -> list[Row]:
                 ingest(nodes[0], [body.replace(b"%d" % START_NS, now) for body in bodies], 1)
                 time.sleep(max(0.0, began + ROUND_SECONDS / len(kinds) - time.monotonic()))
         time.sleep(AFTER_SECONDS)
+        peaks = {name: max(node.peak() for node in nodes) for name, nodes in kinds.items()}
         return [
             beside_one("CPU s", {name: seconds(nodes) - before[name] for name, nodes in kinds.items()}, 4.5),
-            beside_one("peak MiB of a node", {name: max(map(Server.peak, nodes)) for name, nodes in kinds.items()}, 1.5),
+            beside_one("peak MiB of a node", peaks, 1.5),
         ]
 
 
 def term(nodes: Sequence[Server]) -> int:
-    return max(int(info(node.base, "raft", local=True)["raft_term"]) if isinstance(node, Trefoil) else 0 for node in nodes)
+    ports = [node.base for node in nodes if isinstance(node, Trefoil)]
+    return max((int(info(port, "raft", local=True)["raft_term"]) for port in ports), default=0)
 
 
 def wide_load(nodes: Sequence[Server], bodies: list[bytes]) -> Figures:

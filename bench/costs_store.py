@@ -29,7 +29,8 @@ class Store:
     def cpu(self) -> float:
         """Of the running nodes, and of all nodes and commands that have ended."""
         ended = os.times()
-        return cpu_seconds([node.pid for node in self.all if node.process]) + ended.children_user + ended.children_system
+        pids = [node.pid for node in self.all if node.process]
+        return cpu_seconds(pids) + ended.children_user + ended.children_system
 
     def note(self, what: str, value: float) -> None:
         self.figures[what] = value
@@ -55,7 +56,8 @@ class Store:
         return sizes
 
     def written(self) -> int:
-        return sum(int(Path(f"/proc/{node.pid}/io").read_text().split("write_bytes:")[1].split()[0]) for node in self.nodes)
+        counters = [Path(f"/proc/{node.pid}/io").read_text() for node in self.nodes]
+        return sum(int(text.split("write_bytes:")[1].split()[0]) for text in counters)
 
     def command(self, *words: str) -> None:
         done = subprocess.run([self.program, *words], capture_output=True, text=True, check=False)

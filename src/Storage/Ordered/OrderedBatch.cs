@@ -182,15 +182,15 @@ public sealed class OrderedBatch
     }
 
     /// <summary>Where a change stands in the buffer.</summary>
-    private readonly record struct Change(ulong Head, int At, int Length, int KeyAt, int KeyLength)
+    private readonly record struct Change(UInt128 Head, int At, int Length, int KeyAt, int KeyLength)
     {
         /// <summary>The first bytes of a key as a number, zeros behind a shorter one: where two differ, so do the keys, in the same order.</summary>
-        public static ulong HeadOf(ReadOnlySpan<byte> key)
+        public static UInt128 HeadOf(ReadOnlySpan<byte> key)
         {
-            Span<byte> head = stackalloc byte[sizeof(ulong)];
+            Span<byte> head = stackalloc byte[2 * sizeof(ulong)];
             head.Clear();
-            key[..Math.Min(key.Length, sizeof(ulong))].CopyTo(head);
-            return BinaryPrimitives.ReadUInt64BigEndian(head);
+            key[..Math.Min(key.Length, head.Length)].CopyTo(head);
+            return BinaryPrimitives.ReadUInt128BigEndian(head);
         }
     }
 

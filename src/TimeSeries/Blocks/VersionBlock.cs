@@ -22,13 +22,20 @@ internal sealed class VersionBlock
     public void Write(ByteWriter writer, ReadOnlySpan<byte> key, RowGroup rows, int start, int end)
     {
         var count = end - start;
-        foreach (var column in rows.Columns.Reverse())
+        for (var column = rows.Columns.Count - 1; column >= 0; column--)
         {
-            Copy(column, start, _rows.AsSpan(0, count));
+            Copy(rows.Columns[column], start, _rows.AsSpan(0, count));
         }
 
         _others.Clear();
-        _others.AddRange(rows.Columns.Where(column => Differs(column, start, count)));
+        for (var column = 1; column < rows.Columns.Count; column++)
+        {
+            if (Differs(rows.Columns[column], start, count))
+            {
+                _others.Add(rows.Columns[column]);
+            }
+        }
+
         writer.Clear();
         writer.Varint((ulong)count);
         Pack(writer, _rows.AsSpan(0, count));

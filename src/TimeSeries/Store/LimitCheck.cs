@@ -71,21 +71,23 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options)
     {
         List<(int At, int Length)> keys = [], shapes = [];
         var verdicts = new Dictionary<(int Series, int Shape), Excess?>(); // looked up, never walked
+        var knownShapes = new HashSet<(Measurement, int Shape)>(); // They add no field that exceeds a limit.
         var refusals = new List<PointRefusal>();
         var reader = new PointReader(batch.Bytes);
         for (var point = 0; reader.MoveNext(); point++)
         {
-            keys.AddRange(reader.NewSeries.IsEmpty ? [] : [(reader.NewSeriesAt, reader.NewSeries.Length)]);
-            shapes.AddRange(reader.NewShape.IsEmpty ? [] : [(reader.NewShapeAt, reader.NewShape.Length)]);
-            if (reader.Time < policy.CutoffNs)
+            Remember(keys, reader.NewSeriesAt, reader.NewSeries.Length);
+            Remember(shapes, reader.NewShapeAt, reader.NewShape.Length);
+            var key = reader.At(keys[reader.Series].At, keys[reader.Series].Length);
+            var measurement = policy.Series.Find(key, SeriesKey.IdOf(key))?.Measurement;
+            if (reader.Time < policy.CutoffNs || (measurement is not null && knownShapes.Contains((measurement, reader.Shape))))
             {
                 continue;
             }
 
             if (!verdicts.TryGetValue((reader.Series, reader.Shape), out var verdict))
             {
-                var (key, shape) = (keys[reader.Series], shapes[reader.Shape]);
-                verdict = Admit(policy, reader.At(key.At, key.Length), reader.At(shape.At, shape.Length));
+                verdict = Admit(policy, key, reader.At(shapes[reader.Shape].At, shapes[reader.Shape].Length));
                 verdicts[(reader.Series, reader.Shape)] = verdict;
             }
 
@@ -93,9 +95,21 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options)
             {
                 refusals.Add(new PointRefusal(point, kind, error));
             }
+            else if (measurement is not null)
+            {
+                knownShapes.Add((measurement, reader.Shape));
+            }
         }
 
         return refusals;
+
+        static void Remember(List<(int At, int Length)> names, int at, int length)
+        {
+            if (length > 0)
+            {
+                names.Add((at, length));
+            }
+        }
     }
 
     /// <summary>The fields that a measurement lacks; null if one has another type there.</summary>

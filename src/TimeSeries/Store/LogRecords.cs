@@ -62,6 +62,9 @@ internal sealed class LogRecords(StoreParts parts, SealSpace space)
         }
     }
 
+    /// <summary>The memtable has so few rows for each series that a flush costs far more than writing them did.</summary>
+    public bool HasFewRowsEach => Heads.UnpackedBytes < FewRowsBytes * Heads.Count;
+
     private BatchStage Stage { get; } = new(parts.Catalog, parts.Options);
 
     private GroupStage GroupStage => _groups ??= new GroupStage(Catalog);

@@ -60,7 +60,7 @@ public sealed class TimeSeriesPump : IDisposable
             Starting = Begin,
             Committed = Seal,
             Stopping = EndSeal,
-            IdleTimeout = () => _sealer is null && (_store.WantsSealWhenIdle || _store.WantsUpkeep()) ? Pause : Minute,
+            IdleTimeout = () => _sealer is null && (_store.WantsSealSoon || _store.WantsUpkeep()) ? Pause : Minute,
         };
         _writer.Start("time-series");
     }

@@ -69,6 +69,9 @@ public sealed class TimeSeriesStore : IDisposable
         _visible > _ordered.AppliedLsn
         && (_records.Heads.UnpackedBytes >= _options.SealBytes / 16 || (Removed is not null && _deletedAtMs is not null));
 
+    /// <summary>False if the pause between two rounds of a fleet's reports should not count as idle.</summary>
+    internal bool WantsSealSoon => WantsSealWhenIdle && (!_records.HasFewRowsEach || _deletedAtMs is not null);
+
     /// <summary>True if no seal is running, all staged data is committed, and some of it is unsealed.</summary>
     public bool CanSeal => _generations.Sealing is null && _visible == _wal.NextLsn - 1 && _visible > _ordered.AppliedLsn;
 
@@ -367,6 +370,11 @@ public sealed class TimeSeriesStore : IDisposable
         if (!CanSeal)
         {
             throw new InvalidOperationException("A seal begins when the one before has ended, everything staged is committed, and something came since.");
+        }
+
+        if (Removed is not null && _deletedAtMs is not null)
+        {
+            _wal.StartSegment(); // Otherwise one later record would keep a whole segment of deleted points on the disk.
         }
 
         var task = new SealTask(_records, _visible, upkeep);

@@ -4,7 +4,7 @@ namespace Trefoil.TimeSeries.Sync;
 internal sealed class WindowRun
 {
     /// <summary>So many compressed values cost about as much as the calls that would look into their window.</summary>
-    private const int FewValues = 1 << 15;
+    private const int FewValues = 4096;
 
     /// <summary>A run that is broken off in its second half leaves its larger windows to be looked into.</summary>
     private const int MaxLargeWindows = 1024;

@@ -7,6 +7,38 @@ namespace Trefoil.Unit.TimeSeries.Store;
 public class SealSizeTests
 {
     [Fact]
+    public void Deleted_points_leave_the_WAL_even_if_a_write_comes_during_their_flush()
+    {
+        using var world = new SeriesWorld { Options = new() };
+        world.Start();
+        world.Store.Removed = _ => { };
+        world.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
+        world.Write($"m v={new string('x', 50_000)} 1");
+        world.Change(new StoreChange.DropMeasurement(SeriesWorld.Database, "m"));
+
+        world.BeginSeal();
+        world.Write("n v=1 1");
+        world.RunSeal();
+
+        var segments = world.Disk.List(SeriesWorld.LogDirectory).Select(name => $"{SeriesWorld.LogDirectory}/{name}");
+        Assert.DoesNotContain(segments, path => world.Disk.ReadAll(path).AsSpan().IndexOf("xxxxxxxx"u8) >= 0);
+    }
+
+    [Theory]
+    [InlineData(1000, false)]
+    [InlineData(10, true)]
+    public void A_short_pause_flushes_only_series_with_many_rows(int series, bool flushes)
+    {
+        using var world = new SeriesWorld { Options = new() { SealBytes = 256 << 10 } };
+        world.Start();
+        world.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
+
+        world.Write([.. Enumerable.Range(0, 1000).Select(point => $"m,s={point % series} v=1 {point}")]);
+
+        Assert.Equal((true, flushes), (world.Store.WantsSealWhenIdle, world.Store.WantsSealSoon));
+    }
+
+    [Fact]
     public void Long_texts_make_small_groups_however_many_seals_they_come_in()
     {
         using var world = SeriesWorld.Open();
