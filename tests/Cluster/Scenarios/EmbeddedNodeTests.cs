@@ -3,6 +3,9 @@ using Xunit;
 
 namespace Trefoil.Cluster.Scenarios;
 
+/// <summary>The sample has the production timings. On a busy machine its gateway takes a node for silent, and repeats
+/// the claim.</summary>
+[Collection(FaultLane.Name)]
 public sealed class EmbeddedNodeTests
 {
     [Fact]
