@@ -110,7 +110,8 @@ internal sealed class StreamedSnapshot : IDisposable
             return null;
         }
 
-        var estimate = (double)_buffer.Length / Math.Max(1, _writer.Keys) * _keys.TotalCount;
+        // Large keys at the start would exaggerate it, and a replica refuses a snapshot that seems not to fit.
+        var estimate = Math.Min((double)_buffer.Length / Math.Max(1, _writer.Keys) * _keys.TotalCount, _keys.Bytes);
         return new StreamExtent(_buffer.Length, Math.Max((long)estimate, _buffer.Length + 1));
     }
 
