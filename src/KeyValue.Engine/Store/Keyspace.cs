@@ -43,11 +43,11 @@ public sealed partial class Keyspace
     /// <summary>Expiry and eviction are left to the source of an import (<c>import-mode</c>).</summary>
     internal bool IsInImportMode { get; set; }
 
-    /// <summary>No other node has confirmed this node's clock yet, so a key may only seem to have expired.</summary>
-    internal bool IsClockDoubted { get; set; }
+    /// <summary>Null unless the node waits for a peer to confirm its clock.</summary>
+    internal StoredExpiries? DoubtedExpiries { get; set; }
 
     /// <summary>Expired keys and fields are hidden, but removed only by a write to them.</summary>
-    internal bool KeepsExpired => IsInImportMode || IsClockDoubted;
+    internal bool KeepsExpired => IsInImportMode || DoubtedExpiries is not null;
 
     /// <summary>Must be taken before locking more than one table.</summary>
     internal SlotLocks Locks { get; }

@@ -81,6 +81,20 @@ public sealed partial class SlotTable
         return removed;
     }
 
+    internal void AddExpiriesTo(StoredExpiries stored)
+    {
+        if (ExpiringCount + VolatileHashCount > 0)
+        {
+            foreach (var entry in _index)
+            {
+                stored.Add(entry);
+            }
+        }
+    }
+
+    internal bool SeemsExpired(ReadOnlySpan<byte> key, StoredExpiries stored, long nowMs) =>
+        _index.Find(key) is { Found: true } found && stored.SeemsExpired(found.Entry, nowMs);
+
     private void PublishNextExpiry() =>
         _owner.NextExpiryChanged(_slot, Math.Min(_expiries?.NextMs ?? Entry.NoExpiry, NextFieldExpiryMs));
 

@@ -238,6 +238,10 @@ internal sealed class CommandRunner(
             {
                 spec.Handler!(context);
             }
+            else if (DoubtedClock.Refuses(context, spec))
+            {
+                context.Reply.Error(DoubtedClock.Refusal);
+            }
             else
             {
                 InvokeAsClient(context, spec);

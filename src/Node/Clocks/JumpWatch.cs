@@ -192,6 +192,7 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
         }
 
         _clones.Notice(answer);
+        _status.HasBetterPeer = answer is { IsServing: true, HasConfirmedMs: true, HasFutureTimes: false };
         var wall = ClockReading.Of(sentMs, answer.WallMs, clock.Wall.GetUtcNow().ToUnixTimeMilliseconds());
         return new(wall, answer.HasConfirmedMs ? wall.AheadMs + answer.ConfirmedMs - answer.WallMs : null);
     }

@@ -34,7 +34,7 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
                 _trust = value;
                 if (value != ClockTrust.Doubted)
                 {
-                    _doubtingKeys.ForEach(keys => keys.IsClockDoubted = false);
+                    _doubtingKeys.ForEach(keys => keys.DoubtedExpiries = null);
                     _doubtingKeys.Clear();
                 }
             }
@@ -52,6 +52,14 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
 
     /// <summary>Whether other nodes' stores are ahead too, so that they are no better than this node's.</summary>
     public bool ArePeersAhead { get; set; }
+
+    /// <summary>Whether the peer that last answered has a confirmed clock, and no store that is ahead of it.</summary>
+    public bool HasBetterPeer { get; set; }
+
+    /// <summary>Why clients should use another node. One that has no better peer stays ready.</summary>
+    public string? Unready => HasBetterPeer && StoresAhead.FirstOrDefault() is { } store
+        ? $"{Describe(store)}: unless this node repairs itself, export what only it has, and replace it by an empty one"
+        : null;
 
     public string? Doubt => Trust == ClockTrust.Doubted ? Unconfirmed : null;
 
@@ -72,7 +80,7 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
         {
             if (Doubt is not null)
             {
-                keys.IsClockDoubted = true;
+                keys.DoubtedExpiries = new(keys);
                 _doubtingKeys.Add(keys);
             }
         }

@@ -159,6 +159,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Time
             .. Damage.Reasons,
             _restart.Task.IsCompleted ? $"this node must restart, because {_restart.Task.Result}" : null,
             CertificateProblem(),
+            Clock.Unready,
             .. models!.Select(model => model.Unready()),
             cluster.Topology.IsManaged() && !cluster.HasMajority ? "a majority of the Raft voters is down" : null,
             config.ClusterFile.Length == 0 ? Clock.BlockingDoubt : null, // A static node serves keys without a lease.

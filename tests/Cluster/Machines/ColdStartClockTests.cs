@@ -99,6 +99,26 @@ public sealed class ColdStartClockTests : IDisposable
     }
 
     [Fact]
+    public async Task A_static_node_that_has_stored_a_wrong_time_is_unready_and_names_the_remedy()
+    {
+        using var cluster = await PointCluster.StartAsync(2, copies: 2, "one");
+        var (wrong, client) = (cluster.Nodes[0], cluster.Clients[0]);
+        await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
+        _clocks.Attach(wrong.Port, wrong.Variables);
+        _clocks.Set(wrong.Port, "+365d");
+        await wrong.StartAsync();
+        await client.MustWriteAsync("k", "alone v=1");
+        await wrong.StopAsync();
+        _clocks.Set(wrong.Port, "+0");
+
+        await Task.WhenAll(cluster.Nodes.Select(node => node.StartAsync()));
+
+        await Eventually.See(
+            "check", "the remedy", () => Tool.TrefoilAsync("cluster", "check", "--node", $"127.0.0.1:{wrong.Port}"),
+            run => run.Output.Contains("replace it by an empty one"), Deadline);
+    }
+
+    [Fact]
     public async Task One_of_two_nodes_serves_alone_but_removes_nothing_by_its_own_clock()
     {
         using var nodes = new SeededNodes("start", 2, seeds: 1);
@@ -115,7 +135,14 @@ public sealed class ColdStartClockTests : IDisposable
         await StartAsync(nodes[0]);
 
         await Eventually.Equals("SET", "OK", () => nodes[0].CallAsync("SET", "alone", "1"), Deadline);
-        Assert.Equal("0", await nodes[0].CallAsync("EXISTS", "{k}before"));
+        foreach (var command in new[] { "EXISTS {k}before", "MGET alone {k}before", "INCR {k}before", "KEYS *" })
+        {
+            Assert.Contains("confirmed this node's clock", await nodes[0].CallAsync(command.Split(' ')));
+        }
+
+        Assert.Equal("OK", await nodes[0].CallAsync("SET", "own", "1", "PX", "1"));
+        await Eventually.Equals("a key of its own time", "0", () => nodes[0].CallAsync("EXISTS", "own"), Deadline);
+        await nodes[0].CallAsync("DEL", "own");
         await nodes[0].StopAsync();
         _clocks.Set(nodes[0], "+0");
         await StartAsync(nodes.All);
