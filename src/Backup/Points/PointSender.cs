@@ -7,8 +7,11 @@ namespace Trefoil.Backup.Points;
 /// <summary>Writes records into a cluster in large batches, a few at a time.</summary>
 internal sealed class PointSender(PointNodes nodes, Action<long> restored, CancellationToken cancellation) : IAsyncDisposable
 {
-    /// <summary>Of a batch, and of a point before its remaining fields go into another: nodes pass on twice as much.</summary>
+    /// <summary>Of a point before its remaining fields go into another: nodes pass on twice as much.</summary>
     private const int MaxBytes = 1 << 20;
+
+    /// <summary>A node can compress this much into one batch of groups.</summary>
+    private const int BatchBytes = 256 << 10;
     private const int InFlight = 4;
 
     private readonly CancellationTokenSource _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -25,7 +28,7 @@ internal sealed class PointSender(PointNodes nodes, Action<long> restored, Cance
         }
 
         _last = record.Name;
-        for (var next = Fill(record, 0); _batch.Bytes.Length >= MaxBytes; next = Fill(record, next))
+        for (var next = Fill(record, 0); _batch.Bytes.Length >= BatchBytes; next = Fill(record, next))
         {
             await SendAsync();
         }
@@ -49,7 +52,7 @@ internal sealed class PointSender(PointNodes nodes, Action<long> restored, Cance
     private int Fill(SeriesRecord record, int next)
     {
         var values = CollectionsMarshal.AsSpan(record.Values);
-        while (next < values.Length && _batch.Bytes.Length < MaxBytes)
+        while (next < values.Length && _batch.Bytes.Length < BatchBytes)
         {
             var (first, timeNs, bytes) = (next, values[next].TimeNs, 0L);
             _batch.BeginOf(record.Name.Key);

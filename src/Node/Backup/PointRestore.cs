@@ -103,7 +103,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
         WriteResult result;
         if (api.Coordinator is { } coordinator)
         {
-            var write = coordinator.Write(database, policy, batch, null, WriteRoute.Deadline);
+            var write = coordinator.Restore(database, policy, batch, WriteRoute.Deadline);
             result = await write.Done;
             await write.Released.WaitAsync(Straggling, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -114,6 +114,8 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
 
         return result switch
         {
+            WriteResult.Stored { Refused: > 0, Refusals: [] } =>
+                throw BackupRefusal.Malformed("field type conflict: stop the target's clients, and restore again"),
             WriteResult.Stored stored =>
                 stored.Refusals.FirstOrDefault(refusal => refusal.Kind != RefusalKind.TooOld).Error is { } error
                     ? throw BackupRefusal.Malformed($"{error}. The target's limits must be at least those of the source.")

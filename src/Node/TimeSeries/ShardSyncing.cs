@@ -128,10 +128,14 @@ internal sealed class ShardSyncing(
 
     private async Task ActAsync(ShardOutcome outcome, CancellationToken ended)
     {
-        if (outcome is ShardOutcome.LetGo(var shard, var digest) && await service.Pump.LetGoAsync(shard, digest))
+        if (outcome is ShardOutcome.LetGo(var shard, var digest)
+            && await service.Pump.LetGoAsync(shard, digest, () => !ended.IsCancellationRequested && IsStray(map(), shard)))
         {
             NodeLog.ShardLetGo(node.Log, shard);
         }
+
+        static bool IsStray(ShardRouter router, int shard) =>
+            !router.Holds(shard) && !router.Shards[shard].Joining.Contains(router.Self);
     }
 
     private static Prng NewPrng() => new(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));

@@ -8,6 +8,9 @@ namespace Trefoil.TimeSeries.Blocks;
 /// <summary>Unpacks a <see cref="GroupBatch"/>, and checks all that a store takes for granted. Reused.</summary>
 internal sealed class GroupBatchReader
 {
+    [ThreadStatic]
+    private static GroupBatchReader? _ofThread;
+
     private readonly List<Field> _named = [];
     private readonly ColumnBuffer _texts = new();
     private readonly long[] _rows = new long[SealedBlock.MaxRows];
@@ -19,6 +22,7 @@ internal sealed class GroupBatchReader
     private ReadOnlyMemory<byte> _fields;
     private ReadOnlyMemory<byte> _body;
     private long _weight;
+    private bool _isChecked;
 
     /// <summary>The bytes are no batch. The groups before the failure were whole.</summary>
     public bool Failed { get; private set; }
@@ -35,6 +39,22 @@ internal sealed class GroupBatchReader
     public ReadOnlySpan<byte> Fields => _fields.Span;
 
     public ReadOnlySpan<byte> Body => _body.Span;
+
+    /// <summary>Unpacks a <see cref="Body"/> that was checked before. The rows last until this thread's next call.</summary>
+    /// <param name="body">Of one group.</param>
+    /// <param name="fields">Its fields, or as many of the first as are wanted.</param>
+    public static RowGroup Unpack(ReadOnlySpan<byte> body, ReadOnlySpan<Field> fields)
+    {
+        var (group, values) = (_ofThread ??= new() { _isChecked = true }, 0);
+        var reader = new ByteReader(body);
+        PackedIntegers.Read(ref reader, group.Rows.Begin(reader.Count(SealedBlock.MaxRows)));
+        foreach (var field in fields)
+        {
+            group.TryReadColumn(ref reader, group.Rows.Column(field), ref values);
+        }
+
+        return group.Rows;
+    }
 
     public void Open(ReadOnlyMemory<byte> bytes)
     {
@@ -173,11 +193,16 @@ internal sealed class GroupBatchReader
         }
 
         var hasTexts = column.Texts is not null;
+        if (!hasTexts && !isSparse)
+        {
+            column.SetAll(0, _values.AsSpan(0, count), _versions);
+            return true;
+        }
+
         for (var i = 0; i < count; i++)
         {
             var value = hasTexts ? column.NumberOf(_texts.Text(_values[i])) : _values[i];
             column.Set(isSparse ? (int)_rows[i] : i, value, _versions[i]);
-            Highest = Math.Max(Highest, _versions[i]);
         }
 
         return true;
@@ -198,7 +223,7 @@ internal sealed class GroupBatchReader
 
         _texts.Clear();
         BlockColumn.Read(ref reader, _values.AsSpan(0, count), _texts);
-        for (var i = 0; i < count && !reader.Failed; i++)
+        for (var i = 0; i < count && !_isChecked && !reader.Failed; i++)
         {
             if (!IsValue(type, _values[i]))
             {
@@ -225,6 +250,11 @@ internal sealed class GroupBatchReader
         }
 
         _packing.Unpack(ref reader, _versions.AsSpan(0, count));
+        foreach (var version in _versions.AsSpan(0, _isChecked ? 0 : count))
+        {
+            Highest = Math.Max(Highest, version);
+        }
+
         return !reader.Failed;
     }
 }

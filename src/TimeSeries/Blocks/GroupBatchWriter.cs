@@ -104,17 +104,7 @@ internal sealed class GroupBatchWriter
     /// <summary>Returns the number of values. <paramref name="lastCount"/> is that of the column before.</summary>
     private int WriteColumn(RowColumn column, int start, int end, int lastCount)
     {
-        var count = 0;
-        for (var row = start; row < end; row++)
-        {
-            if (column.Has(row))
-            {
-                (_rows[count], _values[count], _versions[count]) =
-                    (row - start, column.Values[row], column.VersionAt(row));
-                Highest = Math.Max(Highest, _versions[count++]);
-            }
-        }
-
+        var count = Gather(column, start, end);
         _bytes.Varint((ulong)count);
         if (count < end - start)
         {
@@ -127,10 +117,38 @@ internal sealed class GroupBatchWriter
         if (!repeatsVersions)
         {
             _packing.Pack(_bytes, _versions.AsSpan(0, count));
+            foreach (var version in _versions.AsSpan(0, count))
+            {
+                Highest = Math.Max(Highest, version);
+            }
         }
 
         (_versions, _lastVersions) = (_lastVersions, _versions);
         Values += count;
+        return count;
+    }
+
+    /// <summary>Collects the values and their versions, and their rows unless all have one. Returns how many.</summary>
+    private int Gather(RowColumn column, int start, int end)
+    {
+        if (column.CountIn(start, end) == end - start && !column.Versions.IsEmpty)
+        {
+            column.Values[start..end].CopyTo(_values);
+            column.Versions[start..end].CopyTo(_versions);
+            return end - start;
+        }
+
+        var count = 0;
+        for (var row = start; row < end; row++)
+        {
+            if (column.Has(row))
+            {
+                (_rows[count], _values[count], _versions[count]) =
+                    (row - start, column.Values[row], column.VersionAt(row));
+                count++;
+            }
+        }
+
         return count;
     }
 }

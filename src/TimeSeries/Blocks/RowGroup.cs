@@ -127,12 +127,47 @@ internal sealed class RowGroup(bool keepsVersions)
         return lowest;
     }
 
+    /// <summary>Becomes a copy of those other rows that have a value.</summary>
+    public void CopyOccupied(RowGroup other)
+    {
+        var (places, count) = (new int[other.Count], 0);
+        var times = Begin(other.Count);
+        for (var row = 0; row < places.Length; row++)
+        {
+            times[count] = other.Times[row];
+            places[row] = other.IsOccupied(row) ? count++ : -1;
+        }
+
+        Trim(count);
+        Put(other, places);
+    }
+
+    public bool IsOccupied(int row)
+    {
+        foreach (var column in Columns)
+        {
+            if (column.Has(row))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Copies the values of other rows over those here: the row at i goes to <paramref name="places"/>[i], or nowhere if that is -1.</summary>
     public void Put(RowGroup other, ReadOnlySpan<int> places)
     {
+        var areAdjacent = !places.IsEmpty && places[^1] - places[0] == places.Length - 1 && !places.Contains(-1);
         foreach (var from in other.Columns)
         {
             var to = Column(from.Field);
+            if (areAdjacent && from.Texts is null && from.CountIn(0, places.Length) == places.Length)
+            {
+                to.SetAll(places[0], from.Values[..places.Length], from.Versions);
+                continue;
+            }
+
             for (var i = 0; i < places.Length; i++)
             {
                 if (places[i] >= 0 && from.Has(i))
@@ -156,6 +191,9 @@ internal sealed class RowColumn(bool keepsVersions)
 
     /// <summary>By row; of texts their numbers in <see cref="Texts"/>. Where there is none, anything.</summary>
     public ReadOnlySpan<ulong> Values => _values;
+
+    /// <summary>By row; empty if none are kept.</summary>
+    public ReadOnlySpan<ulong> Versions => _versions;
 
     /// <summary>Null if the values are none.</summary>
     public SpanTable? Texts => Field.Type == FieldType.Text ? _texts : null;
@@ -186,6 +224,26 @@ internal sealed class RowColumn(bool keepsVersions)
         if (keepsVersions)
         {
             _versions[row] = version;
+        }
+    }
+
+    /// <summary>Sets adjacent rows. Without versions, they get 0.</summary>
+    public void SetAll(int start, ReadOnlySpan<ulong> values, ReadOnlySpan<ulong> versions)
+    {
+        values.CopyTo(_values.AsSpan(start));
+        if (keepsVersions && versions.IsEmpty)
+        {
+            _versions.AsSpan(start, values.Length).Clear();
+        }
+        else if (keepsVersions)
+        {
+            versions[..values.Length].CopyTo(_versions.AsSpan(start));
+        }
+
+        for (int row = start, end = start + values.Length, bits; row < end; row += bits)
+        {
+            bits = Math.Min(64 - (row & 63), end - row);
+            _has[row >> 6] |= ulong.MaxValue >> (64 - bits) << (row & 63);
         }
     }
 

@@ -134,6 +134,12 @@ internal sealed class StoredGroups(CursorPool cursors)
         _texts.Clear();
         var (count, sparse) = SealedBlock.ReadValues(
             key, SealedBlock.Check(key, _block.Written), column.Field.Type, _values, _rows.AsSpan(0, rows), _texts);
+        if (!sparse && column.Texts is null)
+        {
+            column.SetAll(0, _values.AsSpan(0, count), versions: []);
+            return;
+        }
+
         for (var i = 0; i < count; i++)
         {
             column.Set(sparse ? (int)_rows[i] : i, column.Texts is null ? _values[i] : column.NumberOf(_texts.Text(_values[i])), version: 0);

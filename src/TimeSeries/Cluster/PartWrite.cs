@@ -134,6 +134,7 @@ internal sealed class PartWrite
     private async Task KeepAsync(NodeId target)
     {
         var hint = new PointWrite(_message) { HasAcceptedTypes = HasAcceptedTypes };
+        hint.Points = UnsafeByteOperations.UnsafeWrap(Part.Batch.Memory); // A hint is never compressed.
         var isKept = await _paths.Keep(target, hint.ToByteArray());
         Step(effects => _write.Kept(target, isKept, effects));
         Leave();

@@ -45,7 +45,7 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
         foreach (var write in request.Writes)
         {
             ended.ThrowIfCancellationRequested();
-            answer.Outcomes.Add(await StoreGroupsAsync(write));
+            answer.Outcomes.Add(await (GroupBatch.Is(write.Points.Span) ? StoreGroupsAsync(write) : StoreAsync(write)));
         }
 
         return answer;
@@ -97,7 +97,7 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
         }
 
         observe(HybridTime.Unpack(write.Version, NodeId.None));
-        return PointMessages.Write(await service.Pump.MergeGroupsAsync(PointMessages.Read(write)));
+        return OutcomeOf(write, await service.Pump.MergeGroupsAsync(PointMessages.Read(write)));
     }
 
     private async Task<PointOutcome> StoreAsync(PointWrite write)
@@ -109,15 +109,21 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
         }
 
         observe(HybridTime.Unpack(write.Version, NodeId.None));
-        var outcome = PointMessages.Write(await service.Pump.MergeAsync(write.Database, write.RetentionPolicy, batch, write.Version));
-        outcome.SchemaIndex = service.Store.SchemaIndex;
-        outcome.Room = service.Store.AdmitsOnce ? (uint)service.Store.RoomIn(write.Database) : 0;
+        var result = await service.Pump.MergeAsync(write.Database, write.RetentionPolicy, batch, write.Version);
         if (_idle.Count < MostKept)
         {
             batch.Clear();
             _idle.Add(batch);
         }
 
+        return OutcomeOf(write, result);
+    }
+
+    private PointOutcome OutcomeOf(PointWrite write, WriteResult? result)
+    {
+        var outcome = PointMessages.Write(result);
+        outcome.SchemaIndex = service.Store.SchemaIndex;
+        outcome.Room = service.Store.AdmitsOnce ? (uint)service.Store.RoomIn(write.Database) : 0;
         return PointMessages.Journaled(write, outcome, service.Journal);
     }
 }

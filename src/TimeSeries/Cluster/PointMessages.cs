@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Quorums;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
@@ -28,9 +29,20 @@ internal readonly record struct PointAnswer(ReplicationError? Error, WriteResult
 /// <summary>Points, and what a store says of them, as messages.</summary>
 internal static class PointMessages
 {
+    [ThreadStatic]
+    private static BatchPacker? _packer;
+
     /// <summary>Points as they are sent; they share their bytes with the batch.</summary>
     public static PointWrite Write(string database, string policy, ulong version, PointBatch batch) =>
         new() { Database = database, RetentionPolicy = policy, Version = version, Points = UnsafeByteOperations.UnsafeWrap(batch.Memory) };
+
+    /// <summary>Replaces the points by groups, if they suit.</summary>
+    public static PointWrite Packed(PointWrite write, PointBatch batch)
+    {
+        var groups = (_packer ??= new()).TryPack(batch, write.Version);
+        write.Points = groups is null ? write.Points : UnsafeByteOperations.UnsafeWrap(groups);
+        return write;
+    }
 
     public static PointWrite Tagged(PointWrite write, WriteTag? tag)
     {

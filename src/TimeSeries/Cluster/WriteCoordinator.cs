@@ -3,6 +3,7 @@ using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Quorums;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Store;
@@ -60,10 +61,17 @@ public sealed class WriteCoordinator
     public PendingWrite Write(string database, string policy, PointBatch batch, Consistency? level, TimeSpan within)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        return _service.ClockRefusal() is { } doubt
-            ? PendingWrite.Of(TooFewCopies(new(0, _router().MinCopies), doubt))
-            : Prepare(new(database, policy, batch, level, within));
+        return Write(new(database, policy, batch, level, within));
     }
+
+    /// <summary>Writes points that are sorted by series and time, as compressed groups where it can. The result of
+    /// those counts values, and gives no reason for a conflict of types.</summary>
+    internal PendingWrite Restore(string database, string policy, PointBatch batch, TimeSpan within) =>
+        Write(new(database, policy, batch, null, within) { Packs = _service.Store.TakesGroupWrites });
+
+    private PendingWrite Write(Request request) => _service.ClockRefusal() is { } doubt
+        ? PendingWrite.Of(TooFewCopies(new(0, _router().MinCopies), doubt))
+        : Prepare(request);
 
     /// <summary>Whether a write of this consistency needs more than one node.</summary>
     internal bool NeedsPeer(Consistency? level) => _router() is var router
@@ -175,6 +183,7 @@ public sealed class WriteCoordinator
         {
             var tag = _service.Barriers?.NewTag(router.Ownership, [.. part.Owners.Owners, .. part.Owners.Joining]);
             var message = PointMessages.Write(request.Database, request.Policy, request.Version, part.Batch);
+            message = request.Packs ? PointMessages.Packed(message, part.Batch) : message;
             var quorum = QuorumOf(router, part.Owners, request.Level, IsUp, request.Within);
             return new PartWrite(paths, router.Self, part, PointMessages.Tagged(message, tag), quorum)
             {
@@ -314,7 +323,9 @@ public sealed class WriteCoordinator
 
     private async Task<PointAnswer> StoreAsync(BatchPart part, Messages.PointWrite write)
     {
-        var result = await _service.Pump.MergeAsync(write.Database, write.RetentionPolicy, part.Batch, write.Version);
+        var result = GroupBatch.Is(write.Points.Span)
+            ? await _service.Pump.MergeGroupsAsync(PointMessages.Read(write))
+            : await _service.Pump.MergeAsync(write.Database, write.RetentionPolicy, part.Batch, write.Version);
         return PointMessages.Read(PointMessages.Journaled(write, PointMessages.Write(result), _service.Journal));
     }
 
@@ -329,6 +340,8 @@ public sealed class WriteCoordinator
 
         /// <summary>Points that are not sent, so that the hints of the others have only accepted types.</summary>
         public List<PointRefusal> Conflicts { get; init; } = [];
+
+        public bool Packs { get; init; }
 
         public bool IsRepeated { get; init; }
 

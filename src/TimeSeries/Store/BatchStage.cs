@@ -14,6 +14,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
     private int _shapeCount;
     private string? _problem; // of the point under way, where it has one
     private RefusalKind _kind;
+    private TimeBounds _times = TimeBounds.None;
 
     /// <summary>Takes a new batch in, and marks in it what is refused.</summary>
     public WriteResult.Stored Take(in Intake intake, PointBatch batch)
@@ -47,6 +48,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
             }
         }
 
+        End(intake, batch.Bytes);
         return new WriteResult.Stored(written, refused, refused == 0 ? [] : [.. _refusals]);
     }
 
@@ -61,6 +63,19 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
                 Add(ref reader, intake);
             }
         }
+
+        End(intake, batch);
+    }
+
+    private void End(in Intake intake, ReadOnlySpan<byte> batch)
+    {
+        if (catalog.KeepsVersions)
+        {
+            intake.Late?.AddIfUnrivalled(intake, batch, catalog.Written);
+            catalog.Written.Add(intake.Version, _times);
+        }
+
+        _times = TimeBounds.None;
     }
 
     private bool Next(ref PointReader reader, Policy policy)
@@ -111,6 +126,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         }
 
         var series = named.Series!;
+        _times = _times.Union(new(reader.Time, reader.Time));
         var mayLose = catalog.KeepsVersions && !catalog.FrontOf(series).Take(intake.Version, intake.Lsn, reader.Time);
         if (mayLose && intake.Late is { } late)
         {

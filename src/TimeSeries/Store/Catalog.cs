@@ -37,6 +37,11 @@ internal sealed partial class Catalog(IOrderedReader stored)
     /// <summary>No value has a higher version.</summary>
     public ulong HighestVersion { get; private set; }
 
+    /// <summary>Shards that are being given away, until a write brings one of their series into memory.</summary>
+    public HashSet<int> IdleShards { get; } = [];
+
+    public WrittenTimes Written { get; private set; } = new(storedVersion: 0);
+
     /// <summary>The number of the next policy.</summary>
     public uint NextPolicy { get; private set; } = 1;
 
@@ -126,7 +131,8 @@ internal sealed partial class Catalog(IOrderedReader stored)
     }
 
     /// <summary>The series that are loaded have values up to this version.</summary>
-    public void Load(ulong highestVersion) => HighestVersion = _loadedVersion = highestVersion;
+    public void Load(ulong highestVersion) =>
+        (HighestVersion, _loadedVersion, Written) = (highestVersion, highestVersion, new(highestVersion));
 
     /// <summary>All series are loaded, and numbers up to these have been given out.</summary>
     public void Continue(uint nextPolicy, int nextSeries)
@@ -278,6 +284,7 @@ internal sealed partial class Catalog(IOrderedReader stored)
     {
         var measurement = policy.Take(Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key)));
         var series = new Series(number, measurement, _keys.Add(key), id, shard, lsn);
+        IdleShards.Remove(shard);
         policy.Series.Add(series);
         measurement.Add(series);
         policy.Database.MostTagValues = Math.Max(policy.Database.MostTagValues, measurement.Index.MostValues);

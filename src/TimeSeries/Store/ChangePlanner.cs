@@ -6,14 +6,15 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>Decides what follows from a <see cref="StoreChange"/>: the records that the log gets, or why it is refused.</summary>
 /// <param name="catalog">As it is with everything staged.</param>
 /// <param name="read">Opens a reader of the same.</param>
-internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
+/// <param name="options">Gives the limit on series in memory.</param>
+internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read, TimeSeriesOptions options)
 {
     public List<CatalogRecord> Records { get; } = [];
 
     public ChangeResult Plan(StoreChange change)
     {
         Records.Clear();
-        return change switch
+        return Excess(change) ?? change switch
         {
             StoreChange.CreateDatabase create => Create(create),
             StoreChange.DropDatabase drop => Drop(drop),
@@ -26,6 +27,15 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
             _ => throw new InvalidOperationException($"No such change: {change}"),
         };
     }
+
+    /// <summary>A deletion holds its series in memory until a flush. This refuses one with too many cold series.</summary>
+    public ChangeResult? Excess(StoreChange change) => change switch
+    {
+        StoreChange.DropMeasurement drop => Excess(drop.Database, SeriesSelector.Measurement(drop.Name), TimeBounds.All),
+        StoreChange.DropSeries drop => Excess(drop.Database, drop.Series, TimeBounds.All),
+        StoreChange.Delete delete => Excess(delete.Database, delete.Series, new(delete.FromNs, delete.ToNs)),
+        _ => null,
+    };
 
     /// <summary>Takes points of series away; a series that has none left goes too.</summary>
     /// <param name="policies">Where.</param>
@@ -83,6 +93,24 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read)
         : null;
 
     private static bool IsTooLong(string name) => Encoding.UTF8.GetByteCount(name) > CatalogRecord.MaxName;
+
+    private ChangeResult.Refused? Excess(string database, SeriesSelector selector, TimeBounds times)
+    {
+        var most = Math.Max(options.MaxSeriesPerDatabase, options.DeletableSeries);
+        var measurements = (catalog.Find(database)?.Policies ?? []).SelectMany(policy => policy.Measurements)
+            .Where(measurement => measurement.Cold.MayHave(times) && selector.Has(measurement.Policy, measurement.Name));
+        if (measurements.Sum(measurement => (long)measurement.Cold.Count) <= most)
+        {
+            return null;
+        }
+
+        using var reader = read();
+        var cold = measurements.SelectMany(measurement => reader.Finder.Stored.Candidates(measurement, selector.Where, times));
+        return cold.Where(series => selector.Where?.Holds(series) != false).Skip(most).Any()
+            ? new($"this would load more than {most} series into memory: "
+                + "delete shorter ranges of time, the oldest first, or drop the retention policy")
+            : null;
+    }
 
     private ChangeResult Create(StoreChange.CreateDatabase create)
     {

@@ -17,7 +17,9 @@ internal sealed class GroupStage(Catalog catalog)
 
     private readonly GroupBatchReader _group = new();
     private readonly GroupBatchWriter _taken = new();
-    private readonly GroupHeads _heads = new(catalog);
+    private readonly RowGroup _occupied = new(keepsVersions: true);
+    private readonly GroupBatchWriter _repacker = new();
+    private readonly GroupBatchReader _repacked = new();
     private readonly KnownValues _known = new(catalog);
     private readonly DroppedPoints _dropped = new();
 
@@ -57,7 +59,10 @@ internal sealed class GroupStage(Catalog catalog)
                 _known.RemoveFrom(_group.Rows, series, stored);
             }
 
-            Add(intake, offered);
+            if (CountValues() is > 0 and var left)
+            {
+                _taken.Copy(Add(intake.Policy, intake.Heads, intake.Lsn, isWhole: left == offered));
+            }
         }
 
         PointRefusal[] reason = refused > 0 && refused == expired ? [new(0, RefusalKind.TooOld, "expired")] : [];
@@ -69,7 +74,7 @@ internal sealed class GroupStage(Catalog catalog)
     {
         for (_group.Open(batch); _group.MoveNext();)
         {
-            _heads.Add(policy, _group, heads, lsn);
+            Add(policy, heads, lsn, isWhole: true);
         }
 
         return !_group.Failed;
@@ -92,23 +97,33 @@ internal sealed class GroupStage(Catalog catalog)
         return points.Batches();
     }
 
-    private void Add(in Intake intake, int offered)
+    /// <summary>Adds the current group still compressed, and creates its series if it is new. Returns what it added.</summary>
+    private GroupBatchReader Add(Policy policy, Heads heads, ulong lsn, bool isWhole)
     {
-        var left = CountValues();
-        if (left == 0)
-        {
-            return;
-        }
+        var rows = _group.Rows;
+        var hasNoEmptyRow = CountValues() == rows.Count * rows.Columns.Count
+            || Enumerable.Range(0, rows.Count).All(rows.IsOccupied);
+        var group = isWhole && hasNoEmptyRow ? _group : Repack();
+        var (id, times) = (SeriesKey.IdOf(group.Key), new TimeBounds(group.Rows.Times[0], group.Rows.Times[^1]));
+        var shard = catalog.ShardOf(group.Key, id, times.FirstNs);
+        var series = catalog.FindSeries(policy, group.Key, id, shard, lsn)
+            ?? catalog.Create(policy, group.Key, id, shard, lsn);
+        catalog.Reach(group.Highest);
+        catalog.Written.Add(group.Highest, times);
+        catalog.FrontOf(series).Cover(group.Highest, times.LastNs);
+        heads.Add(series, group, lsn);
+        return group;
+    }
 
-        _heads.Add(intake.Policy, _group, intake.Heads, intake.Lsn);
-        if (left == offered)
-        {
-            _taken.Copy(_group);
-        }
-        else
-        {
-            _taken.Add(_group.Key, _group.Rows, 0, _group.Rows.Count);
-        }
+    /// <summary>What is left of the current group. It weighs no more, so it is one group too.</summary>
+    private GroupBatchReader Repack()
+    {
+        _occupied.CopyOccupied(_group.Rows);
+        _repacker.Clear();
+        _repacker.Add(_group.Key, _occupied, 0, _occupied.Count);
+        _repacked.Open(_repacker.Bytes.ToArray());
+        _repacked.MoveNext();
+        return _repacked;
     }
 
     /// <summary>Null if the rows belong to several shards.</summary>

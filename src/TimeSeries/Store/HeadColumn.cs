@@ -38,7 +38,16 @@ internal sealed class HeadColumn(Field field, ColumnBuffer values, long fromNs, 
                 (shape, place) = (reader.Shape, reader.Shape.IndexOf(field));
             }
 
-            if (place >= 0 && time >= fromNs && time <= toNs)
+            if (place < 0 || !reader.Overlaps(new(fromNs, toNs)))
+            {
+                continue;
+            }
+
+            if (reader.Shape.IsGroup)
+            {
+                Add(reader.Unpack(place + 1));
+            }
+            else
             {
                 _isDisordered |= time <= _last;
                 _last = time;
@@ -71,4 +80,19 @@ internal sealed class HeadColumn(Field field, ColumnBuffer values, long fromNs, 
 
     /// <summary>Whether something older at a time is wanted.</summary>
     public bool IsWanted(long timeNs) => IsUntouched(timeNs, timeNs);
+
+    private void Add(RowGroup group)
+    {
+        var column = group.Column(field);
+        for (int row = group.FirstAt(0, fromNs), end = group.FirstAfter(0, toNs); row < end; row++)
+        {
+            if (column.Has(row))
+            {
+                var (time, value) = (group.Times[row], column.Values[row]);
+                _isDisordered |= time <= _last;
+                _last = time;
+                Values.Add(time, column.Texts is { } texts ? Values.Keep(texts[(int)value]) : value);
+            }
+        }
+    }
 }

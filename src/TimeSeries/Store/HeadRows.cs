@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Trefoil.TimeSeries.Blocks;
 
@@ -11,6 +12,7 @@ internal sealed class HeadRows(bool keepsVersions)
     private long[] _times = []; // by row, as they came
     private int[] _places = []; // by row: where it goes; -1 if it was deleted
     private int[] _kept = []; // the rows that were not deleted, by time
+    private TimeBounds _wanted;
 
     /// <summary>Deletions, first and last time: of what is older than this head.</summary>
     public List<(long FromNs, long ToNs)> Deleted { get; } = [];
@@ -25,8 +27,10 @@ internal sealed class HeadRows(bool keepsVersions)
         return before;
     }
 
-    public void Load(Heads heads, SeriesHead head, ulong lsn)
+    /// <summary>Rows outside the <paramref name="wanted"/> times may be missing or outdated.</summary>
+    public void Load(Heads heads, SeriesHead head, ulong lsn, TimeBounds? wanted = null)
     {
+        _wanted = wanted ?? TimeBounds.All;
         Deleted.Clear();
         var (count, isDisordered) = ReadTimes(new HeadReader(heads, head, lsn));
         Arrange(count, isDisordered);
@@ -38,29 +42,45 @@ internal sealed class HeadRows(bool keepsVersions)
         var (count, isDisordered) = (0, false);
         while (reader.MoveNext())
         {
-            if (reader.Shape is not null)
+            if (reader.Shape is null)
             {
-                if (count == _times.Length)
-                {
-                    Array.Resize(ref _times, Math.Max(16, 2 * count));
-                    Array.Resize(ref _places, _times.Length);
-                }
-
-                isDisordered |= count > 0 && reader.Time <= _times[count - 1];
-                (_times[count], _places[count]) = (reader.Time, 0);
-                count++;
-                continue;
+                Delete(reader.Time, reader.Value(0), count);
             }
-
-            var (from, to) = (reader.Time, reader.Value(0));
-            Deleted.Add((from, to));
-            for (var i = 0; i < count; i++)
+            else if (reader.Overlaps(_wanted))
             {
-                _places[i] = _times[i] >= from && _times[i] <= to ? -1 : _places[i];
+                isDisordered |= count > 0 && reader.Time <= _times[count - 1];
+                count = reader.Shape.IsGroup ? Append(count, reader.Unpack(fields: 0).Times) : Append(count, [reader.Time]);
             }
         }
 
         return (count, isDisordered || Deleted.Count > 0);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int Append(int count, ReadOnlySpan<long> times)
+    {
+        if (count + times.Length > _times.Length)
+        {
+            Array.Resize(ref _times, Math.Max(16, 2 * (count + times.Length)));
+            Array.Resize(ref _places, _times.Length);
+        }
+
+        foreach (var time in times)
+        {
+            (_times[count], _places[count]) = (time, 0);
+            count++;
+        }
+
+        return count;
+    }
+
+    private void Delete(long fromNs, long toNs, int count)
+    {
+        Deleted.Add((fromNs, toNs));
+        for (var i = 0; i < count; i++)
+        {
+            _places[i] = _times[i] >= fromNs && _times[i] <= toNs ? -1 : _places[i];
+        }
     }
 
     private void Arrange(int count, bool isDisordered)
@@ -107,9 +127,22 @@ internal sealed class HeadRows(bool keepsVersions)
         var shape = (HeadShape?)null;
         for (var row = 0; reader.MoveNext();)
         {
-            if (reader.Shape is null || _places[row] < 0)
+            if (reader.Shape is null || !reader.Overlaps(_wanted))
             {
-                row += reader.Shape is null ? 0 : 1;
+                continue;
+            }
+
+            if (reader.Shape.IsGroup)
+            {
+                var group = reader.Unpack(reader.Shape.Fields.Length);
+                Rows.Put(group, _places.AsSpan(row, group.Count));
+                row += group.Count;
+                continue;
+            }
+
+            if (_places[row] < 0)
+            {
+                row++;
                 continue;
             }
 

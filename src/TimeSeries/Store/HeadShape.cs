@@ -4,15 +4,15 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>The fields that a row of a head has, in order.</summary>
-internal sealed class HeadShape(Field[] fields, bool hasVersions)
+internal sealed class HeadShape(Field[] fields, bool isGroup)
 {
     public Field[] Fields { get; } = fields;
 
-    /// <summary>Each row has a version of its own. Other rows have that of their WAL record.</summary>
-    public bool HasVersions { get; } = hasVersions;
+    /// <summary>The row stands for a compressed group of rows with these fields, and with versions of their own.</summary>
+    public bool IsGroup { get; } = isGroup;
 
     /// <summary>The fields for these names and types, which the measurement gets if it does not have them.</summary>
-    public static HeadShape Of(Measurement measurement, ReadOnlySpan<byte> fields, bool hasVersions)
+    public static HeadShape Of(Measurement measurement, ReadOnlySpan<byte> fields, bool isGroup)
     {
         var found = new List<Field>();
         var reader = new FieldsReader(fields);
@@ -21,7 +21,7 @@ internal sealed class HeadShape(Field[] fields, bool hasVersions)
             found.Add(measurement.Take(Encoding.UTF8.GetString(reader.Name), reader.Type));
         }
 
-        return new HeadShape([.. found], hasVersions);
+        return new HeadShape([.. found], isGroup);
     }
 
     /// <summary>Which value of a row is the field's: the last, if a client named it twice; -1 if none is.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
@@ -14,7 +15,7 @@ internal sealed class Heads(SealSpace space)
     private const int SlotBytes = 16;
     private const int MinSegmentBytes = 24;
     private const int MaxSegmentBytes = 4000;
-    private readonly Dictionary<(Measurement, bool HasVersions), KnownShapes> _known = []; // looked up, never walked
+    private readonly Dictionary<(Measurement, bool IsGroup), KnownShapes> _known = []; // looked up, never walked
     private Slot[]?[] _pages = []; // by series number
     private ulong[] _versions = []; // by LSN, from the first that has one
     private ulong _firstVersion;
@@ -135,11 +136,11 @@ internal sealed class Heads(SealSpace space)
     public HeadShape ShapeAt(int number) => Volatile.Read(ref _shapes)[number]!;
 
     /// <summary>The number of a measurement's set of fields, as <see cref="FieldsReader"/> reads it; fields that the measurement does not have yet it gets.</summary>
-    public int NumberOf(Measurement measurement, ReadOnlySpan<byte> fields, bool hasVersions = false)
+    public int NumberOf(Measurement measurement, ReadOnlySpan<byte> fields, bool isGroup = false)
     {
-        if (!_known.TryGetValue((measurement, hasVersions), out var known))
+        if (!_known.TryGetValue((measurement, isGroup), out var known))
         {
-            known = _known[(measurement, hasVersions)] = new KnownShapes(new SpanTable(), []);
+            known = _known[(measurement, isGroup)] = new KnownShapes(new SpanTable(), []);
         }
 
         var place = known.Bytes.Find(fields);
@@ -155,7 +156,7 @@ internal sealed class Heads(SealSpace space)
             Volatile.Write(ref _shapes, larger);
         }
 
-        _shapes[_shapeCount] = HeadShape.Of(measurement, fields, hasVersions);
+        _shapes[_shapeCount] = HeadShape.Of(measurement, fields, isGroup);
         known.Bytes.Add(fields);
         known.Numbers.Add(_shapeCount);
         _otherBytes += 200 + (2 * fields.Length);
@@ -169,10 +170,18 @@ internal sealed class Heads(SealSpace space)
         _known.Remove((measurement, true));
     }
 
-    /// <summary>Adds a row. It has a <paramref name="version"/> if and only if its shape says so.</summary>
-    public void Add(
-        Series series, long time, ulong lsn, int shape, ReadOnlySpan<byte> values, ReadOnlySpan<byte> texts,
-        ulong? version = null)
+    /// <summary>Adds the current group of a batch, in which each row has a value.</summary>
+    public void Add(Series series, GroupBatchReader group, ulong lsn)
+    {
+        var rows = group.Rows;
+        ReadOnlySpan<long> values = [rows.Times[^1], ((long)Keep(group.Body) << 32) | (uint)group.Body.Length];
+        var shape = NumberOf(series.Measurement, group.Fields, isGroup: true);
+        Add(series, rows.Times[0], lsn, shape, MemoryMarshal.AsBytes(values), texts: []);
+        series.Cover(rows.Times[^1]);
+        _plainBytes += (sizeof(long) * (2L + rows.Columns.Count) * (rows.Count - 1)) + rows.TextBytes(0, rows.Count);
+    }
+
+    public void Add(Series series, long time, ulong lsn, int shape, ReadOnlySpan<byte> values, ReadOnlySpan<byte> texts)
     {
         if (Count == 0)
         {
@@ -192,12 +201,6 @@ internal sealed class Heads(SealSpace space)
         }
 
         var start = WriteVarint(lsn - FirstLsn, WriteVarint((ulong)shape, 0));
-        if (version is { } own)
-        {
-            BinaryPrimitives.WriteUInt64LittleEndian(_row.AsSpan(start), own);
-            start += sizeof(ulong);
-        }
-
         var tags = _row.AsSpan(start);
         var at = 1 + count;
         at += PackedWord.Length(tags[0] = PackedWord.Write(tags[at..], time - BaseNs));
@@ -269,7 +272,7 @@ internal sealed class Heads(SealSpace space)
         return at + 1;
     }
 
-    private static int MaxRowBytes(int values) => (2 * 10) + sizeof(ulong) + ((1 + values) * (1 + sizeof(long)));
+    private static int MaxRowBytes(int values) => (2 * 10) + ((1 + values) * (1 + sizeof(long)));
 
     private static int WordsOf(int bytes) => (bytes + sizeof(long) - 1) / sizeof(long);
 

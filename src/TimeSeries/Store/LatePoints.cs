@@ -38,6 +38,25 @@ internal sealed class LatePoints
     /// <param name="shape">Its fields, by their number in the heads.</param>
     public void Add(Series series, long timeNs, int start, int shape) => _points.Add(new LatePoint(series, timeNs, start, shape));
 
+    /// <summary>Adds all points without looking at stored ones, unless a newer write may have one of their times.</summary>
+    public void AddIfUnrivalled(in Intake intake, ReadOnlySpan<byte> batch, WrittenTimes written)
+    {
+        var times = _points.Aggregate(TimeBounds.None, (all, point) => all.Union(new(point.TimeNs, point.TimeNs)));
+        if (times.IsEmpty || written.MayHaveNewer(intake.Version, times))
+        {
+            return;
+        }
+
+        foreach (var point in _points)
+        {
+            var reader = new PointReader(batch, point.Start);
+            reader.MoveNext();
+            intake.Heads.Add(point.Series, point.TimeNs, intake.Lsn, point.Shape, reader.Values, reader.Texts);
+        }
+
+        _points.Clear();
+    }
+
     /// <summary>Adds what counts to the heads, and marks the rest in the batch.</summary>
     public void Settle(in Intake intake, PointBatch batch, Heads? sealing, BlockStore blocks)
     {
@@ -115,7 +134,7 @@ internal sealed class LatePoints
             if (HasAny(_group.Times, _known.Times[next..behind]))
             {
                 groups.ReadValues(series.Stored, series.Measurement.ByNumber, group, _group);
-                PutGroup();
+                PutGroup(_group);
             }
 
             next = behind;
@@ -135,15 +154,15 @@ internal sealed class LatePoints
         return false;
     }
 
-    private void PutGroup()
+    private void PutGroup(RowGroup group)
     {
-        _places = _places.Length < _group.Count ? new int[SealedBlock.MaxRows] : _places;
-        for (var row = 0; row < _group.Count; row++)
+        _places = _places.Length < group.Count ? new int[SealedBlock.MaxRows] : _places;
+        for (var row = 0; row < group.Count; row++)
         {
-            _places[row] = Math.Max(-1, _known.Times.BinarySearch(_group.Times[row]));
+            _places[row] = Math.Max(-1, _known.Times.BinarySearch(group.Times[row]));
         }
 
-        _known.Put(_group, _places.AsSpan(0, _group.Count));
+        _known.Put(group, _places.AsSpan(0, group.Count));
     }
 
     private void LookInHead(Series series, Heads? heads, ulong lsn)
@@ -160,6 +179,13 @@ internal sealed class LatePoints
             if (reader.Shape is null)
             {
                 _known.Remove(reader.Time, reader.Value(0));
+            }
+            else if (reader.Shape.IsGroup)
+            {
+                if (reader.Overlaps(new(first, last)))
+                {
+                    PutGroup(reader.Unpack(reader.Shape.Fields.Length));
+                }
             }
             else if (reader.Time >= first && reader.Time <= last && _known.Times.BinarySearch(reader.Time) is var row and >= 0)
             {

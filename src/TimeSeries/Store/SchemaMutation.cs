@@ -18,6 +18,11 @@ internal sealed class SchemaMutation(Catalog catalog, ChangePlanner planner, int
     /// <summary>Returns the change's records, or a refusal and no records.</summary>
     public (ChangeResult Result, IReadOnlyList<SchemaRecord> Records) Of(StoreChange change, HybridTime at)
     {
+        if (planner.Excess(change) is { } excess)
+        {
+            return (excess, []);
+        }
+
         var (result, records) = change switch
         {
             // // Other nodes may have objects that this node does not know yet.

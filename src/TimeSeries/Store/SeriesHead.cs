@@ -1,18 +1,19 @@
-using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>What came for one series since the last seal, as it came: points and deletions.</summary>
 /// <remarks>
 /// A chain of segments in a <see cref="HeadArena"/>, each a <see cref="SegmentHeader"/> and rows that never change.
-/// A row is the number of its shape and its LSN as varints, its version as u64 if the shape has versions, then the tags
+/// A row is the number of its shape and its LSN as varints, then the tags
 /// and the bytes of <see cref="PackedWord"/>s: the time and a value per field.
 /// LSN and time count from <see cref="Heads.FirstLsn"/> and <see cref="Heads.BaseNs"/>.
 /// Shape 0 is a deletion, whose value is its last time. A reader stops at the first row above its LSN, so it sees
 /// whole commits without a lock. A text's value is its address and length, see <see cref="Heads.Text"/>.
+/// A copied group is one row, whose two values are its last time and, like a text, its compressed body.
 /// </remarks>
 /// <param name="Series">Whose rows they are.</param>
 /// <param name="First">The address of the first segment.</param>
@@ -48,7 +49,7 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
     private int _place; // of the value that was read last
     private int _placeAt; // where its bytes are
     private int _number;
-    private bool _hasVersion;
+    private int _count = 1; // of the row's values
 
     /// <summary>Of a deletion the first time that it is about.</summary>
     public long Time { get; private set; }
@@ -57,9 +58,7 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
     public ulong Lsn { get; private set; }
 
     /// <summary>Of the row's values; 0 where none are kept.</summary>
-    public readonly ulong Version => _hasVersion
-        ? BinaryPrimitives.ReadUInt64LittleEndian(_bytes[(_tags - 1 - sizeof(ulong))..])
-        : heads.VersionAt(Lsn);
+    public readonly ulong Version => heads.VersionAt(Lsn);
 
     /// <summary>The fields of the row; null for a deletion, whose value is its last time.</summary>
     public HeadShape? Shape { get; private set; }
@@ -72,6 +71,14 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
         _place = place;
         return PackedWord.Read(_bytes[_placeAt..], _bytes[_tags + place]);
     }
+
+    /// <summary>Whether the row, or the range of its group, meets some times. Ask before its values.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool Overlaps(TimeBounds times) => Time <= times.LastNs && (Shape!.IsGroup ? Value(0) : Time) >= times.FirstNs;
+
+    /// <summary>The rows of a group with so many of its first fields, until this thread unpacks the next.</summary>
+    public RowGroup Unpack(int fields) =>
+        GroupBatchReader.Unpack(heads.Text((ulong)Value(1)), Shape!.Fields.AsSpan(0, fields));
 
     /// <summary>Goes to the next row.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -95,11 +102,10 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
         if (number != _number)
         {
             (_number, Shape) = (number, number == 0 ? null : heads.ShapeAt(number));
-            _hasVersion = Shape is { HasVersions: true };
+            _count = Shape is null ? 1 : Shape.IsGroup ? 2 : Shape.Fields.Length;
         }
 
-        at += _hasVersion ? sizeof(ulong) : 0;
-        var count = Shape?.Fields.Length ?? 1;
+        var count = _count;
         var timeAt = at + 1 + count;
         Time = heads.BaseNs + PackedWord.Read(bytes[timeAt..], bytes[at]);
         (_tags, _place, _placeAt) = (at + 1, 0, timeAt + PackedWord.Length(bytes[at]));

@@ -30,7 +30,7 @@ internal sealed class SeriesRows(Heads? older, Heads? newer, CursorPool cursors,
             yield break;
         }
 
-        var fresh = Fresh(series);
+        var fresh = Fresh(series, new(fromNs, toNs));
         var next = fresh.FirstAt(0, fromNs);
         foreach (var group in _groups.Between(series.Stored, fromNs, toNs))
         {
@@ -73,10 +73,10 @@ internal sealed class SeriesRows(Heads? older, Heads? newer, CursorPool cursors,
         _groups.LastUpTo(series.Stored, long.MaxValue) is { Rows: > 0 } last ? last.LastNs : long.MinValue;
 
     /// <summary>What the heads have of a series, and into <see cref="_deleted"/> what they took away.</summary>
-    private RowGroup Fresh(Series series)
+    private RowGroup Fresh(Series series, TimeBounds times)
     {
         _deleted.Clear();
-        var (sealing, current) = (Load(older, series, _sealing), Load(newer, series, _current));
+        var (sealing, current) = (Load(older, series, times, _sealing), Load(newer, series, times, _current));
         if (sealing is null || current is null)
         {
             return current ?? sealing ?? _fresh.Emptied();
@@ -86,14 +86,14 @@ internal sealed class SeriesRows(Heads? older, Heads? newer, CursorPool cursors,
         return _fresh;
     }
 
-    private RowGroup? Load(Heads? heads, Series series, HeadRows into)
+    private RowGroup? Load(Heads? heads, Series series, TimeBounds times, HeadRows into)
     {
         if (heads?.Find(series) is not { } head)
         {
             return null;
         }
 
-        into.Load(heads, head, lsn);
+        into.Load(heads, head, lsn, times);
         _deleted.AddRange(into.Deleted);
         return into.Rows;
     }

@@ -17,6 +17,9 @@ public sealed record TimeSeriesOptions
     /// <summary>Series of one database that are not cold; a point of one more is refused. InfluxDB's default. About 175 bytes of memory each, and its key, until it is cold.</summary>
     public int MaxSeriesPerDatabase { get; init; } = 1_000_000;
 
+    /// <summary>One deletion may touch so many cold series, or <see cref="MaxSeriesPerDatabase"/> if that is more.</summary>
+    internal int DeletableSeries { get; init; } = 1_000_000;
+
     /// <summary>Values of one tag in one measurement; a point with one more is refused. InfluxDB's default.</summary>
     public int MaxValuesPerTag { get; init; } = 100_000;
 

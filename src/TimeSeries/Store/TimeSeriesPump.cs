@@ -117,18 +117,30 @@ public sealed class TimeSeriesPump : IDisposable
 
     /// <summary>Has all points of a shard taken away that come to a digest: see <see cref="TimeSeriesStore.LetGo"/>. False if they are still there.</summary>
     /// <exception cref="IOException">The disk failed: whether they are there is unknown.</exception>
-    public async Task<bool> LetGoAsync(int shard, ulong digest)
-    {
-        // Stale sums may take long to rebuild, which must not hold up writes.
-        await Task.Run(() => RebuildSums(shard));
-        return await _writer.PostAsync(new Post<bool>(ChangeBytes, LetGo), whenFull: false, whenClosed: false);
+    public Task<bool> LetGoAsync(int shard, ulong digest) => LetGoAsync(shard, digest, static () => true);
 
-        bool LetGo(HybridTime at)
+    /// <summary>The same in bounded steps, each of which first asks whether the shard is still not this node's.</summary>
+    internal Task<bool> LetGoAsync(int shard, ulong digest, Func<bool> isStray) => Task.Run(async () =>
+    {
+        // Stale sums may take long to rebuild, and cold series to find, which must not hold up writes.
+        RebuildSums(shard);
+        var goesOn = await StepAsync(at => !_store.Rebuild.IsDue(shard) && _store.BeginLetGo(shard, digest, at));
+        using var cold = _store.ColdSeriesOf(shard).GetEnumerator();
+        while (goesOn && cold.MoveNext())
         {
-            _store.Commit();
-            return !_store.Rebuild.IsDue(shard) && _store.LetGo(shard, digest, at);
+            goesOn = await StepAsync(at => _store.ContinueLetGo(shard, cold.Current, at));
         }
-    }
+
+        return goesOn;
+
+        Task<bool> StepAsync(Func<HybridTime, bool> step) => _writer.PostAsync(
+            new Post<bool>(ChangeBytes, at =>
+            {
+                _store.Commit();
+                return isStray() && step(at);
+            }),
+            whenFull: false, whenClosed: false);
+    });
 
     /// <summary>Has the points put into the shards of a cluster: see <see cref="TimeSeriesStore.Place"/>. Why not; null if they are.</summary>
     /// <exception cref="IOException">The disk failed: whether they are is unknown.</exception>

@@ -47,7 +47,7 @@ public sealed class TimeSeriesStore : IDisposable
     internal TimeSeriesStore(Wal wal, IOrderedStore ordered, TimeSeriesOptions options, LogRecords records)
     {
         (_wal, _ordered, _options, _records, _catalog) = (wal, ordered, options, records, records.Catalog);
-        _planner = new ChangePlanner(_catalog, () => Read(_wal.NextLsn, null));
+        _planner = new ChangePlanner(_catalog, () => Read(_wal.NextLsn, null), options);
         _stored = records.Stored;
         Rebuild = new SumRebuild(_stored.Sums, () => Read(), () => Volatile.Read(ref _visible));
         _said = new SchemaMutation(_catalog, _planner, _options.MaxFieldsPerMeasurement);
@@ -141,7 +141,10 @@ public sealed class TimeSeriesStore : IDisposable
     /// <inheritdoc cref="TimeSeriesOptions.UsesGroups"/>
     internal bool UsesGroups => _options.UsesGroups();
 
-    /// <summary>From the same feature level, limits are applied before a write is sent, and not by each owner.</summary>
+    /// <summary>Whether all nodes take a quorum write as groups. A group must be of one shard.</summary>
+    internal bool TakesGroupWrites => Position is not null && UsesGroups && !_catalog.SplitsSeries;
+
+    /// <summary>From <see cref="UsesGroups"/> on, limits are applied before a write is sent, and not by each owner.</summary>
     internal bool AdmitsOnce => UsesGroups;
 
     /// <summary>Raised on the owner's thread when a seal has removed points, whose room a compaction can free.</summary>
@@ -258,7 +261,27 @@ public sealed class TimeSeriesStore : IDisposable
 
     /// <summary>Drops all points of a shard that other nodes own. Does nothing and returns false if they no longer
     /// match <paramref name="digest"/>: the sum of the owners' <see cref="DigestWindows"/> over all versions.</summary>
-    public bool LetGo(int shard, ulong digest, HybridTime at)
+    public bool LetGo(int shard, ulong digest, HybridTime at) =>
+        BeginLetGo(shard, digest, at) && ColdSeriesOf(shard).All(numbers => ContinueLetGo(shard, numbers, at));
+
+    /// <summary>The numbers of a shard's cold series, in bounded batches. Any thread.</summary>
+    internal IEnumerable<int[]> ColdSeriesOf(int shard) => ColdBatches.Of(() => Read(new HashSet<int> { shard }));
+
+    /// <summary>Drops cold series, unless the shard has got points since <see cref="BeginLetGo"/>.</summary>
+    internal bool ContinueLetGo(int shard, int[] numbers, HybridTime at)
+    {
+        var isUntouched = _catalog.IdleShards.Contains(shard);
+        if (isUntouched)
+        {
+            Apply([new CatalogRecord.DropSeries(numbers)], at);
+            _isSweepDue = true; // Dropped series stay in memory until a flush.
+        }
+
+        return isUntouched;
+    }
+
+    /// <summary>Checks the digest as <see cref="LetGo"/> does, and drops the series that are in memory.</summary>
+    internal bool BeginLetGo(int shard, ulong digest, HybridTime at)
     {
         Commit(); // what is staged counts
         if (DigestWindows(shard, ulong.MaxValue).Values.Aggregate(0ul, (sum, window) => sum + window) != digest)
@@ -267,8 +290,9 @@ public sealed class TimeSeriesStore : IDisposable
         }
 
         using var reader = Read(new HashSet<int> { shard });
-        List<CatalogRecord> records = [new CatalogRecord.DropSeries([.. reader.AllSeries().Select(series => series.Number).Order()])];
-        Apply(records, at);
+        var hot = _catalog.Policies.SelectMany(policy => reader.Finder.Hot(policy, TimeBounds.All));
+        Apply([new CatalogRecord.DropSeries([.. hot.Select(series => series.Number).Order()])], at);
+        _catalog.IdleShards.Add(shard);
         return true;
     }
 

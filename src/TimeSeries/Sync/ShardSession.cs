@@ -240,6 +240,7 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
 
     private void OpenWindows(int shard, List<Pair> windows, bool usesGroups)
     {
+        var differing = windows.Count(window => window.Differs);
         WindowRun? run = null; // that the window before is in
         foreach (var (there, here) in windows)
         {
@@ -252,7 +253,7 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
                 run = null;
                 Finish(shard, isWhole);
             }
-            else if (usesGroups && WindowRun.Takes(there.Count, here?.Count ?? 0))
+            else if (usesGroups && WindowRun.TakesAmong(differing, there.Count, here?.Count ?? 0))
             {
                 run = run is { IsFull: false } ? run : OpenRun(shard, there.Key);
                 run.Add(there, here?.Count ?? 0);

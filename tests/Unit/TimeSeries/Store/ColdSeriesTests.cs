@@ -120,6 +120,46 @@ public sealed class ColdSeriesTests
         Assert.Equal(2, world.KeysBetween([], [])); // the catalog and the watermark
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_deletion_of_too_many_cold_series_is_refused_and_works_in_parts(bool isClustered)
+    {
+        var placement = isClustered ? new ShardPlacement(new ShardingStrategy.BySeries(), 1) : null;
+        using var world = Open(options: new() { MaxSeriesPerDatabase = 210, DeletableSeries = 0, Placement = placement });
+        foreach (var day in new[] { 0, 6, 12 })
+        {
+            WriteDays(world, day, 6);
+            world.Cool();
+        }
+
+        Assert.Contains("more than 210 series", Ask(world, "DROP MEASUREMENT m"));
+        Assert.Equal(360, world.Store.SeriesCount);
+        Assert.Empty(Ask(world, "DELETE FROM m WHERE time < 10d"));
+        Assert.Empty(Ask(world, "DROP MEASUREMENT m"));
+        Assert.Equal(0, world.Store.SeriesCount);
+    }
+
+    [Fact]
+    public void A_write_between_the_steps_of_giving_a_shard_away_ends_them()
+    {
+        using var world = Open(options: new() { Placement = new(new ShardingStrategy.BySeries(), 1) });
+        var (store, now) = (world.Store, SeriesWorld.At(world.SealMs));
+        WriteDays(world, 0, 10);
+        world.Cool();
+        Assert.True(store.BeginLetGo(0, Digest(), now));
+        var cold = store.ColdSeriesOf(0).Single();
+
+        world.Write("m,app=0,pod=0-0 v=2 5");
+
+        Assert.False(store.ContinueLetGo(0, cold, now));
+        Assert.Equal(cold.Length, store.SeriesCount);
+        Assert.True(store.LetGo(0, Digest(), now));
+        Assert.Equal(0, store.SeriesCount);
+
+        ulong Digest() => world.Digest(0).Values.Aggregate(0ul, (sum, window) => sum + window);
+    }
+
     [Fact]
     public void A_shortened_policy_frees_cold_and_unsealed_series_at_once()
     {
