@@ -6,6 +6,7 @@ from argparse import ArgumentParser, Namespace
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 
+from costs_claims import claim_costs
 from costs_store import ACTS, store_costs
 from kv import positive
 from kv_report import Row, show
@@ -20,10 +21,12 @@ ROUND_SECONDS, AFTER_SECONDS, CONNECTIONS = 10, 75, 4  # An idle node flushes af
 
 def arguments() -> Namespace:
     parser = ArgumentParser(prog="./build.sh bench costs")
-    parser.add_argument("part", choices=["steady", "wide", "store"])
+    parser.add_argument("part", choices=["steady", "wide", "store", "claims"])
     parser.add_argument("--minutes", type=positive, default=10, help="of the steady load (10)")
     parser.add_argument("--points", type=positive, nargs="+", default=[30_000_000, 300_000_000],
                         help="the sizes of the store (30000000 300000000)")
+    parser.add_argument("--claims", type=positive, nargs="+", default=[500_000, 5_000_000],
+                        help="the sizes of the store of claims (500000 5000000)")
     parser.add_argument("--acts", choices=ACTS, nargs="+", default=ACTS, help="what is done to the store (all)")
     parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
     return parser.parse_args()
@@ -90,6 +93,11 @@ def store(folder: str, options: Namespace) -> list[Row]:
                     for points in options.points})
 
 
+def claims(folder: str, options: Namespace) -> list[Row]:
+    return rows_of({f"{count / 1e6:g} M": claim_costs(f"{folder}/{count}", options.program, count)
+                    for count in options.claims})
+
+
 def rows_of(columns: dict[str, Figures]) -> list[Row]:
     first = next(iter(columns.values()))
     return [Row(what, {name: figures[what] for name, figures in columns.items()}) for what in first]
@@ -99,7 +107,8 @@ def main() -> None:
     options = arguments()
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stops the servers, as Ctrl-C does.
     with tempfile.TemporaryDirectory(prefix="trefoil-bench-") as folder:
-        show(options.part, {"steady": steady, "wide": wide, "store": store}[options.part](folder, options))
+        parts = {"steady": steady, "wide": wide, "store": store, "claims": claims}
+        show(options.part, parts[options.part](folder, options))
 
 
 if __name__ == "__main__":

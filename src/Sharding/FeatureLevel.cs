@@ -120,6 +120,9 @@ internal static class FeatureLevel
     /// <summary>Points in partitions of time, and their stored sums by retention policy.</summary>
     public const int TimePartitions = 5;
 
+    /// <summary>Dropping stray claims, the index of latent conflicts, and feeds that read only their prefix.</summary>
+    public const int ClaimCosts = 5;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 5;
 

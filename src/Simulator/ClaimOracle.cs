@@ -26,6 +26,7 @@ internal sealed class ClaimOracle(Simulation world)
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly List<(Record Record, byte[] Subject, IReadOnlyList<SimulatedNode> Holders)> _acknowledged = [];
+    private readonly HashSet<Record> _dropped = [];
 
     /// <summary>Call when a disk is wiped: claims with only one copy so far need not survive.</summary>
     public void Wiped() => _acknowledged.RemoveAll(each => each.Holders.Count == 1);
@@ -36,6 +37,21 @@ internal sealed class ClaimOracle(Simulation world)
         .Select(record => $"{record.Key.Kind} of {record.Id}").FirstOrDefault();
 
     public void Acknowledged(Record record, byte[] subject, IReadOnlyList<SimulatedNode> holders) => _acknowledged.Add((record, subject, holders));
+
+    /// <summary>Checks that the owners have had every acknowledged record that a node is about to drop.</summary>
+    public void Dropping(SimulatedNode node, List<AssertionId> ids)
+    {
+        foreach (var (record, subject, _) in _acknowledged.Where(each => ids.Contains(each.Record.Id) && Has(node, each.Record)))
+        {
+            _dropped.Add(record);
+            var owners = Serving(world.Nodes, node.Claims.Map.Ranges.Find(subject)!);
+            if (owners.FirstOrDefault(owner => !owner.Claims.HasEverHad(record)) is { } lacking)
+            {
+                throw new OracleViolation(
+                    $"n{node.Index} drops {record.Key.Kind} of {record.Id}, which n{lacking.Index} lacks");
+            }
+        }
+    }
 
     /// <summary>Returns a check that a new owner has the acknowledged records that its source has now, and still then.</summary>
     public Action BeginCopy(SimulatedNode source, SimulatedNode receiver, RangeDescriptor range, MetaRange map)
@@ -93,6 +109,7 @@ internal sealed class ClaimOracle(Simulation world)
     {
         var judged = 0;
         foreach (var (record, subject, holders) in _acknowledged.Where(each => world.Lifecycle is not null
+            || (_dropped.Contains(each.Record) && members.Any(member => Has(member, each.Record)))
             || each.Holders.Any(holder => members.Contains(holder) && (Has(holder, each.Record) || holder.Claims.Hints.Keeps(each.Record)))))
         {
             foreach (var owner in Serving(members, map.Find(subject)!))

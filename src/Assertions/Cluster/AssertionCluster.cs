@@ -61,6 +61,8 @@ public sealed class AssertionCluster : IDisposable
     /// <summary>The clock for deadlines.</summary>
     internal TimeProvider Time => _time;
 
+    internal AssertionService Service => _service;
+
     /// <inheritdoc cref="AssertionService.Barriers"/>
     internal BarrierDriver? Barriers => _service.Barriers;
 

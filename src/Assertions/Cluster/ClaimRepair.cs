@@ -3,6 +3,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
 using Trefoil.Replication.Repair;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
 
@@ -25,7 +26,8 @@ internal sealed record StrayRange(RangeDescriptor Range, SetDigest? Root);
 /// The anti-entropy repair of claims: names the comparisons for the repair round. Pure, with one owner.
 /// </summary>
 /// <remarks>
-/// Stray records stay here unread. They are handed to one owner, and again when they or their range change.
+/// Stray records are handed to all owners and then dropped. A node that is leaving, or is below the feature level for
+/// drops, hands them to one owner and keeps them. A handoff is repeated when the records or their range change.
 /// </remarks>
 internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
 {
@@ -37,14 +39,15 @@ internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
     private static readonly RepairRules Rules = new(CopyProgress.Claims, SourcesNeeded: static _ => 1);
 
     private readonly Handoffs<SetDigest> _handoffs = new();
-    private List<StrayRange> _strays = []; // those that no owner has confirmed
+    private readonly Dictionary<ulong, SetDigest> _partlyRefused = [];
+    private List<StrayRange> _strays = []; // those that lack a confirmation
     private ClusterMap? _map;
 
     /// <summary>Dead nodes are no targets, so every peer that it asks about is up.</summary>
     public RepairRound Round { get; } = new(Rules, barriers ?? new(new Prng(0)), random) { IsUp = static _ => true };
 
     /// <summary>The version of the ranges by which owners have all stray records; null if they lack some.</summary>
-    public ulong? HandedOffBy => _strays.Count == 0 ? _map?.RangesVersion : null;
+    public ulong? HandedOffBy => _strays.TrueForAll(IsWithAnOwner) ? _map?.RangesVersion : null;
 
     /// <summary>Whether a comparison leaves this node with everything that its peer had.</summary>
     public static bool HasAll(SyncReport report) => report.IsComplete && report.RefusedHere == 0;
@@ -67,6 +70,11 @@ internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
         Plan(map, strays, now);
         Round.Tick(now);
     }
+
+    /// <summary>Whether every owner serves the range and has confirmed all of these records.</summary>
+    public bool MayDrop(StrayRange stray) =>
+        Drops(_map!) && IsWithAllOwners(stray) && stray.Range.Owners.All(owner => owner.IsServing)
+        && _partlyRefused.GetValueOrDefault(stray.Range.Id) != stray.Root;
 
     /// <summary>The comparison that begins now; null if none is due.</summary>
     public ClaimComparison? Begin(TimeSpan now)
@@ -102,7 +110,7 @@ internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
         var (job, set, peer, _) = comparison;
         if (job.Target.IsHandoff)
         {
-            EndHandoff(comparison, isComplete: report.Failure is null, now);
+            EndHandoff(comparison, report, now);
             return;
         }
 
@@ -119,21 +127,34 @@ internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
         Round.End(job, new(report.IsComplete, copied) { Refused = report.RefusedHere > 0 ? [set.Id] : [] }, now);
     }
 
-    private void EndHandoff(ClaimComparison comparison, bool isComplete, TimeSpan now)
+    private static bool Drops(ClusterMap map) =>
+        FeatureLevel.Of(map.Topology) >= FeatureLevel.ClaimCosts && !map.Topology.IsLeaving(map.Self);
+
+    private bool IsWithAnOwner(StrayRange stray) => stray.Root is { } root && _handoffs.IsWithAnOwner(stray.Range, root);
+
+    private bool IsWithAllOwners(StrayRange stray) =>
+        stray.Root is { } root && _handoffs.IsWithAllOwners(stray.Range, root);
+
+    private void EndHandoff(ClaimComparison comparison, SyncReport report, TimeSpan now)
     {
         // If the target is still wanted after this, further records have come, and it is retried like a failure.
         Round.End(comparison.Job, new(IsComplete: false, []), now);
-        if (isComplete)
+        if (report.Refused > 0)
+        {
+            _partlyRefused[comparison.Set.Id] = comparison.Root;
+        }
+
+        if (report.Failure is null)
         {
             _handoffs.Confirmed(comparison.Job.Target.Ranges[0], comparison.Root, comparison.Peer.Id);
-            Plan(_map!, _strays, now);
+            Plan(_map!, _strays, now, isConfirmed: true);
         }
     }
 
-    private void Plan(ClusterMap map, List<StrayRange> strays, TimeSpan now)
+    private void Plan(ClusterMap map, List<StrayRange> strays, TimeSpan now, bool isConfirmed = false)
     {
-        var open = strays.FindAll(stray => stray.Root is not { } root || !_handoffs.IsWithAnOwner(stray.Range, root));
-        if (map == _map && open.SequenceEqual(_strays))
+        var open = strays.FindAll(stray => Drops(map) ? !IsWithAllOwners(stray) : !IsWithAnOwner(stray));
+        if (!isConfirmed && map == _map && open.SequenceEqual(_strays))
         {
             return;
         }
@@ -146,7 +167,7 @@ internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
         var handoffs =
             from stray in open
             from owner in map.OwnersOf(stray.Range)
-            where stray.Root is not null && owner.IsAlive
+            where stray.Root is { } root && owner.IsAlive && !_handoffs.IsWith(owner.Id, stray.Range, root)
             let pair = new SyncPair(stray.Range.Id | HandoffBit, owner.Id)
             select new RepairTarget(new(pair, IsServing: false), [stray.Range], IsHandoff: true);
         Round.Follow(map.Ownership, [.. comparisons, .. handoffs], now);

@@ -25,6 +25,7 @@ public sealed class RangeSyncer : IAsyncDisposable
     private readonly Action<SyncPair, SyncReport, TimeSpan> _compared;
     private readonly RangeTrees _trees;
     private readonly RangeSizing _sizing;
+    private readonly StrayDropper _dropper;
     private volatile CopyProgress? _progress;
     private ClusterMap? _planned; // the map that the plan was last updated from
     private bool _isRaised; // a watermark, since the last update
@@ -46,6 +47,7 @@ public sealed class RangeSyncer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(cluster);
         _repair = new ClaimRepair(cluster.Barriers?.Round, random);
         _driver = new(time, faulted) { IsUrgent = () => Round.IsUrgent, Gate = cluster.Barriers?.Gate ?? new() };
+        _dropper = new(cluster, _driver);
         (_trees, _sizing) = (trees, new RangeSizing(cluster.Map.Self));
         (_cluster, _sides, _compared) = (cluster, sides, compared);
         _progress = cluster.Map.IsAlone ? null : Round.Refill.Progress();
@@ -81,7 +83,7 @@ public sealed class RangeSyncer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _driver.DisposeAsync();
-        await Task.WhenAll(_counting, _resizing);
+        await Task.WhenAll(_counting, _resizing, _dropper.Running);
     }
 
     private void Update(TimeSpan now)
@@ -96,6 +98,11 @@ public sealed class RangeSyncer : IAsyncDisposable
         }
 
         var map = _cluster.Map;
+        if (_dropper.MustEndBefore(map))
+        {
+            return;
+        }
+
         _trees.Follow(map.Ranges);
         if (_trees.IsWaiting)
         {
@@ -108,10 +115,11 @@ public sealed class RangeSyncer : IAsyncDisposable
             (_sized, _resizing) = (now, _driver.GuardAsync(() => ResizeAsync(map, now)));
         }
 
-        var strays = ClaimRepair.StraysIn(_trees, map);
+        var strays = ClaimRepair.StraysIn(_trees, map).ConvertAll(_dropper.Hide);
         lock (_driver.Gate)
         {
             _repair.Follow(map, strays, now);
+            _dropper.Follow(map, strays.FindAll(_repair.MayDrop), now);
             if (_isRaised || !ReferenceEquals(map, _planned))
             {
                 _cluster.OthersThroughMs = _watermarks.Lowest(map);

@@ -12,12 +12,12 @@ internal sealed record ContestedPage(List<(KeyAnswer Found, uint ConflictPpm)> I
 
     /// <summary>The reader may be ahead of the index. A key that has changed meanwhile shows its new state.</summary>
     public static ContestedPage Read(
-        AssertionReader reader, KeySelection selection, ReadOnlyMemory<byte> after, PageRequest wanted)
+        AssertionReader reader, KeySelection selection, ReadOnlyMemory<byte> after, bool withLatent, PageRequest wanted)
     {
         var (items, limits) = (new List<(KeyAnswer, uint ConflictPpm)>(), wanted.Limits.Page(1));
         var (claims, bytes) = (0, 0L);
         byte[]? last = null, next = null;
-        foreach (var place in ContestedIndex.Places(reader, selection, after, wanted.Ended))
+        foreach (var place in ContestedIndex.Places(reader, selection, after, withLatent, wanted.Ended))
         {
             if (items.Count == wanted.Limit || claims >= limits.Claims || bytes >= limits.Bytes)
             {
@@ -35,6 +35,10 @@ internal sealed record ContestedPage(List<(KeyAnswer Found, uint ConflictPpm)> I
                 if (answer is null or { Verdict: Verdict.Contested })
                 {
                     items.Add((new(key, answer), answer?.ConflictPpm ?? ContestedKeys.ConflictOf(place)));
+                }
+                else if (place.AsSpan().StartsWith(ContestedKeys.LatentRank))
+                {
+                    items.Add((new(key, answer), 0));
                 }
             }
         }

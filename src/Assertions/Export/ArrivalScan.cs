@@ -59,10 +59,11 @@ internal sealed class ArrivalScan(OrderedSnapshot snapshot, long nowMs)
             return 0;
         }
 
-        // A record that has changed since has left its place for a later one.
+        // A record that has changed since has left its place for a later one. A dropped one has no place.
         var number = StoreKeys.ArrivalOf(place);
         var last = key.Kind == RecordKind.Assertion ? _lookup.Claim(key.Id).Arrival : _lookup.Act(key).Arrival;
-        return last == number || (last > number && !snapshot.Contains(place)) ? number : 0;
+        var hasLeft = last > number || (last == 0 && number < Removed.LastDropIn(snapshot));
+        return last == number || (hasLeft && !snapshot.Contains(place)) ? number : 0;
     }
 
     private void Add(ScanPage.Writer page, RecordKey key)

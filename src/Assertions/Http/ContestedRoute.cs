@@ -11,23 +11,28 @@ internal sealed class ContestedRoute(AssertionService service)
 {
     public const string Path = "/v1/contested";
 
-    public static readonly string[] Known = ["prefix", "predicate", "limit", "cursor"];
+    public static readonly string[] Known = ["prefix", "predicate", "limit", "cursor", "latent"];
 
     private static readonly Invalid Behind = new(
         ProblemCodes.NotCaughtUp, "", "this node is still indexing its claims for conflicts: retry");
 
     /// <summary>What orders an answer among those of other nodes.</summary>
-    public static byte[] RankOf(JsonElement answer) =>
-        ContestedKeys.RankOf((uint)(answer.GetProperty("conflict").GetDecimal() * Ppm.One));
+    public static byte[] RankOf(JsonElement answer)
+    {
+        var conflict = (uint)(answer.GetProperty("conflict").GetDecimal() * Ppm.One);
+        var isLatent = answer.TryGetProperty("verdict", out var verdict) ? !verdict.ValueEquals("Contested") : conflict == 0;
+        return isLatent ? [.. ContestedKeys.LatentRank] : ContestedKeys.RankOf(conflict);
+    }
 
     public async Task ListAsync(Exchange exchange)
     {
         var fingerprint = QueryRoutes.FingerprintOf(exchange);
-        var (limit, after) = (0L, ReadOnlyMemory<byte>.Empty);
+        var (limit, after, withLatent) = (0L, ReadOnlyMemory<byte>.Empty, false);
         var invalid = QueryRoutes.Select(exchange, required: false, out var selection)
             ?? Parameters.Number(exchange, "limit", 1, QueryRoutes.MaxLimit, QueryRoutes.DefaultLimit, out limit)
-            ?? QueryCursor.TryReadPlace(exchange.Parameter("cursor"), fingerprint, out after)
-            ?? service.IndexProblem;
+            ?? Parameters.Flag(exchange, "latent", out withLatent)
+            ?? (withLatent ? service.ParameterProblem("latent") : service.IndexProblem)
+            ?? QueryCursor.TryReadPlace(exchange.Parameter("cursor"), fingerprint, out after);
 
         // Half of the time is left for other nodes, and for the answer.
         if (invalid is not null || !await service.Indexer.CatchUpAsync(exchange.TimeLeft / 2, exchange.Aborted))
@@ -41,7 +46,8 @@ internal sealed class ContestedRoute(AssertionService service)
         using (var reader = service.Read(exchange.Only))
         {
             page = ContestedPage.Read(
-                reader, selection, after, new(null, (int)limit, exchange.Aborted) { Limits = exchange.Limits.Reads });
+                reader, selection, after, withLatent,
+                new(null, (int)limit, exchange.Aborted) { Limits = exchange.Limits.Reads });
         }
 
         exchange.Context.Response.Headers.CacheControl = "no-cache";

@@ -10,7 +10,7 @@ namespace Trefoil.Assertions.Http;
 /// <param name="Limit">It ends after so many events.</param>
 internal sealed record FeedRequest(List<FeedPosition> From, Utf8Text Prefix, long Limit)
 {
-    public static readonly string[] Known = ["since", "position", "prefix", "limit", "follow"];
+    public static readonly string[] Known = ["since", "position", "prefix", "limit", "follow", "strict"];
 
     private const string LastEvent = "Last-Event-ID";
 
@@ -23,23 +23,34 @@ internal sealed record FeedRequest(List<FeedPosition> From, Utf8Text Prefix, lon
     /// <summary>It ends when all that is stored has been sent.</summary>
     public bool IsFinite { get; private init; }
 
+    /// <summary>It has only claims under the prefix and the acts on them, so it need not look at other records.</summary>
+    public bool IsStrict { get; private init; }
+
     public static Invalid? TryRead(Exchange exchange, AssertionService service, out FeedRequest request)
     {
         var (prefix, position) = (exchange.Parameter("prefix") ?? default, exchange.Parameter("position")?.ToString());
-        var (limit, follows) = (0L, false);
+        var (limit, follows, isStrict) = (0L, false, false);
         var invalid = Parameters.Number(exchange, "since", 0, long.MaxValue, 0, out var since)
             ?? Parameters.Number(exchange, "limit", 1, long.MaxValue, long.MaxValue, out limit)
             ?? Parameters.Flag(exchange, "follow", out follows)
+            ?? Parameters.Flag(exchange, "strict", out isStrict)
+            ?? (isStrict ? service.ParameterProblem("strict") : null)
             ?? QueryRoutes.Under(prefix, default, out _);
         request = new([], prefix, limit)
         {
             IsOwn = exchange.Parameter("since") is not null,
+            IsStrict = isStrict,
             CountsArrivals = position is null,
             IsFinite = exchange.Parameter("follow") is not null && !follows,
         };
         if (invalid is not null || (request.IsOwn && position is not null))
         {
             return invalid ?? new(RefusalCodes.BadParameter, "?position", "pass either position or since, not both");
+        }
+
+        if (isStrict && !request.IsFinite)
+        {
+            return new(RefusalCodes.BadParameter, "?strict", "an act can arrive before its claim: pass follow=false too");
         }
 
         if (request.IsOwn && exchange.NeedsQuorum)

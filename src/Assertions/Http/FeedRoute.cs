@@ -13,6 +13,8 @@ internal sealed class FeedRoute(AssertionService service, AssertionCluster clust
     /// <summary>Something is sent this often: proxies close what is silent, and a client that is gone is noticed.</summary>
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(15);
 
+    private readonly PrefixArrivals _listed = new();
+
     public async Task FollowAsync(Exchange exchange)
     {
         if (FeedRequest.TryRead(exchange, service, out var request) is { } invalid)
@@ -72,7 +74,7 @@ internal sealed class FeedRoute(AssertionService service, AssertionCluster clust
 
     private async Task ServeAsync(Exchange exchange, FeedRequest request, CancellationToken ended)
     {
-        await using var feed = new MergedFeed(service, cluster, exchange, request, ended);
+        await using var feed = new MergedFeed(service, cluster, exchange, request, _listed, ended);
         if (await feed.OpenAsync() is { } problem)
         {
             await exchange.RefuseAsync(problem);
@@ -134,7 +136,7 @@ internal sealed class FeedRoute(AssertionService service, AssertionCluster clust
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, streams.Stopping);
         try
         {
-            var page = await new LocalFeed(service, cluster, exchange, request.Prefix)
+            var page = await new LocalFeed(service, cluster, exchange, request, _listed)
                 .ReadAsync(from, passage.Among, request.IsFinite ? TimeSpan.Zero : MergedFeed.PeerWait, ended.Token);
             exchange.Map = cluster.Map;
             await (page is null

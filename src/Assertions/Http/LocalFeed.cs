@@ -9,7 +9,8 @@ namespace Trefoil.Assertions.Http;
 
 /// <summary>Reads pages of this node's arrivals that a client wants and may see.</summary>
 /// <remarks>A record that changed again is told again, with its newest state.</remarks>
-internal sealed class LocalFeed(AssertionService service, AssertionCluster cluster, Exchange exchange, Utf8Text prefix)
+internal sealed class LocalFeed(
+    AssertionService service, AssertionCluster cluster, Exchange exchange, FeedRequest request, PrefixArrivals listed)
 {
     private const int PageArrivals = 256;
     private const int PageBytes = 256 << 10;
@@ -93,7 +94,9 @@ internal sealed class LocalFeed(AssertionService service, AssertionCluster clust
     private FeedPage Read(FeedPosition start, FeedShare? share, long stableThroughMs)
     {
         using var reader = service.Read();
-        var arrivals = reader.ArrivedAfter(start.After, PageArrivals);
+        var arrivals = request is { IsStrict: true, Prefix.IsEmpty: false }
+            ? listed.After(reader, request.Prefix, start.After, PageArrivals)
+            : reader.ArrivedAfter(start.After, PageArrivals);
         var (at, bytes, entries) = (start, 0, new List<FeedEntry>());
         foreach (var arrival in arrivals)
         {
@@ -116,9 +119,19 @@ internal sealed class LocalFeed(AssertionService service, AssertionCluster clust
     }
 
     /// <summary>A record whose claim is absent has no subject, so only a user who may read everything sees it.</summary>
-    private bool IsWanted(AssertionReader reader, Record record) =>
-        (prefix.IsEmpty && ClaimRights.May(exchange, []))
-        || ((record is Record.Learned model ? model.Prefix : reader.Claim(record.Id)?.Subject.Text) is { } path
-            ? ConceptPath.IsUnder(path.Span, prefix.Span) && ClaimRights.May(exchange, path.Span)
-            : ClaimRights.May(exchange, []));
+    private bool IsWanted(AssertionReader reader, Record record)
+    {
+        var wantsSubjectless = !request.IsStrict && ClaimRights.May(exchange, []);
+        if (request.Prefix.IsEmpty && wantsSubjectless)
+        {
+            return true;
+        }
+
+        return record is Record.Learned model ? !request.IsStrict && IsWanted(model.Prefix)
+            : reader.Claim(record.Id) is { } claim ? IsWanted(claim.Subject.Text)
+            : wantsSubjectless;
+    }
+
+    private bool IsWanted(Utf8Text path) =>
+        ConceptPath.IsUnder(path.Span, request.Prefix.Span) && ClaimRights.May(exchange, path.Span);
 }

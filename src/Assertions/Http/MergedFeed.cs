@@ -12,13 +12,13 @@ namespace Trefoil.Assertions.Http;
 /// a range moves, the nodes whose share has changed replay their history from the time through which all was sent.
 /// </remarks>
 internal sealed class MergedFeed(
-    AssertionService service, AssertionCluster cluster, Exchange exchange, FeedRequest request, CancellationToken ended)
-    : IAsyncDisposable
+    AssertionService service, AssertionCluster cluster, Exchange exchange, FeedRequest request, PrefixArrivals listed,
+    CancellationToken ended) : IAsyncDisposable
 {
     /// <summary>How long another node looks for an event. It has failed if it takes twice as long.</summary>
     public static readonly TimeSpan PeerWait = TimeSpan.FromSeconds(4);
 
-    private readonly LocalFeed _local = new(service, cluster, exchange, request.Prefix);
+    private readonly LocalFeed _local = new(service, cluster, exchange, request, listed);
     private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(ended);
     private readonly List<(FeedPosition From, Task<Outcome> Task)> _reads = []; // the oldest first
     private readonly List<NodeId> _failed = [];
@@ -154,7 +154,8 @@ internal sealed class MergedFeed(
     private async Task<Outcome> AskAsync(ClusterMap map, List<NodeId> among, FeedPosition part, bool waits)
     {
         var prefix = Uri.EscapeDataString(request.Prefix.ToString());
-        var target = $"{exchange.Target.Path}?position={part}&follow={(waits ? "true" : "false")}&prefix={prefix}";
+        var target = $"{exchange.Target.Path}?position={part}&follow={(waits ? "true" : "false")}&prefix={prefix}"
+            + (request.IsStrict ? "&strict=true" : "");
         var question = OwnerCalls.RequestOf(exchange, new Passage(map.RangesVersion, among), target: target);
         var within = waits ? 2 * PeerWait : PeerWait;
         var answer = await cluster.Http.AskAsync(map.Find(part.Node)!.Api, question, within, _stop.Token);

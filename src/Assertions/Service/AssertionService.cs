@@ -38,6 +38,7 @@ public sealed class AssertionService : IDisposable
         (_store, _clock, _time, Self, WallClock) = (store, clock, time, self, time);
         _visible = _last = clock();
         Indexer = new(store, time);
+        store.Contested.MayListLatent = () => Level() >= FeatureLevel.ClaimCosts;
         _pump = new AssertionPump(store, new AssertionPumpOptions(), diskFailed) { Committed = _ => Announce() };
     }
 
@@ -59,8 +60,11 @@ public sealed class AssertionService : IDisposable
 
     internal ContestedIndexer Indexer { get; }
 
-    /// <summary>Closes the store without a flush.</summary>
-    internal IDisposable Files => _store;
+    /// <summary>Only the <see cref="Pump"/> may write to it. Disposing it closes it without a flush.</summary>
+    internal AssertionStore Store => _store;
+
+    /// <summary>The timestamp of the last page of a read that takes many, and needs its claims to stay here.</summary>
+    internal long LastScan { get; set; }
 
     /// <summary>Null unless a node hosts this service.</summary>
     internal IClaimPurger? Purger { get; set; }
@@ -223,6 +227,11 @@ public sealed class AssertionService : IDisposable
     internal Invalid? ChangeProblem(string feature) => Level() >= FeatureLevel.ChangingClaims ? null : new(
         ProblemCodes.FeatureLevel, "",
         $"{feature} needs feature level {FeatureLevel.ChangingClaims}: run 'trefoil cluster upgrade'");
+
+    /// <summary>Why a parameter of <see cref="FeatureLevel.ClaimCosts"/> cannot be used; null if it can.</summary>
+    internal Invalid? ParameterProblem(string name) => Level() >= FeatureLevel.ClaimCosts ? null : new(
+        ProblemCodes.FeatureLevel, $"?{name}",
+        $"{name} needs feature level {FeatureLevel.ClaimCosts}: run 'trefoil cluster upgrade'");
 
     /// <summary>The refusal of a client's claim; null if it may be stored.</summary>
     internal Invalid? Check(PostedAssertion posted) => Signatures.Check(posted) ?? CheckUpdate(posted.Assertion);

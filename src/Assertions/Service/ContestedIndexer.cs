@@ -51,6 +51,20 @@ internal sealed class ContestedIndexer(AssertionStore store, TimeProvider time) 
         }
     }
 
+    /// <summary>Runs work between two steps.</summary>
+    public async Task<T> PausingAsync<T>(Func<Task<T>> work)
+    {
+        await _turn.WaitAsync();
+        try
+        {
+            return await work();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
     public void Dispose() => _turn.Dispose();
 
     private async Task StepAsync(CancellationToken ended)

@@ -9,6 +9,9 @@ internal interface IClaimPurger
     /// <summary>The value of <see cref="StoreCounts.Redactions"/> when the last complete purge began.</summary>
     long Purged { get; }
 
+    /// <summary>Claims have been removed from the store.</summary>
+    void Request();
+
     /// <summary>Ends the rest between two purges, because somebody is waiting.</summary>
     void Hurry();
 

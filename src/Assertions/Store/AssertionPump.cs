@@ -97,7 +97,12 @@ public sealed class AssertionPump : IDisposable
     }
 
     /// <inheritdoc cref="AssertionStore.EmptyLog"/>
-    internal Task<PostResult> EmptyLogAsync() => _writer.PostAsync(new Post([], 0) { EmptiesLog = true }, Full, Closed);
+    internal Task<PostResult> EmptyLogAsync() =>
+        _writer.PostAsync(new Post([], 0) { Chore = _store.EmptyLog }, Full, Closed);
+
+    /// <inheritdoc cref="AssertionStore.Drop"/>
+    internal Task<PostResult> DropAsync(StrayDrop drop) =>
+        _writer.PostAsync(new Post([], 0) { Chore = () => _store.Drop(drop) }, Full, Closed);
 
     /// <summary>Takes no more posts, commits those that wait, ends the thread.</summary>
     public void Dispose() => _writer.Dispose();
@@ -132,11 +137,7 @@ public sealed class AssertionPump : IDisposable
         }
 
         _store.Commit();
-        if (group.Exists(post => post.EmptiesLog))
-        {
-            _store.EmptyLog();
-        }
-
+        group.ForEach(post => post.Chore?.Invoke());
         if (hasRedacted)
         {
             Redacted?.Invoke();
@@ -162,7 +163,8 @@ public sealed class AssertionPump : IDisposable
     {
         public IReadOnlyList<Record> Records { get; } = records;
 
-        public bool EmptiesLog { get; init; }
+        /// <summary>Runs after the commit.</summary>
+        public Action? Chore { get; init; }
 
         public RecordOutcome[] Outcomes { get; } = new RecordOutcome[records.Count];
     }

@@ -117,6 +117,19 @@ public sealed partial class AssertionReader : IDisposable
         return arrivals;
     }
 
+    /// <summary>The last arrivals of a claim and of its acts; empty if it is unknown or redacted.</summary>
+    internal List<Arrival> ArrivalsOf(AssertionId id)
+    {
+        if (!_lookup.TryEntry(id, out var entry) || entry.Names.IsEmpty)
+        {
+            return [];
+        }
+
+        var claim = new Arrival(entry.Arrival, new(id, RecordKind.Assertion));
+        var acts = Load(id, new KnownClaim(null, 0, entry.HasActs));
+        return [claim, .. acts.Select(act => new Arrival(_lookup.Act(act.Key).Arrival, act.Key))];
+    }
+
     /// <summary>As <see cref="State(AssertionId)"/>, of the claim that a walk over the index of subjects stands at.</summary>
     internal ClaimState? State(OrderedCursor place)
     {

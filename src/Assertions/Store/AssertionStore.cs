@@ -42,7 +42,11 @@ public sealed class AssertionStore : IDisposable
     {
         (_wal, _ordered, _options, _staged, _flushed, _unflushed) = (wal, ordered, options, staged, ordered.FlushedLsn, unflushed);
         Answers = new SyncAnswers(ordered, staged.Ranges);
-        PurgedAtStart = ordered.TryGet([StoreKeys.Purged], _record) ? (long)new ByteReader(_record.Written).UInt64() : 0;
+        PurgedAtStart = Removed.PurgedIn(ordered);
+        if (PurgedAtStart != Removed)
+        {
+            Unpurged.AddAll();
+        }
     }
 
     /// <summary>Newest arrival that readers see, which is durable; 0 if there is none.</summary>
@@ -62,8 +66,12 @@ public sealed class AssertionStore : IDisposable
 
     internal ContestedIndex Contested => _staged.Contested;
 
-    /// <summary>The redactions whose content had left the disk when the store was opened.</summary>
-    internal long PurgedAtStart { get; }
+    /// <summary>What had left the disk when the store was opened.</summary>
+    internal Removed PurgedAtStart { get; }
+
+    internal Removed Removed => _staged.Removed;
+
+    internal PurgeRanges Unpurged => _staged.Unpurged;
 
     /// <summary>Opens the WAL in <paramref name="directory"/>, such as <c>wal/assertions</c>, and replays it into the
     /// sorted store as recovered from disk. On success, the new instance owns both.</summary>
@@ -97,6 +105,12 @@ public sealed class AssertionStore : IDisposable
 
         bool TryReplay(ulong lsn, ReadOnlySpan<byte> bytes)
         {
+            if (StrayDrop.TryRead(bytes) is { } drop)
+            {
+                staged.Drop(drop, lsn);
+                return true;
+            }
+
             if (Decode(bytes) is not { } record)
             {
                 return false;
@@ -155,6 +169,19 @@ public sealed class AssertionStore : IDisposable
             Trim();
         }
 
+        _failed = false;
+    }
+
+    /// <summary>Commits what is staged, and then the drop.</summary>
+    internal void Drop(StrayDrop drop)
+    {
+        Commit();
+        _failed = true;
+        _record.Clear();
+        drop.Write(_record);
+        var lsn = _wal.Append(_record.Written);
+        _wal.Commit(sync: true);
+        _staged.Drop(drop, lsn);
         _failed = false;
     }
 

@@ -23,19 +23,31 @@ internal sealed class ContestedIndex(IOrderedStore store)
 
     private static readonly PageLimits WholeKeys = new(StepSize, Lens.MaxClaims) { Scope = ClaimScope.Current };
     private static readonly LensOptions Skeptic = new() { Lens = LensKind.Skeptic };
+    private static readonly LensOptions Normalizing = Skeptic with { Normalize = true };
 
     private readonly Lock _writing = new();
     private readonly OrderedBatch _batch = new();
     private readonly ByteWriter _value = new();
     private IEnumerator<bool>? _pass;
     private ulong _through;
+    private volatile bool _hasLatent;
+
+    /// <summary>The feature level allows latent conflicts. An index without them is then built again.</summary>
+    public Func<bool> MayListLatent { get; set; } = static () => false;
 
     /// <summary>The index reflects every arrival up to this one. Any thread.</summary>
-    public ulong Through => Volatile.Read(ref _through);
+    public ulong Through => _hasLatent || !MayListLatent() ? Volatile.Read(ref _through) : 0;
+
+    /// <summary>Whether the key of a claim is listed.</summary>
+    public bool Lists(Record.Claim claim)
+    {
+        var fields = ClaimFields.Read(claim.Body.Span);
+        return store.Contains([ContestedKeys.Ranks, .. fields.Subject, 0, .. fields.Predicate]);
+    }
 
     /// <summary>Writes the store's own batch, with the keys of the claims that it redacts.</summary>
     /// <remarks>Nothing else remembers those keys. They are kept only if there is an index to remove them.</remarks>
-    public void Write(OrderedBatch batch, IReadOnlyList<Record.Claim> redacted, Action write)
+    public void Write(OrderedBatch batch, IEnumerable<Record.Claim> redacted, Action write)
     {
         lock (_writing)
         {
@@ -69,11 +81,12 @@ internal sealed class ContestedIndex(IOrderedStore store)
 
     /// <summary>The places after <paramref name="after"/> of the listed keys that a selection has.</summary>
     public static IEnumerable<byte[]> Places(
-        AssertionReader reader, KeySelection selection, ReadOnlyMemory<byte> after, CancellationToken ended)
+        AssertionReader reader, KeySelection selection, ReadOnlyMemory<byte> after, bool withLatent,
+        CancellationToken ended)
     {
         var list = ContestedKeys.ListFor(selection.Path.Span);
         using var cursor = reader.Pairs.Scan([.. list, .. after.Span, 0], [.. list[..^1], 1]);
-        while (cursor.MoveNext())
+        while (cursor.MoveNext() && (withLatent || !cursor.Key[list.Length..].StartsWith(ContestedKeys.LatentRank)))
         {
             ended.ThrowIfCancellationRequested();
             var names = cursor.Key[(list.Length + ContestedKeys.RankSize)..];
@@ -127,6 +140,11 @@ internal sealed class ContestedIndex(IOrderedStore store)
         var through = store.TryGet([ContestedKeys.Progress], _value)
             ? BinaryPrimitives.ReadUInt64LittleEndian(_value.Written)
             : 0;
+        var hadLatent = _value.Length > sizeof(ulong);
+        var gainsLatent = !hadLatent && MayListLatent();
+        through = gainsLatent ? 0 : through;
+        Volatile.Write(ref _through, Math.Min(_through, through));
+        _hasLatent = hadLatent || gainsLatent;
         if (through == 0)
         {
             Save(0);
@@ -137,7 +155,10 @@ internal sealed class ContestedIndex(IOrderedStore store)
 
     private void Save(ulong through)
     {
-        BinaryPrimitives.WriteUInt64LittleEndian(_batch.Put([ContestedKeys.Progress], sizeof(ulong)), through);
+        _value.Clear();
+        _value.UInt64(through);
+        _value.Raw(_hasLatent ? [1] : []);
+        _batch.Put([ContestedKeys.Progress], _value.Written);
         Flush();
         Volatile.Write(ref _through, through);
     }
@@ -212,10 +233,19 @@ internal sealed class ContestedIndex(IOrderedStore store)
         }
     }
 
+    private static bool IsLatent(IReadOnlyList<ClaimState> agreed) =>
+        agreed.Any(claim => claim.Assertion is not { ValidFromMs: null, ValidToMs: null })
+        || Lens.Resolve(agreed, Normalizing).Verdict == Verdict.Contested;
+
     private void Update(KeyCandidates key)
     {
         var answer = key.Claims.Count < 2 ? null : Lens.Resolve(key.Claims, Skeptic);
-        var rank = answer?.Verdict == Verdict.Contested ? ContestedKeys.RankOf(answer.ConflictPpm) : [];
+        byte[] rank = answer?.Verdict switch
+        {
+            Verdict.Contested => ContestedKeys.RankOf(answer.ConflictPpm),
+            Verdict.Agreed when _hasLatent && IsLatent(key.Claims) => [.. ContestedKeys.LatentRank],
+            _ => [],
+        };
         var names = ContestedKeys.NamesOf(key.Key);
         byte[] entry = [ContestedKeys.Ranks, .. names];
         _value.Clear();

@@ -7,11 +7,13 @@ namespace Trefoil.Assertions.Store;
 /// <remarks>
 /// <code>
 /// w                     → arrival(8)   the index reflects all arrivals up to this one
+///                         [1]          from feature level 5: it has the latent conflicts too
 /// x path 0 place        → nothing      a contested key, under the empty path and its subject's first four ancestors
 /// y subject 0 predicate → rank(4)      where that key is listed
 /// z id(32)              → names        the key of a redacted claim, until the index has dealt with it
 /// </code>
 /// A place is rank(4) subject 0 predicate. The rank is a million minus the conflict, big-endian.
+/// A latent conflict is a key that is agreed, but may be contested at some time or with normalized values. It ranks last.
 /// </remarks>
 internal static class ContestedKeys
 {
@@ -23,6 +25,8 @@ internal static class ContestedKeys
     public const int RankSize = sizeof(uint);
 
     private const int MaxDepth = 4;
+
+    public static ReadOnlySpan<byte> LatentRank => [0xFF, 0, 0, 0];
 
     public static byte[] NamesOf(ClaimKey key) => [.. key.Subject.Span, 0, .. key.Predicate.Span];
 
@@ -40,7 +44,8 @@ internal static class ContestedKeys
         return rank;
     }
 
-    public static uint ConflictOf(ReadOnlySpan<byte> place) => Ppm.One - BinaryPrimitives.ReadUInt32BigEndian(place);
+    public static uint ConflictOf(ReadOnlySpan<byte> place) =>
+        place.StartsWith(LatentRank) ? 0 : Ppm.One - BinaryPrimitives.ReadUInt32BigEndian(place);
 
     /// <summary>The key prefixes of the lists that a subject is in, the broadest first.</summary>
     public static List<byte[]> ListsOf(ReadOnlySpan<byte> subject)

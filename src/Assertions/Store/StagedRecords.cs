@@ -16,6 +16,7 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
     private readonly Dictionary<RecordKey, KnownAct> _acts = [];
     private readonly List<Record.Learned> _learned = [];
     private readonly List<Record.Claim> _redacted = [];
+    private readonly List<Record.Claim> _dropped = [];
     private readonly OrderedBatch _batch = new();
     private readonly RecordChanges _changes = new();
     private readonly ByteWriter _key = new();
@@ -25,6 +26,7 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
     private long _bodies;
     private long _total;
     private long _redactions;
+    private ulong _lastDrop;
 
     /// <summary>The stored counts, excluding staged records. Thread-safe.</summary>
     public StoreCounts Counts => Volatile.Read(ref _counts);
@@ -34,7 +36,12 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
 
     public ContestedIndex Contested { get; } = new(store);
 
-    /// <summary>Replaced after each redaction, which is the only way for a key to lose claims.</summary>
+    public PurgeRanges Unpurged { get; } = new();
+
+    /// <summary>It changes after <see cref="Unpurged"/>. Thread-safe.</summary>
+    public Removed Removed => new(Counts.Redactions, Volatile.Read(ref _lastDrop));
+
+    /// <summary>Replaced after each redaction or drop, the only ways for a key to lose claims.</summary>
     public CrowdedKeys Crowded { get; private set; } = new();
 
     /// <summary>The models, excluding staged records. Thread-safe.</summary>
@@ -59,6 +66,7 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         {
             using var snapshot = store.Snapshot();
             _models = _models.With(RecordLookup.Models(snapshot, []));
+            _lastDrop = Removed.LastDropIn(snapshot);
         }
 
         return format;
@@ -86,9 +94,12 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         _batch.Put([StoreKeys.Meta], _value.Written);
         _batch.Sort();
         _batch.AppliedLsn = lsn;
-        Contested.Write(_batch, _redacted, () => Ranges.Write(_batch, _changes));
-        Crowded = _redacted.Count == 0 ? Crowded : new();
+        Contested.Write(_batch, _redacted.Concat(_dropped.Where(Contested.Lists)), () => Ranges.Write(_batch, _changes));
+        Crowded = _redacted.Count + _dropped.Count == 0 ? Crowded : new();
+        _redacted.ForEach(Unpurged.Add);
+        _dropped.ForEach(Unpurged.Add);
         _redacted.Clear();
+        _dropped.Clear();
         _models = _learned.Count == 0 ? _models : _models.With(_learned);
         _learned.Clear();
         _batch.Clear();
@@ -96,6 +107,44 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         _claims.Clear();
         _acts.Clear();
         Volatile.Write(ref _counts, counts);
+    }
+
+    /// <summary>Applies a drop in a write of its own. No step of the contested index may run meanwhile.</summary>
+    public void Drop(StrayDrop drop, ulong lsn)
+    {
+        Apply(lsn - 1);
+        using (var reader = new AssertionReader(store))
+        {
+            foreach (var arrivals in drop.Ids.Select(reader.ArrivalsOf))
+            {
+                if (arrivals.Count > 0 && arrivals.TrueForAll(arrival => arrival.Number <= drop.Through))
+                {
+                    Delete(arrivals);
+                }
+            }
+        }
+
+        _value.Clear();
+        _value.UInt64(lsn);
+        _batch.Put([StoreKeys.Dropped], _value.Written);
+        Apply(lsn);
+        Volatile.Write(ref _lastDrop, lsn);
+    }
+
+    /// <summary>Deletes the records of one claim.</summary>
+    private void Delete(List<Arrival> records)
+    {
+        var claim = _stored.Claim(records[0].Key.Id).Claim!;
+        Index(claim, present: false);
+        foreach (var (arrival, key) in records)
+        {
+            _batch.Delete(StoreKeys.Arrival(_key, arrival));
+            _batch.Delete(key.Kind == RecordKind.Assertion ? StoreKeys.Id(_key, key.Id) : StoreKeys.Act(_key, key));
+        }
+
+        _total -= records.Count;
+        _changes.Moved.Add(claim.Id);
+        _dropped.Add(claim);
     }
 
     private RecordOutcome AddClaim(Record.Claim claim, ulong arrival)

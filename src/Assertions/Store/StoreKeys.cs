@@ -10,10 +10,11 @@ namespace Trefoil.Assertions.Store;
 /// <code>
 /// a arrival(8)                              → record key          in order of arrival: what a feed walks; a record stands at its last one
 /// c parent id(32) id(32)                    → kind of link        who refers to a claim
+/// d                                         → arrival(8)          the last drop of stray claims, from feature level 5
 /// i id(32)                                  → IdEntry             which claims are known, and where each stands
 /// l id(32) kind(1)                          → arrival(8) state    the learned models, from feature level 2
 /// m                                         → StoreCounts
-/// p                                         → count(8)            the purged redactions, from feature level 4
+/// p                                         → count(8) [drop(8)]  the purged redactions, from level 4, and the purged drop
 /// r id(32) kind(1) [agent(32)]              → arrival(8) state    the acts on a claim; all of an assertion are neighbours
 /// s subject 0 predicate 0 time(24) id(32)   → flags(1) body       the claims; names have no byte 0
 /// u subject 0 predicate 0 author(32) rank(8) id(32) → time(24)    the updates, highest setAt first, from level 4
@@ -25,6 +26,7 @@ internal static class StoreKeys
 {
     public const byte Arrivals = (byte)'a';
     public const byte Links = (byte)'c';
+    public const byte Dropped = (byte)'d';
     public const byte Ids = (byte)'i';
     public const byte Models = (byte)'l';
     public const byte Meta = (byte)'m';
@@ -33,6 +35,9 @@ internal static class StoreKeys
     public const byte Subjects = (byte)'s';
     public const byte Trees = (byte)'t';
     public const byte Updates = (byte)'u';
+
+    /// <summary>The second byte of the trees' journal, which follows their checkpoint.</summary>
+    public const byte TreeJournal = 2;
 
     /// <summary>Added to the time in an update's key. Updates then follow a key's other claims, and one seek skips
     /// them.</summary>

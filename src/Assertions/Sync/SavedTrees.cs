@@ -21,7 +21,7 @@ namespace Trefoil.Assertions.Sync;
 /// <param name="leastRecords">A store with fewer records is walked instead.</param>
 internal sealed class SavedTrees(IOrderedStore store, long leastRecords)
 {
-    private const byte Head = 0, Tree = 1, Entry = 2;
+    private const byte Head = 0, Tree = 1, Entry = StoreKeys.TreeJournal;
     private const int MostEntries = 1 << 16;
 
     private readonly ByteWriter _value = new();

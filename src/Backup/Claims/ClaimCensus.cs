@@ -8,8 +8,8 @@ namespace Trefoil.Backup.Claims;
 
 /// <summary>Which nodes with assertions answer, and whether they hold every write that a quorum acknowledged.</summary>
 /// <remarks>
-/// A write is in the store of the owner that took it, and nodes keep the records of ranges that they gave away. So if
-/// that node answers, it has the write. If not, the other copies are with owners or in hints on any member.
+/// A write is in the store of the owner that took it, which keeps it until all later owners have it.
+/// If that node does not answer, the other copies are with owners or in hints on any member.
 /// </remarks>
 internal sealed class ClaimCensus(IClusterLink link, TimeProvider time, Topology topology)
 {

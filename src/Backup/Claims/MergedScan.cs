@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Trefoil.Assertions.Export;
 using Trefoil.Assertions.Records;
 using Trefoil.Backup.Models;
+using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Claims;
 
@@ -9,9 +10,13 @@ namespace Trefoil.Backup.Claims;
 /// <remarks>
 /// Owners differ until repair, so no single one need have every acknowledged write. The union does not depend on
 /// ranges either: after any failure the scan goes on behind its last position, with the nodes that answer then.
+/// It does the same when ranges have changed, because former owners drop their claims.
 /// </remarks>
 internal sealed class MergedScan(IClusterLink link, TimeProvider time, int pageBytes)
 {
+    /// <summary>Less than the time for which a former owner keeps its claims.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
+
     private long? _beganMs;
 
     /// <summary>A census whose nodes have every write acknowledged before the first one was taken.</summary>
@@ -34,6 +39,7 @@ internal sealed class MergedScan(IClusterLink link, TimeProvider time, int pageB
     {
         List<Source>? sources = null;
         ReadOnlyMemory<byte> after = default;
+        var (rangesVersion, checkedAt) = (0UL, time.GetTimestamp());
         while (true)
         {
             await link.RetryAsync(_ => FillAsync(), cancellation);
@@ -56,16 +62,27 @@ internal sealed class MergedScan(IClusterLink link, TimeProvider time, int pageB
             if (open is null)
             {
                 var census = await CensusAsync(cancellation);
+                rangesVersion = RangesVersionOf(census.Topology);
                 var bytes = Math.Min(pageBytes, (16 << 20) / Math.Max(1, census.Answering.Count));
                 open = census.Answering.ConvertAll(each => new Source(
                     from => census.ReadAsync(each.Node, new(each.Node.Id, kind, from, bytes), cancellation), after));
             }
 
             await Task.WhenAll(open.Select(source => source.FillAsync()));
-            sources = open;
-            return true;
+            var isCurrent = true;
+            if (time.GetElapsedTime(checkedAt) >= CheckInterval)
+            {
+                isCurrent = RangesVersionOf(await link.TopologyAsync(cancellation)) <= rangesVersion;
+                checkedAt = time.GetTimestamp();
+            }
+
+            sources = isCurrent ? open : null;
+            return isCurrent || await FillAsync();
         }
     }
+
+    private static ulong RangesVersionOf(Topology topology) =>
+        topology.Ranges.Ranges.Select(range => range.Generation).DefaultIfEmpty().Max();
 
     /// <summary>Merges the rows at the lowest position; null at the end.</summary>
     private static (ReadOnlyMemory<byte> Position, ClaimEntry Entry)? Take(List<Source> sources)

@@ -128,7 +128,9 @@ internal static class FeedVerbs
     private static async Task<CliFailure?> ReadAllAsync(
         AssertClient client, string? prefix, Func<FeedEvent, Task> take, CancellationToken cancellation)
     {
-        var end = await FollowAsync(client, [("position", "start"), ("follow", "false"), ("prefix", prefix)], async record =>
+        var strict = string.IsNullOrEmpty(prefix) ? null : "true";
+        (string, string?)[] stored = [("position", "start"), ("follow", "false"), ("prefix", prefix), ("strict", strict)];
+        var end = await FollowAsync(client, stored, async record =>
         {
             if (record.Arrival > 0)
             {

@@ -13,22 +13,23 @@ internal sealed record AnswerScan(List<JsonElement> Found, string? Cursor, bool 
 
     /// <summary>A page with too many matches is asked for again, shorter, so that the cursor skips none.</summary>
     public static async Task<AnswerScan> RunAsync(
-        Func<(string, string?)[], Task<JsonElement>> ask, Func<JsonElement, Task<bool>> isMatch, int limit, int size,
-        string? cursor)
+        Func<(string, string?)[], Task<JsonElement>> ask, Func<JsonElement, Task<JsonElement?>> match, int limit,
+        int size, string? cursor)
     {
         List<JsonElement> found = [];
         for (var turn = 0; turn < MostPages && found.Count < limit; turn++)
         {
             var page = await ask([("limit", $"{size}"), ("cursor", cursor)]);
-            var matches = await page.Each("answers").Index().ToAsyncEnumerable()
-                .Where(async (each, _) => await isMatch(each.Item)).ToListAsync();
+            var matches = await page.Each("answers").ToAsyncEnumerable()
+                .Select(async (JsonElement each, CancellationToken _) => await match(each)).Index()
+                .Where(each => each.Item is not null).Take(limit - found.Count + 1).ToListAsync();
             if (found.Count + matches.Count > limit)
             {
                 size = matches[limit - found.Count].Index;
                 continue;
             }
 
-            found.AddRange(matches.Select(each => each.Item));
+            found.AddRange(matches.Select(each => each.Item!.Value));
             if ((cursor = page.Text("next")) is null)
             {
                 return new(found, null, IsDone: true);

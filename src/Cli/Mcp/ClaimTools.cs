@@ -12,7 +12,7 @@ internal sealed class ClaimTools(ClaimClient client)
     /// <summary>A longer result is made again with half as many items.</summary>
     private const int MaxChars = 30_000;
 
-    private const int DefaultLimit = 20;
+    private const int DefaultLimit = 20, ListPage = 100;
 
     private static readonly ToolParameter
         Subject = new("subject", "A path of segments, such as drug/aspirin.") { IsRequired = true },
@@ -122,12 +122,24 @@ internal sealed class ClaimTools(ClaimClient client)
         return Page(page.Each("answers"), next is null || validAt is null ? next : $"{validAt}.{next}");
     }
 
-    /// <summary>The node's list ignores validity and spelling, so each entry is resolved again. After it, a scan finds
-    /// the conflicts that it lacks.</summary>
     private async Task<JsonObject> ContestedAsync(JsonElement given, int limit, CancellationToken ended)
     {
+        try
+        {
+            var listed = await ListedAsync(given, limit, latent: "true", ended);
+            return Page(listed.Found, listed.Cursor);
+        }
+        catch (ClaimException error) when (error.Code is "unknown_parameter" or "feature_level")
+        {
+            return await ListedThenScannedAsync(given, limit, ended);
+        }
+    }
+
+    /// <summary>Below feature level 5 the list lacks latent conflicts, so a scan of all claims follows it.</summary>
+    private async Task<JsonObject> ListedThenScannedAsync(JsonElement given, int limit, CancellationToken ended)
+    {
         var scan = TimedCursor(given);
-        var (listed, next) = scan is null ? await ListedAsync(given, limit, ended) : ([], null);
+        var (listed, next, _) = scan is null ? await ListedAsync(given, limit, latent: null, ended) : new([], null, true);
         if (next is not null)
         {
             return Page(listed, next);
@@ -136,7 +148,7 @@ internal sealed class ClaimTools(ClaimClient client)
         var (validAt, start) = scan ?? (ValidAtOf(given), null);
         var unlisted = await AnswerScan.RunAsync(
             paging => ResolveAsync(given, "skeptic", validAt, [("prefix", given.Said("prefix")), .. paging], ended),
-            async answer => IsContested(answer) && !await IsListedAsync(answer, ended),
+            async answer => IsContested(answer) && !await IsListedAsync(answer, ended) ? answer : null,
             limit - listed.Count, AnswerScan.LargestPage, start);
         return Page([.. listed, .. unlisted.Found], unlisted.IsDone ? null : $"{validAt}.{unlisted.Cursor}");
     }
@@ -146,26 +158,18 @@ internal sealed class ClaimTools(ClaimClient client)
     private async Task<bool> IsListedAsync(JsonElement answer, CancellationToken ended) =>
         (await GetAsync("/v1/query", answer, [("lens", "skeptic")], ended)).Each("answers").Any(IsContested);
 
-    private async Task<(List<JsonElement> Found, string? Next)> ListedAsync(
-        JsonElement given, int limit, CancellationToken ended)
+    /// <summary>The node's list ignores validity and spelling, so each entry is resolved again.</summary>
+    private Task<AnswerScan> ListedAsync(JsonElement given, int limit, string? latent, CancellationToken ended)
     {
-        var page = await GetAsync(
-            "/v1/contested", given,
-            [("prefix", given.Text("prefix")), ("limit", $"{limit}"), ("cursor", given.Text("cursor"))], ended);
-        List<JsonElement> contested = [];
-        foreach (var listed in page.Each("answers"))
-        {
-            if (listed.Flag("tooManyClaims"))
-            {
-                contested.Add(listed);
-                continue;
-            }
+        (string, string?)[] list = [("prefix", given.Text("prefix")), ("latent", latent)];
+        return AnswerScan.RunAsync(
+            paging => GetAsync("/v1/contested", given, [.. list, .. paging], ended),
+            ResolvedAsync, limit, ListPage, given.Text("cursor"));
 
-            var now = await ResolveAsync(listed, "skeptic", ValidAtOf(given), [], ended);
-            contested.AddRange(now.Each("answers").Where(IsContested));
-        }
-
-        return (contested, page.Text("next"));
+        async Task<JsonElement?> ResolvedAsync(JsonElement listed) => listed.Flag("tooManyClaims")
+            ? listed
+            : (await ResolveAsync(listed, "skeptic", ValidAtOf(given), [], ended)).Each("answers")
+                .Where(IsContested).Cast<JsonElement?>().FirstOrDefault();
     }
 
     private async Task<JsonObject> ExplainAsync(JsonElement given, CancellationToken ended)
@@ -191,8 +195,8 @@ internal sealed class ClaimTools(ClaimClient client)
         var text = given.Said("contains");
         var (found, cursor, _) = await AnswerScan.RunAsync(
             paging => GetAsync("/v1/query", given, [("prefix", given.Said("prefix")), .. paging], ended),
-            answer => Task.FromResult(answer.Said("candidates") != "0"
-                && answer.Said("subject").Contains(text, StringComparison.OrdinalIgnoreCase)),
+            answer => Task.FromResult<JsonElement?>(answer.Said("candidates") != "0"
+                && answer.Said("subject").Contains(text, StringComparison.OrdinalIgnoreCase) ? answer : null),
             limit, text.Length == 0 ? limit : AnswerScan.LargestPage, given.Text("cursor"));
         var subjects = found.GroupBy(each => each.Said("subject"), each => JsonValue.Create(each.Said("predicate")))
             .Select(each => new JsonObject { ["subject"] = each.Key, ["predicates"] = new JsonArray([.. each]) });

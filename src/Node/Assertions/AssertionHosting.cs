@@ -130,7 +130,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         {
             Replacer = hint => ClaimPurger.RedactionFor(_service, hint),
         };
-        _service.Purger = _purger = new(node, _service, (RocksStore)_ordered, _hints, recovered.PurgedAtStart);
+        _service.Purger = _purger = new(node, _service, (RocksStore)_ordered, _hints);
         var probe = node.Probes.Assertions;
         (probe.IsOn, probe.HintBytes) = (true, () => _hints.Bytes);
         probe.LagOf = peer => _hints.LagOf(peer, _cluster.Backlog);
@@ -241,7 +241,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _cluster?.Dispose();
         _calls?.Dispose();
         _service?.Barriers?.Dispose();
-        node.Status.Damage.Close(ModelStore.Claims, _service, _service?.Files);
+        node.Status.Damage.Close(ModelStore.Claims, _service, _service?.Store);
         _ordered.Dispose();
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
@@ -12,7 +11,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Assertions;
 
-/// <summary>Removes redacted content from a node's hints, indexes, WAL and tables, on its reclaimer's thread.</summary>
+/// <summary>Removes redacted and dropped claims from a node's hints, indexes, WAL and tables.</summary>
 /// <remarks>The store records how many redactions are purged, so a purge that a crash interrupts runs again.</remarks>
 internal sealed class ClaimPurger : IClaimPurger, IDisposable
 {
@@ -21,20 +20,21 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
     private readonly RocksStore _store;
     private readonly HintKeeper _hints;
     private readonly Reclaimer _reclaimer;
-    private long _purged;
+    private volatile Removed _purged;
 
-    public ClaimPurger(NodeContext node, AssertionService service, RocksStore store, HintKeeper hints, long purged)
+    public ClaimPurger(NodeContext node, AssertionService service, RocksStore store, HintKeeper hints)
     {
-        (_node, _service, _store, _hints, _purged) = (node, service, store, hints, purged);
+        (_node, _service, _store, _hints) = (node, service, store, hints);
+        _purged = service.Store.PurgedAtStart;
         _reclaimer = node.Reclaim(ModelStore.Claims, store, TryRun);
-        service.Pump.Redacted = _reclaimer.Request;
-        if (_purged < service.Counts.Redactions)
+        service.Pump.Redacted = Request;
+        if (_purged != service.Store.Removed)
         {
-            _reclaimer.Request();
+            Request();
         }
     }
 
-    public long Purged => Interlocked.Read(ref _purged);
+    public long Purged => _purged.Redactions;
 
     /// <summary>The redaction to keep instead of a hint that has redacted content; null for any other hint.</summary>
     public static byte[]? RedactionFor(AssertionService service, ReadOnlyMemory<byte> hint)
@@ -47,6 +47,8 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
         using var reader = service.Read();
         return reader.Find(new(claim.Id, RecordKind.Redaction)) is { } redaction ? RecordCodec.Encode(redaction) : null;
     }
+
+    public void Request() => _reclaimer.RequestPurge();
 
     public void Hurry() => _reclaimer.Hurry();
 
@@ -63,16 +65,10 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
 
     private bool TryRun(CancellationToken stop)
     {
-        var redactions = _service.Counts.Redactions;
-        if (redactions == Purged)
-        {
-            _store.Compact(); // The disk is short of space.
-            return true;
-        }
-
+        var removed = _service.Store.Removed;
         try
         {
-            return TryPurge(redactions, stop);
+            return removed == _purged || TryPurge(removed, stop);
         }
         catch (Exception error) when (error is OperationCanceledException or OrderedStoreFailure)
         {
@@ -83,10 +79,18 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
             _node.DiskFailed(error);
             return false;
         }
+        finally
+        {
+            if (removed != _purged)
+            {
+                _service.Store.Unpurged.AddAll();
+            }
+        }
     }
 
-    private bool TryPurge(long redactions, CancellationToken stop)
+    private bool TryPurge(Removed removed, CancellationToken stop)
     {
+        var ranges = _service.Store.Unpurged.Take();
         _hints.Purge();
         _service.Ranges.ForgetRedactedSubjects();
         if (_store.Contains([ContestedKeys.Progress]))
@@ -96,22 +100,23 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
 
         _store.Flush(); // Leaves little for the next flush, which holds writers up.
         var isLogEmpty = _service.Pump.EmptyLogAsync().GetAwaiter().GetResult() is PostResult.Stored;
-        if (!isLogEmpty || !_store.TryPurge(MarkOf(redactions), stop))
+        var isLessThanAll = ranges?.Count < _store.LiveBytes / ModelStore.Claims.SmallTableBytes;
+        if (!isLogEmpty || !_store.TryPurge(MarkOf(removed), isLessThanAll ? ranges : null, stop))
         {
             return false;
         }
 
-        Interlocked.Exchange(ref _purged, redactions);
+        _purged = removed;
         return true;
     }
 
     /// <summary>Below its feature level there is no mark, and each start purges again.</summary>
-    private OrderedBatch MarkOf(long redactions)
+    private OrderedBatch MarkOf(Removed removed)
     {
         var batch = new OrderedBatch();
         if (_service.Level() >= FeatureLevel.ChangingClaims)
         {
-            BinaryPrimitives.WriteInt64LittleEndian(batch.Put([StoreKeys.Purged], sizeof(long)), redactions);
+            removed.MarkPurged(batch);
         }
         else
         {

@@ -37,6 +37,7 @@ internal sealed class ClaimReads(
             return new ArrivalScan(snapshot, service.NowMs).Read(request);
         }
 
+        service.LastScan = service.Time.GetTimestamp();
         using var scan = new StoreScan(snapshot, request);
         return scan.Read();
     }

@@ -117,8 +117,12 @@ internal sealed record NodeContext(
         ModelStore model, string setting, bool? isOn, Action<ILogger, string> logOff)
     {
         var directory = Path.Combine(Config.DataDir, "db", model.Folder);
-        var rocks = ResourceLimits.Rocks with { TablePrefixBytes = model.TablePrefixBytes };
-        rocks = rocks with { WriteBufferBytes = Math.Min(rocks.WriteBufferBytes, model.WriteBufferBytes) };
+        var rocks = ResourceLimits.Rocks with
+        {
+            TablePrefixBytes = model.TablePrefixBytes,
+            SmallTableBytes = model.SmallTableBytes,
+            WriteBufferBytes = Math.Min(ResourceLimits.Rocks.WriteBufferBytes, model.WriteBufferBytes),
+        };
         switch (isOn == false ? null : RocksStore.Open(directory, rocks))
         {
             case OrderedOpenResult.Opened { Store: var store }:

@@ -26,7 +26,8 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
     public static ModelStore Keys { get; } = new("keys", "kv", null);
 
-    public static ModelStore Claims { get; } = new("claims", "assertions", RangeKind.Assertions);
+    public static ModelStore Claims { get; } =
+        new("claims", "assertions", RangeKind.Assertions) { SmallTableBytes = 8 << 20 };
 
     /// <summary>Points come sorted and each seal flushes, so a larger write buffer would gain little.</summary>
     public static ModelStore Points { get; } =
@@ -39,6 +40,9 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
     /// <summary>Keys that differ in so many first bytes are kept in different tables of RocksDB.</summary>
     public int TablePrefixBytes { get; private init; }
+
+    /// <summary>An erasure rewrites a table of RocksDB for each claim, so those of claims are small.</summary>
+    public int SmallTableBytes { get; private init; }
 
     /// <summary>The hosted key member whose store this is; none for the node's own stores.</summary>
     public NodeId Hosted { get; init; }

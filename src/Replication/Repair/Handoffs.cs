@@ -23,6 +23,9 @@ internal sealed class Handoffs<TDigest>
     public bool IsWithAnOwner(RangeDescriptor range, TDigest digest) =>
         _given.TryGetValue(range.Id, out var given) && given.Range.Equals(range) && given.Digest.Equals(digest);
 
+    public bool IsWith(NodeId owner, RangeDescriptor range, TDigest digest) =>
+        IsWithAnOwner(range, digest) && _given[range.Id].Owners.Contains(owner);
+
     /// <summary>Only then may this node drop the data.</summary>
     public bool IsWithAllOwners(RangeDescriptor range, TDigest digest) =>
         IsWithAnOwner(range, digest) && range.ServingNodes.All(_given[range.Id].Owners.Contains);

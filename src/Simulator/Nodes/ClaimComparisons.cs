@@ -38,7 +38,13 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
         trees.Build();
         node.Claims.Barriers.Wake();
         _repair.Round.Observe(lacksRoom: false, Now);
-        _repair.Follow(map, ClaimRepair.StraysIn(trees, map), Now);
+        var strays = ClaimRepair.StraysIn(trees, map);
+        _repair.Follow(map, strays, Now);
+        foreach (var drop in StrayScan.Drops(node.Claims.Store, map.Ranges, strays.FindAll(_repair.MayDrop)))
+        {
+            node.Claims.Drop(drop);
+        }
+
         while (_repair.Round.Promotions.Next(Now) is { } range)
         {
             world.Workload.Propose(

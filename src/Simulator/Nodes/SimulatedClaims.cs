@@ -28,7 +28,8 @@ internal sealed class SimulatedClaims
     private readonly Prng _random;
     private MemoryOrderedStore _ordered = new();
     private readonly List<Record> _held = []; // what others were told is durable here
-    private readonly HashSet<Record> _found = []; // in the current process's store, which never loses a record
+    private readonly HashSet<Record> _found = []; // in the current process's store, since its last drop
+    private readonly List<Record> _everStaged = [];
     private AssertionStore? _store;
     private ClusterMap? _map;
     private IReadOnlyList<Member>? _mapped;
@@ -214,12 +215,31 @@ internal sealed class SimulatedClaims
     public void Hold(IReadOnlyList<Record> records, Action<IReadOnlyList<RecordOutcome>> held)
     {
         RecordOutcome[] outcomes = [.. records.Select(Store.Stage)];
+        var removed = Store.Removed;
+        _everStaged.AddRange(records);
         After(_node.SyncTime(), () =>
         {
             Store.Commit();
-            _held.AddRange(records);
+            _held.AddRange(Store.Removed.LastDrop == removed.LastDrop ? records : records.Where(Has));
             held(outcomes);
         });
+    }
+
+    /// <summary>True even if the machine has lost its disk since.</summary>
+    public bool HasEverHad(Record record) => _everStaged.Exists(staged => staged.Key == record.Key);
+
+    public void Drop(StrayDrop drop)
+    {
+        Store.Commit();
+        using (var reader = Store.Read())
+        {
+            var leaving = drop.Ids.FindAll(id => reader.ArrivalsOf(id).TrueForAll(each => each.Number <= drop.Through));
+            _world.Claims.Oracle.Dropping(_node, leaving);
+            _held.RemoveAll(record => leaving.Contains(record.Id));
+        }
+
+        _found.Clear();
+        Store.Drop(drop);
     }
 
     private bool Knows(Record record)

@@ -39,7 +39,7 @@ internal sealed class Reclaimer : IDisposable
     /// <param name="store">It must stay open until this is disposed.</param>
     /// <param name="room">Of its disk.</param>
     /// <param name="freed">Told by how many bytes a compaction has shrunk the store, and how long it took.</param>
-    /// <param name="purge">Runs instead of the plain compaction. It returns false to be run again.</param>
+    /// <param name="purge">Runs before the plain compaction. It returns false to be run again.</param>
     public Reclaimer(RocksStore store, DiskRoom room, Action<long, TimeSpan> freed, Func<CancellationToken, bool>? purge = null)
     {
         (_store, _room, _freed, _purge) = (store, room, freed, purge);
@@ -76,6 +76,9 @@ internal sealed class Reclaimer : IDisposable
             Mark();
         }
     }
+
+    /// <summary>Runs the purge, which knows what to rewrite.</summary>
+    public void RequestPurge() => Mark();
 
     private void Mark()
     {
@@ -202,9 +205,9 @@ internal sealed class Reclaimer : IDisposable
 
     private bool Work()
     {
-        if (_purge is not null)
+        if (_purge?.Invoke(_stopped.Token) == false)
         {
-            return _purge(_stopped.Token);
+            return false;
         }
 
         var due = _garbage.TakeDue();

@@ -45,7 +45,7 @@ internal static unsafe partial class RocksNative
     public static partial void Compact(RocksHandle store, byte* from, nuint fromLength, byte* to, nuint toLength);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_compact_range_opt")]
-    public static partial void Compact(RocksHandle store, nint options, nint from, nuint fromLength, nint to, nuint toLength);
+    public static partial void Compact(RocksHandle store, nint options, byte* from, nuint fromLength, byte* to, nuint toLength);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_set_db_options", StringMarshalling = StringMarshalling.Utf8)]
     public static partial void SetOptions(RocksHandle store, int count, string[] names, string[] values, out nint error);
@@ -61,6 +61,12 @@ internal static unsafe partial class RocksNative
 
     [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_name")]
     public static partial nint LiveFileName(nint files, int index);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_smallestkey")]
+    public static partial byte* LiveFileFirstKey(nint files, int index, out nuint length);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_largestkey")]
+    public static partial byte* LiveFileLastKey(nint files, int index, out nuint length);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_destroy")]
     public static partial void DestroyLiveFiles(nint files);

@@ -29,6 +29,11 @@ public sealed record RocksOptions
     /// <summary>A compaction begins a new table where so many first bytes of the keys change; 0 if it need not.</summary>
     internal int TablePrefixBytes { get; init; }
 
+    /// <summary>The size of tables in the two highest levels below level 0; 0 for RocksDB's default. Each further level
+    /// has four times as large ones, which bounds the number of files.</summary>
+    internal int SmallTableBytes { get; init; }
+
+    private const long TablesInFirstLevel = 32;
     private const int WriteBuffers = 3;
 
     /// <summary>One flush and one compaction at a time: more would take the cores from requests.</summary>
@@ -113,7 +118,10 @@ public sealed record RocksOptions
     {
         var (plain, options) = (Native.Create(), Native.Create());
         var partitioner = $";sst_partitioner_factory={{id=SstPartitionerFixedPrefixFactory;length={TablePrefixBytes}}}";
-        Native.FromText(plain, TablePrefixBytes > 0 ? Texts + partitioner : Texts, options, out var error);
+        var sizes = $";target_file_size_base={SmallTableBytes};target_file_size_multiplier=4"
+            + $";max_bytes_for_level_base={TablesInFirstLevel * SmallTableBytes}";
+        var texts = Texts + (TablePrefixBytes > 0 ? partitioner : "") + (SmallTableBytes > 0 ? sizes : "");
+        Native.FromText(plain, texts, options, out var error);
         Native.Destroy(plain);
         return RocksNative.Text(error) is { } text ? throw new InvalidOperationException($"RocksDB does not take '{Texts}': {text}") : options;
     }

@@ -11,14 +11,27 @@ internal sealed class RocksPurge(RocksStore store, RocksHandle handle, string di
 
     /// <summary>Waits until no file has what was deleted before the call. False if the compaction was interrupted.</summary>
     /// <param name="last">A batch that is not empty. It is written and flushed once the tables are rewritten.</param>
-    public bool TryRun(OrderedBatch last)
+    /// <param name="ranges">Where to purge; null for everywhere. The first key of each must be unused.</param>
+    public bool TryRun(OrderedBatch last, IReadOnlyList<KeyRange>? ranges)
     {
+        // A compaction skips tables that span its range but have no key in it. That would look like an interruption.
+        var tombstones = new OrderedBatch();
+        foreach (var range in ranges ?? [])
+        {
+            tombstones.Delete(range.First);
+        }
+
+        store.Write(tombstones);
         var deleted = RocksNative.LatestSequence(handle);
         WaitUntil(() => store.Property("rocksdb.num-snapshots") == 0
             || store.Property("rocksdb.oldest-snapshot-sequence") >= deleted);
         store.Flush();
-        var (switches, before) = (store.CompactSwitches, store.LiveTables());
-        RewriteTables();
+        var (switches, before) = (store.CompactSwitches, store.LiveTables(ranges));
+        foreach (var range in ranges ?? [new([], [])])
+        {
+            RewriteTables(range);
+        }
+
         if (store.CompactSwitches != switches || store.LiveTables().Overlaps(before))
         {
             return false;
@@ -34,11 +47,16 @@ internal sealed class RocksPurge(RocksStore store, RocksHandle handle, string di
         return true;
     }
 
-    private void RewriteTables()
+    /// <summary>An empty key is no bound.</summary>
+    private unsafe void RewriteTables(KeyRange range)
     {
         var options = RocksOptionsNative.CreateCompact();
         RocksOptionsNative.SetBottommost(options, ForceBottommost);
-        RocksNative.Compact(handle, options, 0, 0, 0, 0);
+        fixed (byte* first = range.First, last = range.Last)
+        {
+            RocksNative.Compact(handle, options, first, (nuint)range.First.Length, last, (nuint)range.Last.Length);
+        }
+
         RocksOptionsNative.DestroyCompact(options);
     }
 

@@ -174,13 +174,20 @@ public sealed unsafe class RocksStore : IOrderedStore
         return null;
     }
 
-    internal HashSet<string> LiveTables()
+    /// <summary>The names of all tables, or of those that overlap one of some ranges.</summary>
+    internal HashSet<string> LiveTables(IReadOnlyList<KeyRange>? ranges = null)
     {
         var files = RocksNative.LiveFiles(_handle);
-        var paths = Enumerable.Range(0, RocksNative.LiveFileCount(files)).Select(i => RocksNative.LiveFileName(files, i));
+        var paths = Enumerable.Range(0, RocksNative.LiveFileCount(files))
+            .Where(i => ranges is null || ranges.Any(KeysOf(i).Overlaps))
+            .Select(i => RocksNative.LiveFileName(files, i));
         HashSet<string> names = [.. paths.Select(path => Path.GetFileName(Marshal.PtrToStringUTF8(path)!))];
         RocksNative.DestroyLiveFiles(files);
         return names;
+
+        KeyRange KeysOf(int file) => new(
+            new Span<byte>(RocksNative.LiveFileFirstKey(files, file, out var length), (int)length).ToArray(),
+            new Span<byte>(RocksNative.LiveFileLastKey(files, file, out length), (int)length).ToArray());
     }
 
     /// <summary>The files that the store needs and that are gone. A compaction may delete a table at any time.</summary>
@@ -207,7 +214,8 @@ public sealed unsafe class RocksStore : IOrderedStore
     internal ReclaimMark ReclaimMark => new(_directory);
 
     /// <inheritdoc cref="RocksPurge.TryRun"/>
-    internal bool TryPurge(OrderedBatch last, CancellationToken stop) => new RocksPurge(this, _handle, _directory, stop).TryRun(last);
+    internal bool TryPurge(OrderedBatch last, IReadOnlyList<KeyRange>? ranges, CancellationToken stop) =>
+        new RocksPurge(this, _handle, _directory, stop).TryRun(last, ranges);
 
     /// <summary>The calls of <see cref="AllowCompact"/> so far. It is odd while compactions are prevented.</summary>
     internal int CompactSwitches => Volatile.Read(ref _switches);

@@ -95,6 +95,12 @@ for (const limit of [1, 20]) {
   assert.deepEqual(found.map((each) => each.predicate), ["age", "city"]);
 }
 
+// Claims without a conflict take no pages.
+const calm = Array.from({ length: 6000 }, (_, at) =>
+  JSON.stringify({ subject: `calm/${at}`, predicate: "is", object: { Text: "a" }, confidence: 1 }));
+assert((await fetch(`${live}/v1/assertions:batch`, { method: "POST", body: calm.join("\n") })).ok);
+assert(!(await call("list_contested", { prefix: "calm" })).next_cursor);
+
 // Long results come in pages that skip nothing.
 const subjects = Array.from({ length: 60 }, (_, at) => `long/${at % 2 ? "Odd" : "even"}${100 + at}`).sort();
 const lines = subjects.flatMap((subject) => ["a", "b"].map((letter) =>

@@ -30,6 +30,22 @@ public sealed class WholeAnswerTests
         Assert.Empty(cluster.Faults);
     }
 
+    [Theory]
+    [InlineData("s", 700)]
+    [InlineData("s/7", 1)]
+    public async Task A_strict_feed_has_the_claims_of_its_prefix_and_those_that_came_since(string prefix, int count)
+    {
+        await using var cluster = await StartAsync();
+        var feed = $"/v1/feed?position=start&follow=false&prefix={prefix}";
+        Assert.Empty(IdsIn((await cluster.AskAsync(1, feed + "&strict=true")).Body));
+        await PostAsync(cluster, 0, 700);
+
+        var strict = IdsIn((await cluster.AskAsync(1, feed + "&strict=true")).Body);
+
+        Assert.Equal(count, strict.Count);
+        Assert.Equal(IdsIn((await cluster.AskAsync(1, feed)).Body).Order(), strict.Order());
+    }
+
     [Fact]
     public async Task A_position_goes_on_at_another_node_without_repeats_although_ranges_were_split()
     {

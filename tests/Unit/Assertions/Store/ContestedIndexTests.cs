@@ -69,6 +69,26 @@ public sealed class ContestedIndexTests
         }
     }
 
+    [Fact]
+    public void After_an_upgrade_it_also_lists_what_only_normalized_values_contest()
+    {
+        using var world = Open();
+        var rivals = new[] { "oslo", "Oslo", "OSLO" }.Select(value => Claim("a", "p", value, 1));
+        var most = Enumerable.Range(0, 17).Select(i => Claim("a", "p", "Rome", 1, Claim("b", "p", $"{i}", 1).Id));
+        world.Post([.. rivals, .. most]);
+        Assert.Equal((0, 0), (Compare(world), Latent()));
+
+        world.Store.Contested.MayListLatent = () => true;
+
+        Assert.Equal((0, 1), (Compare(world), Latent()));
+
+        int Latent()
+        {
+            using var reader = world.Store.Read();
+            return ContestedIndex.Places(reader, KeySelection.Under(""), default, withLatent: true, default).Count();
+        }
+    }
+
     private static Record Next(Prng random, List<Record.Claim> known, int turn)
     {
         if (known.Count == 0 || random.Chance(0.65))
@@ -105,7 +125,7 @@ public sealed class ContestedIndexTests
             select (key.Key, answer.ConflictPpm)).ToList();
         Assert.All(Prefixes, prefix => Assert.Equal(
             contested.Where(each => each.Key.Subject.IsUnder(Encoding.UTF8.GetBytes(prefix))),
-            from place in ContestedIndex.Places(reader, KeySelection.Under(prefix), default, default)
+            from place in ContestedIndex.Places(reader, KeySelection.Under(prefix), default, false, default)
             select (ContestedKeys.KeyOf(place.AsSpan(ContestedKeys.RankSize)), ContestedKeys.ConflictOf(place))));
         return contested.Count;
     }

@@ -59,7 +59,7 @@ public sealed class RocksPurgeTests : IDisposable
         return batch;
     }
 
-    private bool Purge(CancellationToken stop) => _store.TryPurge(Batch(batch => batch.Put("mark"u8, [1])), stop);
+    private bool Purge(CancellationToken stop) => _store.TryPurge(Batch(batch => batch.Put("mark"u8, [1])), null, stop);
 
     private IEnumerable<string> FilesWithSecret(string pattern) =>
         Directory.GetFiles(_directory.Path, pattern).Where(file => File.ReadAllBytes(file).AsSpan().IndexOf(Secret) >= 0);
