@@ -12,7 +12,7 @@ internal sealed class BatchPacker
     private readonly GroupBatchWriter _writer = new();
     private readonly RowGroup _rows = new(keepsVersions: true);
     private readonly List<Field[]> _shapes = [];
-    private readonly long[] _times = new long[SealedBlock.MaxRows];
+    private readonly long[] _times = new long[StoredBlock.MaxRows];
 
     /// <summary>Null if it is not sorted, has too few points in each series, or weighs too much.</summary>
     public byte[]? TryPack(PointBatch batch, ulong version)

@@ -26,7 +26,7 @@ internal sealed record BlockLayout(Dictionary<uint, Partition[]> Partitions, byt
         {
             var partition = Partition.Of(cursor.Key);
             var isNext = partition is not null && partition != found.LastOrDefault() && watermark.Length > 0;
-            found.Add(isNext ? partition!.Value : throw SealedBlock.Damaged(cursor.Key));
+            found.Add(isNext ? partition!.Value : throw StoredBlock.Damaged(cursor.Key));
         }
 
         var policies = found.OrderBy(partition => partition.FirstNs).GroupBy(partition => partition.Policy);

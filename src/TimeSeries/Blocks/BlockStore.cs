@@ -16,11 +16,11 @@ internal sealed class BlockStore(IOrderedStore ordered)
     public void Load() => _layout = BlockLayout.Load(ordered);
 
     /// <summary>Takes a snapshot. See <see cref="CursorPool"/> for the parameters.</summary>
-    public CursorPool Read(bool readsOnce = false, int firstUnsealed = int.MaxValue)
+    public CursorPool Read(bool readsOnce = false, int firstUnflushed = int.MaxValue)
     {
         lock (_gate)
         {
-            return new CursorPool(ordered.Snapshot(), _layout, readsOnce, firstUnsealed);
+            return new CursorPool(ordered.Snapshot(), _layout, readsOnce, firstUnflushed);
         }
     }
 

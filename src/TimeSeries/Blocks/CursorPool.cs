@@ -8,10 +8,10 @@ namespace Trefoil.TimeSeries.Blocks;
 /// <param name="stored">The snapshot, which is disposed with this.</param>
 /// <param name="layout">Of that snapshot.</param>
 /// <param name="readsOnce">Series are read in order and to be replaced: short ones stay out of the cache.</param>
-/// <param name="firstUnsealed">Series from this number on are not looked for. A seek for one would step over all that
-/// a seal has written since the snapshot.</param>
+/// <param name="firstUnflushed">Series from this number on are not looked for. A seek for one would step over all that
+/// a flush has written since the snapshot.</param>
 internal sealed class CursorPool(
-    OrderedSnapshot stored, BlockLayout layout, bool readsOnce = false, int firstUnsealed = int.MaxValue) : IDisposable
+    OrderedSnapshot stored, BlockLayout layout, bool readsOnce = false, int firstUnflushed = int.MaxValue) : IDisposable
 {
     /// <summary>Bounds the memory of a reader, since each keeps a cursor and the blocks of a series.</summary>
     private const int MostShortSeries = 256;
@@ -54,7 +54,7 @@ internal sealed class CursorPool(
     public byte[][]? BlocksOf(Partition partition, ReadOnlySpan<byte> key)
     {
         var (series, known) = (BlockKeys.SeriesOf(key), key[0] == BlockKeys.Table ? _blocks : _versions);
-        if (series >= firstUnsealed)
+        if (series >= firstUnflushed)
         {
             return [];
         }

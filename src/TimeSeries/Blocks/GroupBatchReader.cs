@@ -13,9 +13,9 @@ internal sealed class GroupBatchReader
 
     private readonly List<Field> _named = [];
     private readonly ColumnBuffer _texts = new();
-    private readonly long[] _rows = new long[SealedBlock.MaxRows];
-    private readonly ulong[] _values = new ulong[SealedBlock.MaxRows];
-    private readonly ulong[] _versions = new ulong[SealedBlock.MaxRows];
+    private readonly long[] _rows = new long[StoredBlock.MaxRows];
+    private readonly ulong[] _values = new ulong[StoredBlock.MaxRows];
+    private readonly ulong[] _versions = new ulong[StoredBlock.MaxRows];
     private readonly VersionBlock _packing = new();
     private ReadOnlyMemory<byte> _rest;
     private ReadOnlyMemory<byte> _key;
@@ -47,7 +47,7 @@ internal sealed class GroupBatchReader
     {
         var (group, values) = (_ofThread ??= new() { _isChecked = true }, 0);
         var reader = new ByteReader(body);
-        PackedIntegers.Read(ref reader, group.Rows.Begin(reader.Count(SealedBlock.MaxRows)));
+        PackedIntegers.Read(ref reader, group.Rows.Begin(reader.Count(StoredBlock.MaxRows)));
         foreach (var field in fields)
         {
             group.TryReadColumn(ref reader, group.Rows.Column(field), ref values);
@@ -145,7 +145,7 @@ internal sealed class GroupBatchReader
     private bool TryReadBody()
     {
         var reader = new ByteReader(_rest.Span);
-        var count = reader.Count(SealedBlock.MaxRows);
+        var count = reader.Count(StoredBlock.MaxRows);
         if (count == 0 || IsTooHeavy(count, (long)count * _named.Count))
         {
             return false;

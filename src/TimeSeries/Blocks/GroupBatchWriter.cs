@@ -10,12 +10,12 @@ internal sealed class GroupBatchWriter
     private readonly ByteWriter _lastKey = new();
     private readonly ByteWriter _lastFields = new();
     private readonly List<RowColumn> _columns = [];
-    private readonly long[] _scratch = new long[SealedBlock.MaxRows];
-    private readonly long[] _rows = new long[SealedBlock.MaxRows];
-    private readonly ulong[] _values = new ulong[SealedBlock.MaxRows];
+    private readonly long[] _scratch = new long[StoredBlock.MaxRows];
+    private readonly long[] _rows = new long[StoredBlock.MaxRows];
+    private readonly ulong[] _values = new ulong[StoredBlock.MaxRows];
     private readonly VersionBlock _packing = new();
-    private ulong[] _versions = new ulong[SealedBlock.MaxRows];
-    private ulong[] _lastVersions = new ulong[SealedBlock.MaxRows];
+    private ulong[] _versions = new ulong[StoredBlock.MaxRows];
+    private ulong[] _lastVersions = new ulong[StoredBlock.MaxRows];
     private long _weight;
 
     /// <summary>Empty until there is a group.</summary>
@@ -40,7 +40,7 @@ internal sealed class GroupBatchWriter
     /// <summary>Adds as many rows as one group takes, at least one. Returns the first row that is left.</summary>
     public int Add(ReadOnlySpan<byte> key, RowGroup rows, int start, int end)
     {
-        end = Math.Min(end, start + SealedBlock.MaxRows);
+        end = Math.Min(end, start + StoredBlock.MaxRows);
         while (end - start > 1 && GroupBatch.WeightOf(rows, start, end) > GroupBatch.MaxWeight)
         {
             end = start + ((end - start) / 2);

@@ -11,23 +11,23 @@ namespace Trefoil.TimeSeries.Blocks;
 internal sealed class GroupWriter(BlockChanges changes, OrderedBatch batch, bool keepsVersions, Action? atRest = null)
 {
     private readonly ByteWriter _block = new(1 << 16);
-    private readonly long[] _scratch = new long[SealedBlock.MaxRows];
-    private readonly long[] _rows = new long[SealedBlock.MaxRows];
-    private readonly long[] _times = new long[SealedBlock.MaxRows];
-    private readonly ulong[] _values = new ulong[SealedBlock.MaxRows];
+    private readonly long[] _scratch = new long[StoredBlock.MaxRows];
+    private readonly long[] _rows = new long[StoredBlock.MaxRows];
+    private readonly long[] _times = new long[StoredBlock.MaxRows];
+    private readonly ulong[] _values = new ulong[StoredBlock.MaxRows];
     private readonly VersionBlock _versions = new();
 
     public BlockChanges Changes => changes;
 
     public bool KeepsVersions => keepsVersions;
 
-    /// <summary>Writes the rows from <paramref name="start"/> to <paramref name="end"/>, that not included: at least one, at most <see cref="SealedBlock.MaxRows"/>.</summary>
+    /// <summary>Writes the rows from <paramref name="start"/> to <paramref name="end"/>, that not included: at least one, at most <see cref="StoredBlock.MaxRows"/>.</summary>
     public void Put(StoredSeries series, RowGroup rows, int start, int end)
     {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
         var times = rows.Times[start..end];
         BlockKeys.Write(key, series.Number, BlockKeys.Times, times[0]);
-        SealedBlock.WriteTimes(_block, key, times, _scratch);
+        StoredBlock.WriteTimes(_block, key, times, _scratch);
         changes.Put(batch, series.Policy, key, _block.Written);
         foreach (var column in rows.Columns)
         {
@@ -40,12 +40,12 @@ internal sealed class GroupWriter(BlockChanges changes, OrderedBatch batch, bool
             BlockKeys.Write(key, series.Number, column.Field.Number + 1, times[0]);
             if (count == times.Length)
             {
-                SealedBlock.WriteValues(_block, key, column, column.Values[start..end], times, default, _scratch);
+                StoredBlock.WriteValues(_block, key, column, column.Values[start..end], times, default, _scratch);
             }
             else
             {
                 Gather(column, rows, start, end);
-                SealedBlock.WriteValues(_block, key, column, _values.AsSpan(0, count), _times.AsSpan(0, count), _rows.AsSpan(0, count), _scratch);
+                StoredBlock.WriteValues(_block, key, column, _values.AsSpan(0, count), _times.AsSpan(0, count), _rows.AsSpan(0, count), _scratch);
             }
 
             changes.Put(batch, series.Policy, key, _block.Written);

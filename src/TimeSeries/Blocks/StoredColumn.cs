@@ -35,7 +35,7 @@ internal sealed class StoredColumn : IDisposable
 
     public bool HasSummary { get; private set; }
 
-    public BlockSummary Summary => SealedBlock.ReadSummary(_type, SealedBlock.WithoutChecksum(_cursor.Value));
+    public BlockSummary Summary => StoredBlock.ReadSummary(_type, StoredBlock.WithoutChecksum(_cursor.Value));
 
     public bool MoveNext()
     {
@@ -45,11 +45,11 @@ internal sealed class StoredColumn : IDisposable
             return false;
         }
 
-        var block = SealedBlock.Check(_cursor.Key, _cursor.Value);
-        (Count, HasSummary) = SealedBlock.ReadHead(block);
+        var block = StoredBlock.Check(_cursor.Key, _cursor.Value);
+        (Count, HasSummary) = StoredBlock.ReadHead(block);
         if (HasSummary)
         {
-            (FirstNs, LastNs) = SealedBlock.ReadRange(block);
+            (FirstNs, LastNs) = StoredBlock.ReadRange(block);
             return true;
         }
 
@@ -99,9 +99,9 @@ internal sealed class StoredColumn : IDisposable
         _space.TimesBlock.Clear();
         _space.Cursors.TryGet(_series.Policy, key, _space.TimesBlock);
         var times = _space.Times;
-        var count = SealedBlock.ReadTimes(key, SealedBlock.Check(key, _space.TimesBlock.Written), times);
-        var (values, sparse) = SealedBlock.ReadValues(
-            _cursor.Key, SealedBlock.WithoutChecksum(_cursor.Value), _type, _space.Values, _space.Rows.AsSpan(0, count),
+        var count = StoredBlock.ReadTimes(key, StoredBlock.Check(key, _space.TimesBlock.Written), times);
+        var (values, sparse) = StoredBlock.ReadValues(
+            _cursor.Key, StoredBlock.WithoutChecksum(_cursor.Value), _type, _space.Values, _space.Rows.AsSpan(0, count),
             into);
         if (sparse)
         {

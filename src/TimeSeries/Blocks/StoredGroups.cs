@@ -9,13 +9,13 @@ namespace Trefoil.TimeSeries.Blocks;
 /// <param name="Rows">How many it has; 0 stands for no group.</param>
 internal readonly record struct GroupExtent(long StartNs, long LastNs, int Rows);
 
-/// <summary>Finds and reads groups of rows, for who seals.</summary>
+/// <summary>Finds and reads groups of rows, for a flush.</summary>
 internal sealed class StoredGroups(CursorPool cursors)
 {
     private readonly ByteWriter _block = new();
     private readonly ColumnBuffer _texts = new();
-    private readonly ulong[] _values = new ulong[SealedBlock.MaxRows];
-    private readonly long[] _rows = new long[SealedBlock.MaxRows];
+    private readonly ulong[] _values = new ulong[StoredBlock.MaxRows];
+    private readonly long[] _rows = new long[StoredBlock.MaxRows];
     private readonly VersionBlock _versions = new();
     private (Field[]? Fields, int Rows, long Bytes) _sample;
     private int _estimates;
@@ -95,7 +95,7 @@ internal sealed class StoredGroups(CursorPool cursors)
         BlockKeys.Write(key, series.Number, BlockKeys.Times, group.StartNs);
         _block.Clear();
         cursors.TryGet(series.Policy, key, _block);
-        SealedBlock.ReadTimes(key, SealedBlock.Check(key, _block.Written), into.Begin(group.Rows));
+        StoredBlock.ReadTimes(key, StoredBlock.Check(key, _block.Written), into.Begin(group.Rows));
     }
 
     /// <summary>Reads the rest, after the times.</summary>
@@ -125,15 +125,15 @@ internal sealed class StoredGroups(CursorPool cursors)
 
     private static GroupExtent ExtentAt(BlockCursor cursor)
     {
-        var (count, last) = SealedBlock.ReadExtent(cursor.Key, SealedBlock.Check(cursor.Key, cursor.Value));
+        var (count, last) = StoredBlock.ReadExtent(cursor.Key, StoredBlock.Check(cursor.Key, cursor.Value));
         return new GroupExtent(cursor.StartNs, last, count);
     }
 
     private void ReadField(ReadOnlySpan<byte> key, RowColumn column, int rows)
     {
         _texts.Clear();
-        var (count, sparse) = SealedBlock.ReadValues(
-            key, SealedBlock.Check(key, _block.Written), column.Field.Type, _values, _rows.AsSpan(0, rows), _texts);
+        var (count, sparse) = StoredBlock.ReadValues(
+            key, StoredBlock.Check(key, _block.Written), column.Field.Type, _values, _rows.AsSpan(0, rows), _texts);
         if (!sparse && column.Texts is null)
         {
             column.SetAll(0, _values.AsSpan(0, count), versions: []);

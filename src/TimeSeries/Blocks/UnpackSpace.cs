@@ -10,11 +10,11 @@ internal sealed class UnpackSpace(CursorPool cursors) : IDisposable
 
     public CursorPool Cursors => cursors;
 
-    public long[] Times => field ??= new long[SealedBlock.MaxRows];
+    public long[] Times => field ??= new long[StoredBlock.MaxRows];
 
-    public long[] Rows => field ??= new long[SealedBlock.MaxRows];
+    public long[] Rows => field ??= new long[StoredBlock.MaxRows];
 
-    public ulong[] Values => field ??= new ulong[SealedBlock.MaxRows];
+    public ulong[] Values => field ??= new ulong[StoredBlock.MaxRows];
 
     public ByteWriter TimesBlock => field ??= new(4096);
 

@@ -5,17 +5,17 @@ namespace Trefoil.TimeSeries.Blocks;
 /// <summary>The versions of the values of a group of rows, as a block. A group without one has version 0 throughout.</summary>
 /// <remarks>
 /// Count as varint; a version for each row, that of its first value; how many fields have others somewhere, and for each of these its number and a
-/// version for each row; the checksum of <see cref="SealedBlock"/>. Versions are written as runs, for a batch may have many rows of a series: how many runs, their lengths, their
+/// version for each row; the checksum of <see cref="StoredBlock"/>. Versions are written as runs, for a batch may have many rows of a series: how many runs, their lengths, their
 /// milliseconds and their counters, each packed by itself: the milliseconds come as evenly as the batches do, and the counters are mostly 0.
 /// </remarks>
 internal sealed class VersionBlock
 {
     private const int CounterBits = 16;
-    private readonly ulong[] _rows = new ulong[SealedBlock.MaxRows];
-    private readonly ulong[] _own = new ulong[SealedBlock.MaxRows];
-    private readonly ulong[] _runs = new ulong[SealedBlock.MaxRows];
-    private readonly long[] _lengths = new long[SealedBlock.MaxRows];
-    private readonly long[] _scratch = new long[SealedBlock.MaxRows];
+    private readonly ulong[] _rows = new ulong[StoredBlock.MaxRows];
+    private readonly ulong[] _own = new ulong[StoredBlock.MaxRows];
+    private readonly ulong[] _runs = new ulong[StoredBlock.MaxRows];
+    private readonly long[] _lengths = new long[StoredBlock.MaxRows];
+    private readonly long[] _scratch = new long[StoredBlock.MaxRows];
     private readonly List<RowColumn> _others = [];
 
     /// <summary>Writes those of the rows from <paramref name="start"/> to <paramref name="end"/>, that not included.</summary>
@@ -48,13 +48,13 @@ internal sealed class VersionBlock
             Pack(writer, _own.AsSpan(0, count));
         }
 
-        SealedBlock.Close(writer, key);
+        StoredBlock.Close(writer, key);
     }
 
     /// <summary>Gives them to the values of a group, which are there already.</summary>
     public void Read(ReadOnlySpan<byte> key, ReadOnlySpan<byte> block, RowGroup into)
     {
-        var reader = new ByteReader(SealedBlock.Check(key, block));
+        var reader = new ByteReader(StoredBlock.Check(key, block));
         var count = reader.Count(into.Count);
         Unpack(ref reader, _rows.AsSpan(0, count));
         foreach (var column in into.Columns)
@@ -71,7 +71,7 @@ internal sealed class VersionBlock
 
         if (reader.Failed || count != into.Count)
         {
-            throw SealedBlock.Damaged(key);
+            throw StoredBlock.Damaged(key);
         }
     }
 

@@ -37,7 +37,7 @@ public sealed class Field
         writer.Raw(name);
     }
 
-    /// <summary>Heads and blocks refer to this object or its number, so their values follow it.</summary>
+    /// <summary>Memtables and blocks refer to this object or its number, so their values follow it.</summary>
     internal void Rename(string name) => (Name, _utf8, IsAgreed) = (name, Encoding.UTF8.GetBytes(name), false);
 
     private byte[] Encode() => Interlocked.CompareExchange(ref _utf8, Encoding.UTF8.GetBytes(Name), null) ?? _utf8;

@@ -4,7 +4,7 @@ namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Arrays of one length, kept for reuse. Any thread.</summary>
 /// <remarks>
-/// Heads live long enough to reach the oldest generation, where several seals' garbage would pile up before it is
+/// Memtables live long enough to reach the oldest generation, where several flushes' garbage would pile up before it is
 /// collected. <see cref="System.Buffers.ArrayPool{T}.Shared"/> keeps too few arrays of a size.
 /// </remarks>
 internal sealed class ArrayStock<T>(int length)

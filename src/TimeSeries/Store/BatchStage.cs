@@ -3,7 +3,7 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Puts the points of a batch into the heads: finds or makes their series, and refuses those that do not fit. Reused: nothing is allocated per point.</summary>
+/// <summary>Puts the points of a batch into the memtable: finds or makes their series, and refuses those that do not fit. Reused: nothing is allocated per point.</summary>
 internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
 {
     private readonly List<PointRefusal> _refusals = [];
@@ -134,7 +134,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
             return true;
         }
 
-        intake.Heads.Add(series, reader.Time, intake.Lsn, shape.Number, reader.Values, reader.Texts);
+        intake.Memtable.Add(series, reader.Time, intake.Lsn, shape.Number, reader.Values, reader.Texts);
         return true;
     }
 
@@ -174,7 +174,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
 
         named = named with { Series = named.Series ?? catalog.Create(policy, key, named.Id, shard, intake.Lsn) };
         measurement = named.Series.Measurement;
-        shape = shape with { Of = measurement, Number = intake.Heads.NumberOf(measurement, fields) };
+        shape = shape with { Of = measurement, Number = intake.Memtable.NumberOf(measurement, fields) };
         return true;
     }
 
@@ -217,6 +217,6 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
     /// <summary>What a number of the batch means; the key is in the batch.</summary>
     private readonly record struct NamedSeries(Series? Series, ulong Id, int KeyAt, int KeyLength);
 
-    /// <summary>The same for sets of fields, whose numbers in the heads depend on the measurement: <paramref name="Of"/> is the one it was resolved for last.</summary>
+    /// <summary>The same for sets of fields, whose numbers in the memtable depend on the measurement: <paramref name="Of"/> is the one it was resolved for last.</summary>
     private readonly record struct NamedShape(Measurement? Of, int Number, int FieldsAt, int FieldsLength);
 }

@@ -24,7 +24,7 @@ internal sealed partial class Catalog
         }
     }
 
-    private void ApplyAgreed(CatalogRecord record, Heads? heads)
+    private void ApplyAgreed(CatalogRecord record, Memtable? memtable)
     {
         switch (record)
         {
@@ -37,13 +37,13 @@ internal sealed partial class Catalog
                 break;
             case CatalogRecord.RenameConflicting(var loser) when Find(loser.Policy)?.Find(loser.Measurement) is { } holder:
                 holder.RenameConflicting(loser.Field, loser.Type);
-                heads?.Forget(holder);
+                memtable?.Forget(holder);
                 break;
             case CatalogRecord.PreferPolicy(var name, var number) when Find(name) is { } database:
                 database.Prefer(Find(number));
                 break;
             case CatalogRecord.KeepField(var number, var name, var field, var type) when Find(number) is { } policy:
-                Keep(policy.Take(name), field, type, heads);
+                Keep(policy.Take(name), field, type, memtable);
                 break;
             case CatalogRecord.ForgetFields(var number, var name) when Find(number)?.Find(name) is { } measurement:
                 Forget(measurement);
@@ -51,13 +51,13 @@ internal sealed partial class Catalog
         }
     }
 
-    private static void Keep(Measurement measurement, string name, FieldType type, Heads? heads)
+    private static void Keep(Measurement measurement, string name, FieldType type, Memtable? memtable)
     {
         var field = measurement.Find(name);
         if (field?.Type != type)
         {
             field = measurement.Add(name, type);
-            heads?.Forget(measurement);
+            memtable?.Forget(measurement);
         }
 
         field.IsAgreed = true;

@@ -60,7 +60,7 @@ internal sealed partial class Catalog(IOrderedReader stored)
     /// <summary>The number of the next series.</summary>
     public int NextSeries { get; private set; } = 1;
 
-    /// <summary>The oldest whose seal has not ended.</summary>
+    /// <summary>The oldest whose flush has not ended.</summary>
     public IndexEpoch Epoch => _epoch;
 
     public IEnumerable<Policy> Policies => Databases.SelectMany(database => database.Policies);
@@ -151,9 +151,9 @@ internal sealed partial class Catalog(IOrderedReader stored)
         _epoch.Last.End(NextSeries);
     }
 
-    /// <summary>Frees series that a seal has put into the cold index. Readers from an LSN on find them there.</summary>
-    /// <param name="evicted">They have not changed since the seal began.</param>
-    /// <param name="kept">They have, so the next seal saves them as series in memory again.</param>
+    /// <summary>Frees series that a flush has put into the cold index. Readers from an LSN on find them there.</summary>
+    /// <param name="evicted">They have not changed since the flush began.</param>
+    /// <param name="kept">They have, so the next flush saves them as series in memory again.</param>
     /// <param name="lsn">Of the next record.</param>
     public void Evict(Series[] evicted, IEnumerable<Series> kept, ulong lsn)
     {
@@ -167,10 +167,10 @@ internal sealed partial class Catalog(IOrderedReader stored)
     }
 
     /// <summary>The ordered store has all that was <see cref="Saved"/>.</summary>
-    public void Sealed() => (_epoch, _cold) = (_epoch.Last, null);
+    public void Flushed() => (_epoch, _cold) = (_epoch.Last, null);
 
-    /// <summary>Makes a record of the log true, at its LSN; what it says about points goes into the heads, if there are any.</summary>
-    public void Apply(CatalogRecord record, ulong lsn, Heads? heads, SumInvalidation? sums = null)
+    /// <summary>Makes a record of the log true, at its LSN; what it says about points goes into the memtable, if there is one.</summary>
+    public void Apply(CatalogRecord record, ulong lsn, Memtable? memtable, SumInvalidation? sums = null)
     {
         sums?.Note(record, lsn);
         switch (record)
@@ -198,7 +198,7 @@ internal sealed partial class Catalog(IOrderedReader stored)
             case CatalogRecord.DeletePoints(var numbers, var from, var to):
                 foreach (var series in Losing(numbers, new(from, to)))
                 {
-                    heads?.Delete(InMemory(series, lsn), from, to, lsn);
+                    memtable?.Delete(InMemory(series, lsn), from, to, lsn);
                 }
 
                 break;
@@ -209,14 +209,14 @@ internal sealed partial class Catalog(IOrderedReader stored)
                 Place(placement);
                 break;
             default:
-                ApplyAgreed(record, heads);
+                ApplyAgreed(record, memtable);
                 break;
         }
 
         Series[] Losing(int[] numbers, TimeBounds times)
         {
             var losing = Array.FindAll(FindSeries(numbers), series => series.Bounds.Overlaps(times));
-            sums?.Note(losing, times, lsn, heads!.Removals);
+            sums?.Note(losing, times, lsn, memtable!.Removals);
             return losing;
         }
     }
@@ -240,7 +240,7 @@ internal sealed partial class Catalog(IOrderedReader stored)
         {
             series.Shard = ShardOf(series.Key, series.Id, 0);
 
-            // No front has noted the rows that the heads have of it.
+            // No front has noted the rows that the memtable has of it.
             FrontOf(series).Cover(version: 0, long.MaxValue);
         }
     }

@@ -5,8 +5,8 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Puts one seal's changes of the cold index into its batches.</summary>
-/// <param name="stored">The store before the seal.</param>
+/// <summary>Puts one flush's changes of the cold index into its batches.</summary>
+/// <param name="stored">The store before the flush.</param>
 /// <param name="last">The batch with the catalog.</param>
 internal sealed class ColdWriter(IOrderedReader stored, OrderedBatch last)
 {
@@ -53,7 +53,7 @@ internal sealed class ColdWriter(IOrderedReader stored, OrderedBatch last)
     }
 }
 
-/// <summary>A series as it was when the seal began that puts it into the cold index.</summary>
+/// <summary>A series as it was when the flush began that puts it into the cold index.</summary>
 /// <param name="Series">It may get further points meanwhile.</param>
 /// <param name="Bounds">Of its stored points.</param>
 /// <param name="Shard">0 unless the placement splits series.</param>

@@ -7,20 +7,20 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>The values of one field of a series in a range of time, in blocks. One thread; dispose it before its reader.</summary>
 /// <remarks>
 /// Blocks do not overlap, and come in the order of time, or the latest first. Within a block times always ascend, each once. Whoever needs no single value
-/// asks for <see cref="Summary"/>: of a sealed block that is wanted whole it is read, not computed, and nothing is unpacked. Spans live until <see cref="MoveNext"/>.
+/// asks for <see cref="Summary"/>: of a flushed block that is wanted whole it is read, not computed, and nothing is unpacked. Spans live until <see cref="MoveNext"/>.
 /// </remarks>
 public sealed class ColumnCursor : IDisposable
 {
     private const int MaxValues = 4096; // of a block that comes from memory
     private readonly StoredColumn _stored;
-    private readonly HeadColumn _heads;
+    private readonly MemtableColumn _memtable;
     private readonly UnpackSpace _space;
     private readonly ColumnBuffer _unpacked;
     private readonly ColumnBuffer _united;
     private readonly bool _descending;
     private ColumnBuffer _block; // where the current values are, unless they are packed
     private int _start;
-    private int _low; // the values of the heads that did not come yet: from here
+    private int _low; // the values of the memtable that did not come yet: from here
     private int _high; // to here
     private bool _isStored; // the block is the stored one
     private bool _isPacked; // and nobody asked for its values
@@ -28,11 +28,11 @@ public sealed class ColumnCursor : IDisposable
     private bool _ended; // it has no more
     private bool _isDisposed;
 
-    internal ColumnCursor(FieldType type, UnpackSpace space, StoredColumn stored, HeadColumn heads, bool descending)
+    internal ColumnCursor(FieldType type, UnpackSpace space, StoredColumn stored, MemtableColumn memtable, bool descending)
     {
-        (Type, _space, _stored, _heads, _descending) = (type, space, stored, heads, descending);
+        (Type, _space, _stored, _memtable, _descending) = (type, space, stored, memtable, descending);
         (_unpacked, _united) = (space.Rent(), space.Rent());
-        (_block, _high) = (heads.Values, heads.Values.Count);
+        (_block, _high) = (memtable.Values, memtable.Values.Count);
     }
 
     /// <summary>Which of the spans to read.</summary>
@@ -87,16 +87,16 @@ public sealed class ColumnCursor : IDisposable
         (_isStored, _isPacked) = (false, false);
         while (HasStored())
         {
-            // Values of the heads that come before the whole stored block are blocks of their own.
-            var outside = _descending ? _high - _heads.Values.FirstAfter(_stored.LastNs, _low, _high) : _heads.Values.FirstAt(_stored.FirstNs, _low, _high) - _low;
+            // Values of the memtable that come before the whole stored block are blocks of their own.
+            var outside = _descending ? _high - _memtable.Values.FirstAfter(_stored.LastNs, _low, _high) : _memtable.Values.FirstAt(_stored.FirstNs, _low, _high) - _low;
             if (outside > 0)
             {
                 return Take(outside);
             }
 
             _hasNext = false;
-            var inside = _descending ? _high - _heads.Values.FirstAt(_stored.FirstNs, _low, _high) : _heads.Values.FirstAfter(_stored.LastNs, _low, _high) - _low;
-            if (inside == 0 && _heads.IsUntouched(_stored.FirstNs, _stored.LastNs))
+            var inside = _descending ? _high - _memtable.Values.FirstAt(_stored.FirstNs, _low, _high) : _memtable.Values.FirstAfter(_stored.LastNs, _low, _high) - _low;
+            if (inside == 0 && _memtable.IsUntouched(_stored.FirstNs, _stored.LastNs))
             {
                 (_isStored, _isPacked, _block, _start, Count) = (true, true, _unpacked, 0, _stored.Count);
                 return true;
@@ -123,30 +123,30 @@ public sealed class ColumnCursor : IDisposable
         _stored.Dispose();
         _space.Return(_unpacked);
         _space.Return(_united);
-        _space.Return(_heads.Values);
+        _space.Return(_memtable.Values);
     }
 
     private bool HasStored()
     {
         while (!_hasNext && !_ended)
         {
-            _ended = !_stored.MoveNext() || (_descending && _stored.LastNs < _heads.FromNs);
-            _hasNext = !_ended && _stored.LastNs >= _heads.FromNs && _stored.FirstNs <= _heads.ToNs;
+            _ended = !_stored.MoveNext() || (_descending && _stored.LastNs < _memtable.FromNs);
+            _hasNext = !_ended && _stored.LastNs >= _memtable.FromNs && _stored.FirstNs <= _memtable.ToNs;
         }
 
         return _hasNext;
     }
 
-    /// <summary>The next block is the next values of the heads, at most so many.</summary>
+    /// <summary>The next block is the next values of the memtable, at most so many.</summary>
     private bool Take(int count)
     {
-        (_block, Count) = (_heads.Values, Math.Min(count, MaxValues));
+        (_block, Count) = (_memtable.Values, Math.Min(count, MaxValues));
         _start = _descending ? _high - Count : _low;
         (_low, _high) = _descending ? (_low, _start) : (_low + Count, _high);
         return Count > 0;
     }
 
-    /// <summary>The next block is what is left of the stored one, with the next values of the heads over it; false if that is nothing.</summary>
+    /// <summary>The next block is what is left of the stored one, with the next values of the memtable over it; false if that is nothing.</summary>
     private bool Unite(int inside)
     {
         var next = _descending ? _high - inside : _low;
@@ -157,12 +157,12 @@ public sealed class ColumnCursor : IDisposable
         for (var i = 0; i < _unpacked.Count; i++)
         {
             var time = _unpacked.Times[i];
-            for (; next < end && _heads.Values.Times[next] < time; next++)
+            for (; next < end && _memtable.Values.Times[next] < time; next++)
             {
-                _united.Add(_heads.Values, next, Type);
+                _united.Add(_memtable.Values, next, Type);
             }
 
-            if ((next == end || _heads.Values.Times[next] != time) && _heads.IsWanted(time))
+            if ((next == end || _memtable.Values.Times[next] != time) && _memtable.IsWanted(time))
             {
                 _united.Add(_unpacked, i, Type);
             }
@@ -170,7 +170,7 @@ public sealed class ColumnCursor : IDisposable
 
         for (; next < end; next++)
         {
-            _united.Add(_heads.Values, next, Type);
+            _united.Add(_memtable.Values, next, Type);
         }
 
         (_block, _start, Count) = (_united, 0, _united.Count);

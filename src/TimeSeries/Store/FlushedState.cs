@@ -1,12 +1,12 @@
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>The memtable and the policies of a flush. The catalog itself goes on changing while the flush runs.</summary>
-internal sealed class FlushedState(Heads memtable, ulong lsn, Catalog catalog)
+internal sealed class FlushedState(Memtable memtable, ulong lsn, Catalog catalog)
 {
     private readonly Dictionary<uint, (long RetentionNs, TimeBounds Kept)> _policies =
         catalog.Policies.ToDictionary(policy => policy.Number, policy => (policy.Settings.DurationNs, policy.Kept));
 
-    public Heads Memtable => memtable;
+    public Memtable Memtable => memtable;
 
     /// <summary>Of the last record that the flush includes.</summary>
     public ulong Lsn => lsn;

@@ -4,7 +4,7 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Merges a <see cref="GroupBatch"/> into the heads. The WAL gets only the values that count.
+/// <summary>Merges a <see cref="GroupBatch"/> into the memtable. The WAL gets only the values that count.
 /// Reused.</summary>
 /// <remarks>
 /// Limits on series, tag values and fields do not apply: the cluster has acknowledged these points, and an owner
@@ -61,7 +61,7 @@ internal sealed class GroupStage(Catalog catalog)
 
             if (CountValues() is > 0 and var left)
             {
-                _taken.Copy(Add(intake.Policy, intake.Heads, intake.Lsn, isWhole: left == offered));
+                _taken.Copy(Add(intake.Policy, intake.Memtable, intake.Lsn, isWhole: left == offered));
             }
         }
 
@@ -70,11 +70,11 @@ internal sealed class GroupStage(Catalog catalog)
     }
 
     /// <summary>Takes a batch of the WAL in again; false if it is malformed.</summary>
-    public bool TryReplay(Policy policy, ReadOnlyMemory<byte> batch, Heads heads, ulong lsn)
+    public bool TryReplay(Policy policy, ReadOnlyMemory<byte> batch, Memtable memtable, ulong lsn)
     {
         for (_group.Open(batch); _group.MoveNext();)
         {
-            Add(policy, heads, lsn, isWhole: true);
+            Add(policy, memtable, lsn, isWhole: true);
         }
 
         return !_group.Failed;
@@ -98,7 +98,7 @@ internal sealed class GroupStage(Catalog catalog)
     }
 
     /// <summary>Adds the current group still compressed, and creates its series if it is new. Returns what it added.</summary>
-    private GroupBatchReader Add(Policy policy, Heads heads, ulong lsn, bool isWhole)
+    private GroupBatchReader Add(Policy policy, Memtable memtable, ulong lsn, bool isWhole)
     {
         var rows = _group.Rows;
         var hasNoEmptyRow = CountValues() == rows.Count * rows.Columns.Count
@@ -111,7 +111,7 @@ internal sealed class GroupStage(Catalog catalog)
         catalog.Reach(group.Highest);
         catalog.Written.Add(group.Highest, times);
         catalog.FrontOf(series).Cover(group.Highest, times.LastNs);
-        heads.Add(series, group, lsn);
+        memtable.Add(series, group, lsn);
         return group;
     }
 

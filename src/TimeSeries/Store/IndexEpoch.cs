@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>What changed in the series index from the start of one seal to the start of the next.</summary>
+/// <summary>What changed in the series index from the start of one flush to the start of the next.</summary>
 /// <remarks>A reader holds the oldest epoch that its snapshot may lack, and through it all later ones. The writer
 /// changes it, and any thread reads.</remarks>
 /// <param name="firstSeries">The number of the first series that is created in it.</param>
@@ -16,7 +16,7 @@ internal sealed class IndexEpoch(int firstSeries)
 
     public IndexEpoch Last => _next?.Last ?? this;
 
-    /// <summary>The series that have left memory with the seal of this epoch or a later one.</summary>
+    /// <summary>The series that have left memory with the flush of this epoch or a later one.</summary>
     public IEnumerable<Series> Evicted
     {
         get

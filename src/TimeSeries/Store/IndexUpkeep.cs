@@ -2,19 +2,19 @@ using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>What one seal does for the series index: it finds the bounds of series that were loaded without them, and
+/// <summary>What one flush does for the series index: it finds the bounds of series that were loaded without them, and
 /// moves series that get no more points to the cold index.</summary>
-/// <remarks>The store's owner plans it while no seal runs, and begins and ends it with the next seal.</remarks>
+/// <remarks>The store's owner plans it while no flush runs, and begins and ends it with the next flush.</remarks>
 internal sealed class IndexUpkeep
 {
-    /// <summary>Bounds the time of a seal. It is more than a seal adds, so that the upkeep keeps pace.</summary>
+    /// <summary>Bounds the time of a flush. It is more than a flush adds, so that the upkeep keeps pace.</summary>
     public const int MaxSeries = 40_000;
 
-    /// <summary>Bounds the memory of the seal's last batch, which has each key several times.</summary>
+    /// <summary>Bounds the memory of the flush's last batch, which has each key several times.</summary>
     private const int MaxKeyBytes = 4 << 20;
 
-    /// <summary>Less work waits for a seal that is due for its points.</summary>
-    private const int WorthASeal = 1000;
+    /// <summary>Less work waits for a flush that is due for its points.</summary>
+    private const int WorthAFlush = 1000;
 
     /// <summary>A policy's series are searched this often in the time that one takes to become cold.</summary>
     private const int Searches = 24;
@@ -39,19 +39,19 @@ internal sealed class IndexUpkeep
         }
     }
 
-    public bool IsDue => _unmeasured.Length >= WorthASeal || (HasManyIdle && _options.UsesGroups());
+    public bool IsDue => _unmeasured.Length >= WorthAFlush || (HasManyIdle && _options.UsesGroups());
 
-    /// <summary>The series that the seal puts into the cold index.</summary>
+    /// <summary>The series that the flush puts into the cold index.</summary>
     public IEnumerable<Series> Cooled => _entries.Select(entry => entry.Series);
 
-    private bool HasManyIdle => _idle.Count >= WorthASeal || IsFull;
+    private bool HasManyIdle => _idle.Count >= WorthAFlush || IsFull;
 
     private bool IsFull => _idle.Count >= MaxSeries || _keyBytes >= MaxKeyBytes;
 
-    /// <param name="heads">Those that the seal writes.</param>
-    public void Begin(Heads heads)
+    /// <param name="memtable">What the flush writes.</param>
+    public void Begin(Memtable memtable)
     {
-        var cooled = _options.UsesGroups() ? _idle.FindAll(series => IsUntouched(series, heads)) : [];
+        var cooled = _options.UsesGroups() ? _idle.FindAll(series => IsUntouched(series, memtable)) : [];
         cooled.Sort((left, right) => left.Number - right.Number);
         _entries = [.. cooled.Select(
             series => new ColdEntry(series, series.Bounds, _catalog.SplitsSeries ? series.Shard : 0, series.IsInColdIndex))];
@@ -64,7 +64,7 @@ internal sealed class IndexUpkeep
         cooled.ForEach(series => series.IsInColdIndex = true);
     }
 
-    /// <summary>On the seal's thread.</summary>
+    /// <summary>On the flush's thread.</summary>
     public void Run(StoredGroups groups, ColdWriter writer)
     {
         foreach (var series in _unmeasured)
@@ -78,9 +78,9 @@ internal sealed class IndexUpkeep
         Array.ForEach(_entries, writer.Put);
     }
 
-    /// <param name="heads">What has come during the seal.</param>
+    /// <param name="memtable">What has come during the flush.</param>
     /// <param name="lsn">Of the next record.</param>
-    public void End(Heads heads, ulong lsn)
+    public void End(Memtable memtable, ulong lsn)
     {
         foreach (var (series, bounds) in _unmeasured.Zip(_measured))
         {
@@ -88,12 +88,12 @@ internal sealed class IndexUpkeep
             series.Measurement.Policy.NoteEnd(series);
         }
 
-        var cooled = Cooled.ToLookup(series => IsUntouched(series, heads));
+        var cooled = Cooled.ToLookup(series => IsUntouched(series, memtable));
         _catalog.Evict([.. cooled[true]], kept: cooled[false], lsn);
     }
 
-    private static bool IsUntouched(Series series, Heads heads) =>
-        series.Until == ulong.MaxValue && heads.Find(series) is null;
+    private static bool IsUntouched(Series series, Memtable memtable) =>
+        series.Until == ulong.MaxValue && memtable.Find(series) is null;
 
     private void FindIdle(Policy policy, long horizonNs)
     {

@@ -1,13 +1,13 @@
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>A batch on its way into the heads.</summary>
+/// <summary>A batch on its way into the memtable.</summary>
 /// <param name="Policy">Where its points go.</param>
 /// <param name="Lsn">Of its record.</param>
 /// <param name="Version">Of its values; 0 where none are kept.</param>
-/// <param name="Heads">What they become rows of.</param>
+/// <param name="Memtable">What they become rows of.</param>
 /// <param name="Late">Takes points that may be older than what is there; null if all count.</param>
 /// <param name="IsNew">It is not from the log: types are looked at.</param>
-internal readonly record struct Intake(Policy Policy, ulong Lsn, ulong Version, Heads Heads, LatePoints? Late, bool IsNew)
+internal readonly record struct Intake(Policy Policy, ulong Lsn, ulong Version, Memtable Memtable, LatePoints? Late, bool IsNew)
 {
     /// <summary>No node has admitted it yet: limits are looked at.</summary>
     public bool HasLimits { get; init; }

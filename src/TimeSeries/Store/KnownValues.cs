@@ -20,7 +20,7 @@ internal sealed class KnownValues(Catalog catalog)
         (_series, _gap) = (series, null);
         if (!front.KnowsLast)
         {
-            front.Know(stored.Value.LastSealedNs(series));
+            front.Know(stored.Value.LastFlushedNs(series));
         }
 
         if (first > front.LastNs)

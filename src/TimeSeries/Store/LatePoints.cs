@@ -35,7 +35,7 @@ internal sealed class LatePoints
     /// <param name="series">What it is of.</param>
     /// <param name="timeNs">When.</param>
     /// <param name="start">Where in the batch it is.</param>
-    /// <param name="shape">Its fields, by their number in the heads.</param>
+    /// <param name="shape">Its fields, by their number in the memtable.</param>
     public void Add(Series series, long timeNs, int start, int shape) => _points.Add(new LatePoint(series, timeNs, start, shape));
 
     /// <summary>Adds all points without looking at stored ones, unless a newer write may have one of their times.</summary>
@@ -51,14 +51,14 @@ internal sealed class LatePoints
         {
             var reader = new PointReader(batch, point.Start);
             reader.MoveNext();
-            intake.Heads.Add(point.Series, point.TimeNs, intake.Lsn, point.Shape, reader.Values, reader.Texts);
+            intake.Memtable.Add(point.Series, point.TimeNs, intake.Lsn, point.Shape, reader.Values, reader.Texts);
         }
 
         _points.Clear();
     }
 
-    /// <summary>Adds what counts to the heads, and marks the rest in the batch.</summary>
-    public void Settle(in Intake intake, PointBatch batch, Heads? sealing, BlockStore blocks)
+    /// <summary>Adds what counts to the memtable, and marks the rest in the batch.</summary>
+    public void Settle(in Intake intake, PointBatch batch, Memtable? flushing, BlockStore blocks)
     {
         if (_points.Count == 0)
         {
@@ -77,7 +77,7 @@ internal sealed class LatePoints
                 end++;
             }
 
-            Look(_points[start..end], groups, intake, sealing);
+            Look(_points[start..end], groups, intake, flushing);
             for (var (i, row) = (end - 1, _known.Count - 1); i >= start; i--)
             {
                 row -= _points[i].TimeNs < _known.Times[row] ? 1 : 0;
@@ -87,7 +87,7 @@ internal sealed class LatePoints
     }
 
     /// <summary>Fills <see cref="_known"/> for points of one series, in order.</summary>
-    private void Look(List<LatePoint> points, StoredGroups groups, in Intake intake, Heads? sealing)
+    private void Look(List<LatePoint> points, StoredGroups groups, in Intake intake, Memtable? flushing)
     {
         var times = _known.Begin(points.Count);
         var count = 0;
@@ -110,8 +110,8 @@ internal sealed class LatePoints
         LookInGroups(series, groups);
 
         // Without what came earlier in this batch: a later point of it counts.
-        LookInHead(series, sealing, intake.Lsn - 1);
-        LookInHead(series, intake.Heads, intake.Lsn - 1);
+        LookInMemtable(series, flushing, intake.Lsn - 1);
+        LookInMemtable(series, intake.Memtable, intake.Lsn - 1);
     }
 
     private void LookInGroups(Series series, StoredGroups groups)
@@ -156,7 +156,7 @@ internal sealed class LatePoints
 
     private void PutGroup(RowGroup group)
     {
-        _places = _places.Length < group.Count ? new int[SealedBlock.MaxRows] : _places;
+        _places = _places.Length < group.Count ? new int[StoredBlock.MaxRows] : _places;
         for (var row = 0; row < group.Count; row++)
         {
             _places[row] = Math.Max(-1, _known.Times.BinarySearch(group.Times[row]));
@@ -165,15 +165,15 @@ internal sealed class LatePoints
         _known.Put(group, _places.AsSpan(0, group.Count));
     }
 
-    private void LookInHead(Series series, Heads? heads, ulong lsn)
+    private void LookInMemtable(Series series, Memtable? memtable, ulong lsn)
     {
-        if (heads?.Find(series) is not { } head)
+        if (memtable?.Find(series) is not { } chain)
         {
             return;
         }
 
         var (first, last) = (_known.Times[0], _known.Times[^1]);
-        var reader = new HeadReader(heads, head, lsn);
+        var reader = new ChainReader(memtable, chain, lsn);
         while (reader.MoveNext())
         {
             if (reader.Shape is null)
@@ -193,7 +193,7 @@ internal sealed class LatePoints
                 for (var i = 0; i < reader.Shape.Fields.Length; i++)
                 {
                     var (column, value) = (_known.Column(reader.Shape.Fields[i]), (ulong)reader.Value(i));
-                    column.Set(row, column.Texts is null ? value : column.NumberOf(heads.Text(value)), version);
+                    column.Set(row, column.Texts is null ? value : column.NumberOf(memtable.Text(value)), version);
                 }
             }
         }
@@ -204,7 +204,7 @@ internal sealed class LatePoints
     {
         var reader = new PointReader(batch.Bytes, point.Start);
         reader.MoveNext();
-        var fields = intake.Heads.ShapeAt(point.Shape).Fields;
+        var fields = intake.Memtable.ShapeAt(point.Shape).Fields;
         _counts = _counts.Length < fields.Length ? new bool[fields.Length] : _counts;
         var kept = 0;
         var texts = reader.Texts;
@@ -219,7 +219,7 @@ internal sealed class LatePoints
 
         if (kept == fields.Length)
         {
-            intake.Heads.Add(point.Series, point.TimeNs, intake.Lsn, point.Shape, reader.Values, reader.Texts);
+            intake.Memtable.Add(point.Series, point.TimeNs, intake.Lsn, point.Shape, reader.Values, reader.Texts);
             return;
         }
 

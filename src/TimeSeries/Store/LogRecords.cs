@@ -11,22 +11,22 @@ namespace Trefoil.TimeSeries.Store;
 /// count and <see cref="CatalogRecord"/>s, each with its length; for copied groups the policy's number and the
 /// <see cref="Blocks.GroupBatch"/>.
 /// </remarks>
-internal sealed class LogRecords(StoreParts parts, SealSpace space)
+internal sealed class LogRecords(StoreParts parts, FlushSpace space)
 {
     private const byte Points = 1;
     private const byte Changes = 2;
     private const byte Groups = 3;
 
-    /// <summary>With so much per series, larger heads would hardly give larger groups.</summary>
+    /// <summary>With so much per series, a larger memtable would hardly give larger groups.</summary>
     private const long FullGroupBytes = 128 << 10;
 
-    /// <summary>With less per series, a seal would write groups of a few rows, only to merge them soon.</summary>
+    /// <summary>With less per series, a flush would write groups of a few rows, only to merge them soon.</summary>
     private const long FewRowsBytes = 256;
 
-    /// <summary>Leaves room in a <see cref="HeadArena"/> for the largest commit.</summary>
-    private const long MaxSealBytes = 256 << 20;
+    /// <summary>Leaves room in a <see cref="MemtableArena"/> for the largest commit.</summary>
+    private const long MaxFlushBytes = 256 << 20;
 
-    /// <summary>New series are sealed in one atomic batch, which is in memory several times over.</summary>
+    /// <summary>New series are flushed in one atomic batch, which is in memory several times over.</summary>
     private const int MaxNewSeries = 1 << 15;
 
     private readonly ByteWriter _head = new();
@@ -42,28 +42,28 @@ internal sealed class LogRecords(StoreParts parts, SealSpace space)
 
     public ChangeBacklog? Backlog { get; set; }
 
-    /// <summary>Bytes of changes that were logged or replayed since the last seal.</summary>
+    /// <summary>Bytes of changes that were logged or replayed since the last flush.</summary>
     public long ChangeBytes { get; set; }
 
     /// <summary>Where points go that come now.</summary>
-    public Heads Heads { get; set; } = new(space);
+    public Memtable Memtable { get; set; } = new(space);
 
-    public SealSpace Space => space;
+    public FlushSpace Space => space;
 
-    /// <summary>The heads are as large as they should get, see <see cref="TimeSeriesOptions.SealBytes"/>.</summary>
-    public bool IsSealDue
+    /// <summary>The memtable is as large as it should get, see <see cref="TimeSeriesOptions.SealBytes"/>.</summary>
+    public bool IsFlushDue
     {
         get
         {
-            var usual = Math.Min(parts.Options.SealBytes, MaxSealBytes);
-            var limit = Math.Clamp(FullGroupBytes * Heads.Count, usual / 4, usual);
-            limit = Math.Clamp(FewRowsBytes * Heads.Count, limit, 4 * usual);
-            return Heads.UnpackedBytes >= limit || Catalog.NewSeries >= MaxNewSeries;
+            var usual = Math.Min(parts.Options.SealBytes, MaxFlushBytes);
+            var limit = Math.Clamp(FullGroupBytes * Memtable.Count, usual / 4, usual);
+            limit = Math.Clamp(FewRowsBytes * Memtable.Count, limit, 4 * usual);
+            return Memtable.UnpackedBytes >= limit || Catalog.NewSeries >= MaxNewSeries;
         }
     }
 
     /// <summary>The memtable has so few rows for each series that a flush costs far more than writing them did.</summary>
-    public bool HasFewRowsEach => Heads.UnpackedBytes < FewRowsBytes * Heads.Count;
+    public bool HasFewRowsEach => Memtable.UnpackedBytes < FewRowsBytes * Memtable.Count;
 
     private BatchStage Stage { get; } = new(parts.Catalog, parts.Options);
 
@@ -73,7 +73,7 @@ internal sealed class LogRecords(StoreParts parts, SealSpace space)
     /// <see cref="GroupStage.Take"/>.</summary>
     public WriteResult.Stored? TakeGroups(Wal wal, Policy policy, VersionedPoints groups, Lazy<SeriesRows> stored)
     {
-        var intake = new Intake(policy, wal.NextLsn, groups.Version, Heads, null, IsNew: true);
+        var intake = new Intake(policy, wal.NextLsn, groups.Version, Memtable, null, IsNew: true);
         var result = GroupStage.Take(intake, groups.Points, stored);
         if (GroupStage.Taken.IsEmpty)
         {
@@ -101,17 +101,17 @@ internal sealed class LogRecords(StoreParts parts, SealSpace space)
     /// <param name="policy">Where its points go.</param>
     /// <param name="batch">Is marked.</param>
     /// <param name="at">When it was accepted: the version of its values.</param>
-    /// <param name="sealing">What is on its way into the ordered store.</param>
+    /// <param name="flushing">What is on its way into the ordered store.</param>
     /// <param name="hasLimits">See <see cref="Intake.HasLimits"/>.</param>
     public WriteResult.Stored Take(
-        Wal wal, Policy policy, PointBatch batch, HybridTime at, Heads? sealing, bool hasLimits)
+        Wal wal, Policy policy, PointBatch batch, HybridTime at, Memtable? flushing, bool hasLimits)
     {
         var dropped = _dropped.Mark(Catalog.Agreed, policy, batch, at.Packed);
         _late.Begin();
         var intake = IntakeOf(policy, wal.NextLsn, at) with { Late = Catalog.KeepsVersions ? _late : null, IsNew = true };
         var keepsConflicts = batch.HasAcceptedTypes && Catalog.Registers.Position is not null;
         var result = Stage.Take(intake with { HasLimits = hasLimits, KeepsConflicts = keepsConflicts }, batch);
-        _late.Settle(intake, batch, sealing, parts.Blocks);
+        _late.Settle(intake, batch, flushing, parts.Blocks);
         if (result.Written > _late.Superseded + dropped)
         {
             Append(wal, policy, batch, at);
@@ -149,7 +149,7 @@ internal sealed class LogRecords(StoreParts parts, SealSpace space)
         return wal.Append(_head.Written);
     }
 
-    public void Apply(CatalogRecord change, ulong lsn) => Catalog.Apply(change, lsn, Heads, _sums);
+    public void Apply(CatalogRecord change, ulong lsn) => Catalog.Apply(change, lsn, Memtable, _sums);
 
     /// <summary>Takes a record of the log in; false if it is none that this version knows.</summary>
     public bool TryReplay(ulong lsn, ReadOnlySpan<byte> record)
@@ -166,7 +166,7 @@ internal sealed class LogRecords(StoreParts parts, SealSpace space)
         if (kind == Groups)
         {
             return Catalog.KeepsVersions && Catalog.Find(reader.UInt32()) is { } target
-                && GroupStage.TryReplay(target, reader.Rest.ToArray(), Heads, lsn);
+                && GroupStage.TryReplay(target, reader.Rest.ToArray(), Memtable, lsn);
         }
 
         ChangeBytes += record.Length;
@@ -177,12 +177,12 @@ internal sealed class LogRecords(StoreParts parts, SealSpace space)
     {
         if (!Catalog.KeepsVersions)
         {
-            return new Intake(policy, lsn, 0, Heads, null, IsNew: false);
+            return new Intake(policy, lsn, 0, Memtable, null, IsNew: false);
         }
 
         Catalog.Reach(at.Packed);
-        Heads.Stamp(lsn, at.Packed);
-        return new Intake(policy, lsn, at.Packed, Heads, null, IsNew: false);
+        Memtable.Stamp(lsn, at.Packed);
+        return new Intake(policy, lsn, at.Packed, Memtable, null, IsNew: false);
     }
 
     private void Begin(byte kind, HybridTime at)

@@ -9,16 +9,16 @@ namespace Trefoil.TimeSeries.Store;
 internal sealed class MemtableSums(SeriesRows earlier, SumGrain grain)
 {
     private readonly SumChanges _changes = new(grain);
-    private readonly HeadRows _head = new(keepsVersions: true);
+    private readonly MemtableRows _chain = new(keepsVersions: true);
 
     /// <summary>The changes up to an LSN, in one shard or in all.</summary>
-    public SumChanges Of(Heads memtable, ulong lsn, int? shard)
+    public SumChanges Of(Memtable memtable, ulong lsn, int? shard)
     {
         var removals = memtable.Removals.Through(lsn);
-        foreach (var head in memtable.All.Where(head => IsWanted(head.Series) && head.Series.IsAt(lsn)))
+        foreach (var chain in memtable.All.Where(chain => IsWanted(chain.Series) && chain.Series.IsAt(lsn)))
         {
-            _head.Load(memtable, head, lsn);
-            var (series, rows) = (head.Series, _head.Rows);
+            _chain.Load(memtable, chain, lsn);
+            var (series, rows) = (chain.Series, _chain.Rows);
             _changes.Add(series, new(rows, rows.FirstAt(0, series.Measurement.Policy.CutoffNs), rows.Count));
             if (removals.Remove(series.Number, out var own) || series.LastOutOfOrder >= memtable.Number)
             {
@@ -28,7 +28,7 @@ internal sealed class MemtableSums(SeriesRows earlier, SumGrain grain)
 
         foreach (var own in removals.Values.Where(own => IsWanted(own[^1].Series)))
         {
-            Subtract(own[^1].Series, _head.Rows.Emptied(), own);
+            Subtract(own[^1].Series, _chain.Rows.Emptied(), own);
         }
 
         return _changes;

@@ -67,7 +67,7 @@ internal sealed class PartitionMigration(BlockStore blocks, TimeSeriesOptions op
         using var cursor = snapshot.ScanOnce(from, [(byte)(from[0] + 1)]);
         for (var bytes = 0; cursor.MoveNext(); bytes += Partition.KeyRoom + BlockKeys.Size + cursor.Value.Length)
         {
-            var key = cursor.Key.Length == BlockKeys.Size ? cursor.Key.ToArray() : throw SealedBlock.Damaged(cursor.Key);
+            var key = cursor.Key.Length == BlockKeys.Size ? cursor.Key.ToArray() : throw StoredBlock.Damaged(cursor.Key);
             if (bytes > options.SealBatchBytes)
             {
                 return (found, key);

@@ -40,7 +40,7 @@ public sealed class Policy
     /// <summary>The cold index has had series of it since the store was opened; for the writer.</summary>
     internal bool MayHaveCold { get; set; }
 
-    /// <summary>The last points of the sealed series in memory are within these times. It belongs to the seal that
+    /// <summary>The last points of the flushed series in memory are within these times. It belongs to the flush that
     /// runs, and otherwise to the writer.</summary>
     internal TimeBounds Ends { get; set; } = TimeBounds.None;
 

@@ -1,6 +1,6 @@
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>One seal's removal of a policy's expired groups. The store's owner creates it and ends it.</summary>
+/// <summary>One flush's removal of a policy's expired groups. The store's owner creates it and ends it.</summary>
 internal sealed class RetentionSweep
 {
     private readonly Policy _policy;
@@ -26,10 +26,10 @@ internal sealed class RetentionSweep
 
     public TimeBounds Expired => new(long.MinValue, _cutoffNs - 1);
 
-    /// <summary>On the seal's thread.</summary>
-    public void Run(SeriesSealer sealer, ColdReader index, Heads heads)
+    /// <summary>On the flush's thread.</summary>
+    public void Run(SeriesFlusher flusher, ColdReader index, Memtable memtable)
     {
-        Sweep(_hot, sealer, heads);
+        Sweep(_hot, flusher, memtable);
         var cold = _cold.SelectMany(measurement => index.Candidates(measurement, null, Expired));
         foreach (var some in cold.Chunk(IndexUpkeep.MaxSeries))
         {
@@ -39,11 +39,11 @@ internal sealed class RetentionSweep
                 return;
             }
 
-            Sweep(some, sealer, heads);
+            Sweep(some, flusher, memtable);
         }
 
-        // What this seal writes is swept by the next.
-        _isUnfinished = Array.Exists(_hot, series => MayHaveEnded(series) && heads.Find(series) is not null);
+        // What this flush writes is swept by the next.
+        _isUnfinished = Array.Exists(_hot, series => MayHaveEnded(series) && memtable.Find(series) is not null);
     }
 
     /// <summary>True if another sweep is needed.</summary>
@@ -56,6 +56,6 @@ internal sealed class RetentionSweep
     private bool MayHaveEnded(Series series) => !series.HasBounds || series.Bounds.LastNs < _cutoffNs;
 
     /// <summary>In the order of the store, which takes steps where any other order takes seeks.</summary>
-    private void Sweep(Series[] all, SeriesSealer sealer, Heads heads) => Emptied.AddRange(
-        all.OrderBy(series => series.Number).Where(series => sealer.Sweep(series, _cutoffNs) && heads.Find(series) is null));
+    private void Sweep(Series[] all, SeriesFlusher flusher, Memtable memtable) => Emptied.AddRange(
+        all.OrderBy(series => series.Number).Where(series => flusher.Sweep(series, _cutoffNs) && memtable.Find(series) is null));
 }

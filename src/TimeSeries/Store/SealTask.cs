@@ -3,7 +3,7 @@ using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Everything that came since the last seal, on its way into the ordered store.</summary>
+/// <summary>Everything that came since the last flush, on its way into the ordered store.</summary>
 /// <remarks>
 /// Made and ended by the store's owner; <see cref="Run"/> in between takes long and may be called on another thread, while more is written.
 /// <para>
@@ -28,14 +28,14 @@ public sealed class SealTask
     private readonly bool _keepsVersions;
     private readonly bool _migrates;
 
-    /// <summary>Takes the current heads, and puts empty ones in their place.</summary>
-    /// <remarks>A seal that nobody will end has no <paramref name="upkeep"/>, and sweeps nothing.</remarks>
+    /// <summary>Takes the current memtable, and puts an empty one in its place.</summary>
+    /// <remarks>A flush that nobody will end has no <paramref name="upkeep"/>, and sweeps nothing.</remarks>
     internal SealTask(LogRecords records, ulong lsn, IndexUpkeep? upkeep)
     {
-        var (catalog, heads) = (records.Catalog, records.Heads);
+        var (catalog, memtable) = (records.Catalog, records.Memtable);
         (_stored, _ahead, _last) = (records.Stored, records.Space.Ahead, records.Space.Last);
-        records.Heads = new Heads(records.Space) { Number = heads.Number + 1 };
-        _state = new FlushedState(heads, lsn, catalog);
+        records.Memtable = new Memtable(records.Space) { Number = memtable.Number + 1 };
+        _state = new FlushedState(memtable, lsn, catalog);
         _changes = new BlockChanges(_stored.Blocks, _state.RetentionOf);
         (_before, _keepsVersions) = (Ordered.AppliedLsn, catalog.KeepsVersions);
         _migrates = (upkeep is not null || _before == 0) && _stored.Migration.IsDue;
@@ -43,7 +43,7 @@ public sealed class SealTask
         _dropped = [.. catalog.Dropped];
         _upkeep = upkeep;
         Sweeps = upkeep is null ? [] : [.. Expiry.Due(catalog).Select(policy => new RetentionSweep(policy))];
-        upkeep?.Begin(heads);
+        upkeep?.Begin(memtable);
         foreach (var series in catalog.Created)
         {
             series.Measurement.Policy.NoteEnd(series);
@@ -59,8 +59,8 @@ public sealed class SealTask
     /// <summary>What a compaction could free after it has run.</summary>
     internal List<Garbage> Garbage { get; } = [];
 
-    /// <summary>What is sealed; nobody adds to it any more.</summary>
-    internal Heads Heads => _state.Memtable;
+    /// <summary>What is flushed; nobody adds to it any more.</summary>
+    internal Memtable Memtable => _state.Memtable;
 
     private IOrderedStore Ordered => _stored.Blocks.Ordered;
 
@@ -72,8 +72,8 @@ public sealed class SealTask
         var sums = _stored.Sums.Count(_state);
         using (var cursors = _stored.Blocks.Read(readsOnce: true))
         {
-            var sealer = new SeriesSealer(cursors, new GroupWriter(_changes, _ahead, _keepsVersions, WriteAheadIfFull));
-            Sweep(sealer, cursors.Snapshot);
+            var flusher = new SeriesFlusher(cursors, new GroupWriter(_changes, _ahead, _keepsVersions, WriteAheadIfFull));
+            Sweep(flusher, cursors.Snapshot);
             if (sums is not null && _stored.Options.UsesPartitions())
             {
                 _stored.Sums.Save(sums, _ahead);
@@ -83,8 +83,8 @@ public sealed class SealTask
                 StoredSums.Void(_ahead);
             }
 
-            Drop(sealer, cursors.Snapshot);
-            Fill(sealer, new SeriesSealer(cursors, new GroupWriter(_changes, _last, _keepsVersions)));
+            Drop(flusher, cursors.Snapshot);
+            Fill(flusher, new SeriesFlusher(cursors, new GroupWriter(_changes, _last, _keepsVersions)));
             _upkeep?.Run(new StoredGroups(cursors), new ColdWriter(cursors.Snapshot, _last));
         }
 
@@ -110,11 +110,11 @@ public sealed class SealTask
         }
     }
 
-    private void Sweep(SeriesSealer sealer, OrderedSnapshot snapshot)
+    private void Sweep(SeriesFlusher flusher, OrderedSnapshot snapshot)
     {
         foreach (var sweep in Sweeps)
         {
-            sweep.Run(sealer, new ColdReader(snapshot, _stored.Catalog, _stored.Catalog.Epoch, _state.Lsn), Heads);
+            sweep.Run(flusher, new ColdReader(snapshot, _stored.Catalog, _stored.Catalog.Epoch, _state.Lsn), Memtable);
         }
 
         // In one table with the catalog, these deletions would overlap all partitions, and their compaction too.
@@ -125,7 +125,7 @@ public sealed class SealTask
         }
     }
 
-    private void Drop(SeriesSealer sealer, OrderedSnapshot snapshot)
+    private void Drop(SeriesFlusher flusher, OrderedSnapshot snapshot)
     {
         var index = new ColdWriter(snapshot, _last);
         foreach (var series in _dropped.OrderBy(series => series.Number))
@@ -133,7 +133,7 @@ public sealed class SealTask
             var goesWithPolicy = _stored.Blocks.Layout.IsMigrated && !_state.Has(series.Measurement.Policy.Number);
             if (!goesWithPolicy)
             {
-                sealer.Drop(series);
+                flusher.Drop(series);
             }
 
             if (series.IsInColdIndex)
@@ -145,17 +145,17 @@ public sealed class SealTask
         }
     }
 
-    /// <param name="sealer">For series that the store knows.</param>
+    /// <param name="flusher">For series that the store knows.</param>
     /// <param name="newcomers">For the others: without the catalog nobody would know whose groups those are.</param>
-    private void Fill(SeriesSealer sealer, SeriesSealer newcomers)
+    private void Fill(SeriesFlusher flusher, SeriesFlusher newcomers)
     {
-        foreach (var head in Heads.All)
+        foreach (var chain in Memtable.All)
         {
             // What was dropped since is still there at this record of the log.
-            if (head.Series.IsAt(_state.Lsn))
+            if (chain.Series.IsAt(_state.Lsn))
             {
-                (head.Series.IsStoredAt(_before) ? sealer : newcomers).Seal(Heads, head, _state.Lsn);
-                head.Series.Measurement.Policy.NoteEnd(head.Series);
+                (chain.Series.IsStoredAt(_before) ? flusher : newcomers).Flush(Memtable, chain, _state.Lsn);
+                chain.Series.Measurement.Policy.NoteEnd(chain.Series);
             }
         }
     }

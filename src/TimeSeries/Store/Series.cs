@@ -74,7 +74,7 @@ public sealed class Series
     /// <summary>Its bounds come from one snapshot. In an older one, its first group may begin earlier.</summary>
     internal bool WasLoaded { get; set; }
 
-    /// <summary>The last <see cref="Heads.Number"/> in which it got a point that was not its latest.</summary>
+    /// <summary>The last <see cref="Memtable.Number"/> in which it got a point that was not its latest.</summary>
     internal int LastOutOfOrder { get; set; }
 
     /// <summary>Its bounds are known, and it has had a point.</summary>
@@ -93,7 +93,7 @@ public sealed class Series
     /// opened. Set by the writer.</summary>
     internal SeriesFront? Front { get; set; }
 
-    /// <summary>Its last group in the ordered store; null if that is to be looked up. For who seals.</summary>
+    /// <summary>Its last group in the ordered store; null if that is to be looked up. For a flush.</summary>
     internal GroupExtent? LastGroup
     {
         get => _lastRows < 0 ? null : new GroupExtent(_lastStartNs, _lastEndNs, _lastRows);

@@ -12,7 +12,7 @@ internal sealed class SeriesFront(ulong version, bool knowsLast)
     /// <summary>No value of the series has a higher one.</summary>
     public ulong Version { get; private set; } = version;
 
-    /// <summary>Whether the last time of what is sealed was looked up, or there was nothing.</summary>
+    /// <summary>Whether the last time of what is flushed was looked up, or there was nothing.</summary>
     public bool KnowsLast => _knowsLast;
 
     /// <summary>The series has no later point, if it <see cref="KnowsLast"/>.</summary>
@@ -44,10 +44,10 @@ internal sealed class SeriesFront(ulong version, bool knowsLast)
         return isNews;
     }
 
-    /// <summary>The last time of what was sealed when the store was opened, or later; <see cref="long.MinValue"/> if nothing was.</summary>
-    public void Know(long sealedNs)
+    /// <summary>The last time of what was flushed when the store was opened, or later; <see cref="long.MinValue"/> if nothing was.</summary>
+    public void Know(long flushedNs)
     {
-        LastNs = Math.Max(LastNs, sealedNs);
+        LastNs = Math.Max(LastNs, flushedNs);
         _knowsLast = true;
     }
 }

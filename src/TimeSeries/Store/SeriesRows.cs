@@ -9,16 +9,16 @@ namespace Trefoil.TimeSeries.Store;
 internal readonly record struct RowSlice(RowGroup Rows, int Start, int End);
 
 /// <summary>Series as a reader sees them, whole rows with the version of each value: what other nodes compare and take. One thread.</summary>
-internal sealed class SeriesRows(Heads? older, Heads? newer, CursorPool cursors, ulong lsn)
+internal sealed class SeriesRows(Memtable? older, Memtable? newer, CursorPool cursors, ulong lsn)
 {
     private readonly StoredGroups _groups = new(cursors);
     private readonly RowUnion _union = new();
-    private readonly HeadRows _sealing = new(keepsVersions: true);
-    private readonly HeadRows _current = new(keepsVersions: true);
-    private readonly RowGroup _fresh = new(keepsVersions: true); // of both heads
+    private readonly MemtableRows _flushing = new(keepsVersions: true);
+    private readonly MemtableRows _current = new(keepsVersions: true);
+    private readonly RowGroup _fresh = new(keepsVersions: true); // of both memtables
     private readonly RowGroup _group = new(keepsVersions: true);
     private readonly RowGroup _united = new(keepsVersions: true);
-    private readonly List<(long FromNs, long ToNs)> _deleted = []; // of what is sealed
+    private readonly List<(long FromNs, long ToNs)> _deleted = []; // of what is flushed
 
     /// <summary>The rows from one time to another, both included, that have not expired.</summary>
     /// <remarks>Rows within a stored group that is not <paramref name="wanted"/> are left out.</remarks>
@@ -68,32 +68,32 @@ internal sealed class SeriesRows(Heads? older, Heads? newer, CursorPool cursors,
         }
     }
 
-    /// <summary>The last time of what is sealed of a series; <see cref="long.MinValue"/> if nothing is.</summary>
-    public long LastSealedNs(Series series) =>
+    /// <summary>The last time of what is flushed of a series; <see cref="long.MinValue"/> if nothing is.</summary>
+    public long LastFlushedNs(Series series) =>
         _groups.LastUpTo(series.Stored, long.MaxValue) is { Rows: > 0 } last ? last.LastNs : long.MinValue;
 
-    /// <summary>What the heads have of a series, and into <see cref="_deleted"/> what they took away.</summary>
+    /// <summary>What the memtables have of a series, and into <see cref="_deleted"/> what they took away.</summary>
     private RowGroup Fresh(Series series, TimeBounds times)
     {
         _deleted.Clear();
-        var (sealing, current) = (Load(older, series, times, _sealing), Load(newer, series, times, _current));
-        if (sealing is null || current is null)
+        var (flushing, current) = (Load(older, series, times, _flushing), Load(newer, series, times, _current));
+        if (flushing is null || current is null)
         {
-            return current ?? sealing ?? _fresh.Emptied();
+            return current ?? flushing ?? _fresh.Emptied();
         }
 
-        _union.Unite(sealing, _current.Deleted, current, 0, current.Count, _fresh);
+        _union.Unite(flushing, _current.Deleted, current, 0, current.Count, _fresh);
         return _fresh;
     }
 
-    private RowGroup? Load(Heads? heads, Series series, TimeBounds times, HeadRows into)
+    private RowGroup? Load(Memtable? memtable, Series series, TimeBounds times, MemtableRows into)
     {
-        if (heads?.Find(series) is not { } head)
+        if (memtable?.Find(series) is not { } chain)
         {
             return null;
         }
 
-        into.Load(heads, head, lsn, times);
+        into.Load(memtable, chain, lsn, times);
         _deleted.AddRange(into.Deleted);
         return into.Rows;
     }

@@ -133,7 +133,7 @@ internal sealed class ShardSums(Catalog catalog, BlockStore blocks)
             lock (_gate)
             {
                 reader = open();
-                if (_flushing is { } state && state.Memtable == reader.Generations.Sealing)
+                if (_flushing is { } state && state.Memtable == reader.Generations.Flushing)
                 {
                     Count(state);
                 }

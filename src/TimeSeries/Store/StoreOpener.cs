@@ -28,13 +28,13 @@ public sealed record StoreReport(ulong SealedLsn, long Replayed, long ReplayedBy
 /// <summary>Opens a time-series store: loads the catalog, replays the WAL and checks the placement.</summary>
 internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions options)
 {
-    private readonly LogRecords _records = new(new StoreParts(ordered, options), new SealSpace());
+    private readonly LogRecords _records = new(new StoreParts(ordered, options), new FlushSpace());
 
     private ShardSums Sums => _records.Stored.Sums;
 
     public StoreOpenResult Open(IDisk disk, string directory)
     {
-        var (catalog, sealedLsn) = (_records.Catalog, ordered.AppliedLsn);
+        var (catalog, flushedLsn) = (_records.Catalog, ordered.AppliedLsn);
         if (CatalogTables.Load(catalog, ordered) is var format and not CatalogTables.Format)
         {
             return new StoreOpenResult.Refused($"The store of time series is in format {format}, and this version reads format "
@@ -43,7 +43,7 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
 
         _records.Stored.Blocks.Load();
         Sums.Load();
-        var recovery = new StoreRecovery("store of time series", sealedLsn, TryReplay) { AllowsReset = true };
+        var recovery = new StoreRecovery("store of time series", flushedLsn, TryReplay) { AllowsReset = true };
         var log = recovery.Run(disk, directory, new() { SegmentBytes = options.SegmentBytes, Salt = options.Salt });
         if (log is not WalOpenResult.Opened(var wal, var found))
         {
@@ -72,7 +72,7 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
 
         return new StoreOpenResult.Opened(
             new TimeSeriesStore(wal, ordered, options, _records) { WasInCluster = wasInCluster },
-            new StoreReport(sealedLsn, recovery.Replayed, recovery.ReplayedBytes, found.TornBytes, found.TornAt));
+            new StoreReport(flushedLsn, recovery.Replayed, recovery.ReplayedBytes, found.TornBytes, found.TornAt));
     }
 
     private bool TryReplay(ulong lsn, ReadOnlySpan<byte> record)
@@ -80,12 +80,12 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
         var isKnown = _records.TryReplay(lsn, record);
 
         // A flush stores its sums first. If it was interrupted, it is repeated at the same record, and not counted again.
-        if (isKnown && (_records.IsSealDue || lsn == Sums.Lsn))
+        if (isKnown && (_records.IsFlushDue || lsn == Sums.Lsn))
         {
             var task = new SealTask(_records, lsn, upkeep: null);
             task.Run();
-            _records.Catalog.Sealed();
-            task.Heads.Release();
+            _records.Catalog.Flushed();
+            task.Memtable.Release();
         }
 
         return isKnown;

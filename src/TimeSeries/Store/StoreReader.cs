@@ -105,8 +105,8 @@ public sealed class StoreReader : IDisposable
         ArgumentNullException.ThrowIfNull(series);
         ArgumentNullException.ThrowIfNull(field);
         fromNs = Math.Max(fromNs, series.Measurement.Policy.CutoffNs);
-        var column = new HeadColumn(field, _space.Rent(), fromNs, toNs);
-        Add(_generations.Sealing, series, column);
+        var column = new MemtableColumn(field, _space.Rent(), fromNs, toNs);
+        Add(_generations.Flushing, series, column);
         Add(_generations.Current, series, column);
         column.Complete();
         return new ColumnCursor(field.Type, _space, new StoredColumn(_space, series.Stored, field, fromNs, toNs, descending), column, descending);
@@ -117,10 +117,10 @@ public sealed class StoreReader : IDisposable
         Databases.SelectMany(database => database.Policies).SelectMany(policy => Finder.ByNumber(policy, TimeBounds.All));
 
     /// <summary>Reads whole rows, of one series after the other.</summary>
-    internal SeriesRows Rows() => new(_generations.Sealing, _generations.Current, _space.Cursors, _lsn);
+    internal SeriesRows Rows() => new(_generations.Flushing, _generations.Current, _space.Cursors, _lsn);
 
     /// <summary>The rows as they were when the current memtable was empty.</summary>
-    internal SeriesRows EarlierRows() => new(_generations.Sealing, null, _space.Cursors, _lsn);
+    internal SeriesRows EarlierRows() => new(_generations.Flushing, null, _space.Cursors, _lsn);
 
     internal SeriesFinder FinderOf(IReadOnlySet<int>? shards) => new(_catalog, _epoch, _space.Cursors.Snapshot, _lsn, shards);
 
@@ -134,11 +134,11 @@ public sealed class StoreReader : IDisposable
         }
     }
 
-    private void Add(Heads? heads, Series series, HeadColumn column)
+    private void Add(Memtable? memtable, Series series, MemtableColumn column)
     {
-        if (heads?.Find(series) is { } head)
+        if (memtable?.Find(series) is { } chain)
         {
-            column.Add(heads, head, _lsn);
+            column.Add(memtable, chain, _lsn);
         }
     }
 

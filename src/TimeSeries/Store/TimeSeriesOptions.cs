@@ -27,13 +27,13 @@ public sealed record TimeSeriesOptions
     public int MaxFieldsPerMeasurement { get; init; } = 10_000;
 
     /// <summary>
-    /// Unpacked bytes of points that are not sealed; beyond it they are. More: larger groups where series get few points, and more of the log to replay
-    /// after a crash (about 1.5 million points of four fields). A few busy series are sealed from a quarter of it on,
+    /// Unpacked bytes of points that are not flushed; beyond it they are. More: larger groups where series get few points, and more of the log to replay
+    /// after a crash (about 1.5 million points of four fields). A few busy series are flushed from a quarter of it on,
     /// and very many at up to four times as much. Values above 256 MiB count as that.
     /// </summary>
     public long SealBytes { get; init; } = 64 << 20;
 
-    /// <summary>A seal writes what it changes of older points in batches of so many bytes, about. Larger: more memory, and no other gain.</summary>
+    /// <summary>A flush writes what it changes of older points in batches of so many bytes, about. Larger: more memory, and no other gain.</summary>
     public int SealBatchBytes { get; init; } = 1 << 20;
 
     /// <summary>A segment of the log this long is closed. Smaller: the log is trimmed sooner.</summary>

@@ -26,7 +26,7 @@ public sealed class TimeSeriesPump : IDisposable
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1); // how often points are looked for that are too old
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1); // so long without writes is idle
-    private const long UpkeepPauseMs = 10_000; // from the end of a seal, while writes go on
+    private const long UpkeepPauseMs = 10_000; // from the end of a flush, while writes go on
     private const int ChangeBytes = 1000; // what a change counts as, about
     private static readonly WriteResult Full = new WriteResult.Full(), Closed = new WriteResult.Closed();
     private static readonly WriteResult NoRoom = new WriteResult.NoRoom();
@@ -39,12 +39,12 @@ public sealed class TimeSeriesPump : IDisposable
 #pragma warning restore CA2213
     private volatile bool _hasRebuildFailed;
     private Thread? _rebuilder;
-    private Thread? _sealer; // with those below: the pump's thread, and this one while it runs
-    private SealTask? _sealing;
-    private IOException? _sealFailure;
-    private bool _isSealed;
+    private Thread? _flusher; // with those below: the pump's thread, and this one while it runs
+    private SealTask? _flushing;
+    private IOException? _flushFailure;
+    private bool _isFlushed;
     private long _committedMs;
-    private long _sealedMs;
+    private long _flushedMs;
 
     /// <summary>Starts it. Nobody else may stage or commit.</summary>
     /// <param name="store">Read by others, written by this only. It is not closed by this.</param>
@@ -58,9 +58,9 @@ public sealed class TimeSeriesPump : IDisposable
         _writer = new(new WriteSize(options.MaxWaitingBytes), new WriteSize(options.CommitBytes), Commit, fatal)
         {
             Starting = Begin,
-            Committed = Seal,
+            Committed = Flush,
             Stopping = EndSeal,
-            IdleTimeout = () => _sealer is null && (_store.WantsSealSoon || _store.WantsUpkeep()) ? Pause : Minute,
+            IdleTimeout = () => _flusher is null && (_store.WantsFlushSoon || _store.WantsUpkeep()) ? Pause : Minute,
         };
         _writer.Start("time-series");
     }
@@ -226,59 +226,59 @@ public sealed class TimeSeriesPump : IDisposable
         _store.Commit();
     }
 
-    /// <summary>Seals on a thread of its own, while more is written; when as much again has come, writers wait for it.</summary>
-    private void Seal(bool isIdle)
+    /// <summary>Flushes on a thread of its own, while more is written; when as much again has come, writers wait for it.</summary>
+    private void Flush(bool isIdle)
     {
-        if (Volatile.Read(ref _isSealed) || _store.WantsSeal)
+        if (Volatile.Read(ref _isFlushed) || _store.WantsSeal)
         {
             EndSeal();
         }
 
         StartRebuild();
-        var isUpkeepDue = (isIdle || _committedMs - _sealedMs >= UpkeepPauseMs) && _store.WantsUpkeep(Room.AdmitsWrites);
-        if (_sealer is null && (_store.WantsSeal || (isIdle && _store.WantsSealWhenIdle) || isUpkeepDue))
+        var isUpkeepDue = (isIdle || _committedMs - _flushedMs >= UpkeepPauseMs) && _store.WantsUpkeep(Room.AdmitsWrites);
+        if (_flusher is null && (_store.WantsSeal || (isIdle && _store.WantsSealWhenIdle) || isUpkeepDue))
         {
-            _sealing = isUpkeepDue ? _store.BeginUpkeep(_clock()) : _store.BeginSeal();
-            _sealer = new Thread(RunSeal) { IsBackground = true, Name = "time-series-seal" };
-            _sealer.Start();
+            _flushing = isUpkeepDue ? _store.BeginUpkeep(_clock()) : _store.BeginSeal();
+            _flusher = new Thread(RunFlush) { IsBackground = true, Name = "time-series-seal" };
+            _flusher.Start();
         }
-        else if (_sealer is null && isIdle)
+        else if (_flusher is null && isIdle)
         {
             _store.Rest();
         }
     }
 
-    private void RunSeal()
+    private void RunFlush()
     {
         try
         {
-            _sealing!.Run();
+            _flushing!.Run();
         }
         catch (IOException failure)
         {
-            _sealFailure = failure;
+            _flushFailure = failure;
         }
 
-        Volatile.Write(ref _isSealed, true);
+        Volatile.Write(ref _isFlushed, true);
         _writer.Wake();
     }
 
     private void EndSeal()
     {
-        if (_sealer is null)
+        if (_flusher is null)
         {
             return;
         }
 
-        _sealer.Join();
-        if (_sealFailure is not null)
+        _flusher.Join();
+        if (_flushFailure is not null)
         {
-            throw _sealFailure;
+            throw _flushFailure;
         }
 
-        _store.EndSeal(_sealing!, _clock());
+        _store.EndSeal(_flushing!, _clock());
         _store.Commit();
-        (_sealer, _sealing, _isSealed, _sealedMs) = (null, null, false, _committedMs);
+        (_flusher, _flushing, _isFlushed, _flushedMs) = (null, null, false, _committedMs);
     }
 
     private interface IPost : IPendingWrite

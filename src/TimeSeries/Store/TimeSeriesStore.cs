@@ -8,7 +8,7 @@ using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>This node's points: logged and synced before they are acknowledged, held in memory by series, sealed into
+/// <summary>This node's points: logged and synced before they are acknowledged, held in memory by series, flushed into
 /// compressed blocks, and recovered at start.</summary>
 /// <remarks>A synchronous core with a single owner. Stage any number of batches and changes, then call
 /// <see cref="Commit"/>, which makes them durable with one write and one sync, then visible. Acknowledge them only
@@ -23,8 +23,8 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>Slice size of <see cref="DigestSlices"/>: about 69 seconds.</summary>
     public const int SliceBits = SumCell.SliceBits;
 
-    /// <summary>Deleted points leave the ordered store with a seal, which a busy store begins after this time.</summary>
-    private const long SealAfterDeletionMs = 10_000;
+    /// <summary>Deleted points leave the ordered store with a flush, which a busy store begins after this time.</summary>
+    private const long FlushAfterDeletionMs = 10_000;
 
     private readonly Wal _wal;
     private readonly IOrderedStore _ordered;
@@ -40,7 +40,7 @@ public sealed class TimeSeriesStore : IDisposable
     private bool _isSweepUnfinished;
     private ulong _visible;
     private bool _isSweepDue;
-    private long? _deletedAtMs; // the first deletion since the last seal
+    private long? _deletedAtMs; // the first deletion since the last flush
     private volatile SchemaPosition? _position;
     private bool _failed;
 
@@ -52,7 +52,7 @@ public sealed class TimeSeriesStore : IDisposable
         Rebuild = new SumRebuild(_stored.Sums, () => Read(), () => Volatile.Read(ref _visible));
         _said = new SchemaMutation(_catalog, _planner, _options.MaxFieldsPerMeasurement);
         _agreed = new AgreedSchema(_catalog, _said, _planner, Apply);
-        _generations = new Generations(records.Heads, null);
+        _generations = new Generations(records.Memtable, null);
         _visible = wal.NextLsn - 1;
         _position = _catalog.Registers.Position;
         _deletedAtMs = _catalog.Dropped.Any() ? 0 : null;
@@ -60,20 +60,20 @@ public sealed class TimeSeriesStore : IDisposable
         _isSweepUnfinished = HasDroppedPolicy;
     }
 
-    /// <summary>True if enough is unsealed to need a seal. At twice that amount, writers should wait for it.</summary>
+    /// <summary>True if enough is unflushed to need a flush. At twice that amount, writers should wait for it.</summary>
     public bool WantsSeal => _visible > _ordered.AppliedLsn
-        && (_records.IsSealDue || _isSweepDue || _records.ChangeBytes >= _options.SealBytes / 4);
+        && (_records.IsFlushDue || _isSweepDue || _records.ChangeBytes >= _options.SealBytes / 4);
 
-    /// <summary>A lower threshold for an idle store: blocks read faster than heads, and replay gets shorter.</summary>
+    /// <summary>A lower threshold for an idle store: blocks read faster than the memtable, and replay gets shorter.</summary>
     public bool WantsSealWhenIdle =>
         _visible > _ordered.AppliedLsn
-        && (_records.Heads.UnpackedBytes >= _options.SealBytes / 16 || (Removed is not null && _deletedAtMs is not null));
+        && (_records.Memtable.UnpackedBytes >= _options.SealBytes / 16 || (Removed is not null && _deletedAtMs is not null));
 
     /// <summary>False if the pause between two rounds of a fleet's reports should not count as idle.</summary>
-    internal bool WantsSealSoon => WantsSealWhenIdle && (!_records.HasFewRowsEach || _deletedAtMs is not null);
+    internal bool WantsFlushSoon => WantsSealWhenIdle && (!_records.HasFewRowsEach || _deletedAtMs is not null);
 
-    /// <summary>True if no seal is running, all staged data is committed, and some of it is unsealed.</summary>
-    public bool CanSeal => _generations.Sealing is null && _visible == _wal.NextLsn - 1 && _visible > _ordered.AppliedLsn;
+    /// <summary>True if no flush is running, all staged data is committed, and some of it is unflushed.</summary>
+    public bool CanSeal => _generations.Flushing is null && _visible == _wal.NextLsn - 1 && _visible > _ordered.AppliedLsn;
 
     /// <summary>This node's copy of the cluster's agreed schema; null on a standalone node. Owner only.</summary>
     public SchemaRegisters? Agreed => _catalog.Agreed;
@@ -119,12 +119,12 @@ public sealed class TimeSeriesStore : IDisposable
     internal long ColdSeries => _catalog.Databases.SelectMany(database => database.Policies)
         .SelectMany(policy => policy.Measurements).Sum(measurement => (long)measurement.Cold.Count);
 
-    /// <summary>Approximate memory used by unsealed points, in bytes.</summary>
-    public long UnsealedBytes => _records.Heads.Bytes + (_generations.Sealing?.Bytes ?? 0);
+    /// <summary>Approximate memory used by unflushed points, in bytes.</summary>
+    public long UnsealedBytes => _records.Memtable.Bytes + (_generations.Flushing?.Bytes ?? 0);
 
-    /// <summary>There is work for a seal, even if no point has come: see <see cref="BeginUpkeep"/>.</summary>
+    /// <summary>There is work for a flush, even if no point has come: see <see cref="BeginUpkeep"/>.</summary>
     internal bool WantsUpkeep(bool hasRoom = true) =>
-        _generations.Sealing is null && ((hasRoom && _upkeep.IsDue) || _isSweepUnfinished || WantsMigration);
+        _generations.Flushing is null && ((hasRoom && _upkeep.IsDue) || _isSweepUnfinished || WantsMigration);
 
     internal SumRebuild Rebuild { get; }
 
@@ -147,7 +147,7 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>From <see cref="UsesGroups"/> on, limits are applied before a write is sent, and not by each owner.</summary>
     internal bool AdmitsOnce => UsesGroups;
 
-    /// <summary>Raised on the owner's thread when a seal has removed points, whose room a compaction can free.</summary>
+    /// <summary>Raised on the owner's thread when a flush has removed points, whose room a compaction can free.</summary>
     internal Action<Garbage>? Removed { get; set; }
 
     /// <summary>Gets every commit for the archive. Set it before anything is staged.</summary>
@@ -178,7 +178,7 @@ public sealed class TimeSeriesStore : IDisposable
         }
 
         _failed = true;
-        var result = _records.Take(_wal, target, batch, at, _generations.Sealing, hasLimits);
+        var result = _records.Take(_wal, target, batch, at, _generations.Flushing, hasLimits);
         _failed = false;
         return result;
     }
@@ -345,7 +345,7 @@ public sealed class TimeSeriesStore : IDisposable
             _isSweepDue = Expiry.Due(_catalog).Any();
         }
 
-        _isSweepDue |= Removed is not null && now.PhysicalMs - _deletedAtMs >= SealAfterDeletionMs;
+        _isSweepDue |= Removed is not null && now.PhysicalMs - _deletedAtMs >= FlushAfterDeletionMs;
     }
 
     /// <summary>Makes everything staged durable, then visible. On return all of it may be acknowledged.</summary>
@@ -373,10 +373,10 @@ public sealed class TimeSeriesStore : IDisposable
         return Backlog;
     }
 
-    /// <summary>Sets unsealed data aside. All staged data must be committed and the previous seal finished.</summary>
+    /// <summary>Sets unflushed data aside. All staged data must be committed and the previous flush finished.</summary>
     public SealTask BeginSeal() => SetAside(_upkeep);
 
-    /// <summary>Begins a seal. Each seal has its own LSN, so this logs an empty record if nothing else has come.</summary>
+    /// <summary>Begins a flush. Each flush has its own LSN, so this logs an empty record if nothing else has come.</summary>
     internal SealTask BeginUpkeep(HybridTime at)
     {
         if (!CanSeal)
@@ -402,25 +402,25 @@ public sealed class TimeSeriesStore : IDisposable
         }
 
         var task = new SealTask(_records, _visible, upkeep);
-        Volatile.Write(ref _generations, new Generations(_records.Heads, task.Heads));
+        Volatile.Write(ref _generations, new Generations(_records.Memtable, task.Memtable));
         (_isSweepDue, _deletedAtMs, _records.ChangeBytes) = (false, null, 0);
         return task;
     }
 
     /// <summary>Finishes a task from <see cref="BeginSeal"/> that has run: readers now use the ordered store, and the
-    /// sealed WAL is deleted. Series left without points may end, which is logged with the time
+    /// flushed WAL is deleted. Series left without points may end, which is logged with the time
     /// <paramref name="at"/>.</summary>
     public void EndSeal(SealTask task, HybridTime at)
     {
         ArgumentNullException.ThrowIfNull(task);
         ThrowIfFailed();
-        if (_generations.Sealing != task.Heads)
+        if (_generations.Flushing != task.Memtable)
         {
             throw new InvalidOperationException("Not the seal that this store waits for.");
         }
 
         var emptied = task.Sweeps.SelectMany(sweep => sweep.Emptied)
-            .Where(series => series.Until == ulong.MaxValue && _records.Heads.Find(series) is null)
+            .Where(series => series.Until == ulong.MaxValue && _records.Memtable.Find(series) is null)
             .Select(series => series.Number).Distinct().Order().ToArray();
         _isSweepUnfinished = task.Sweeps.Aggregate(HasDroppedPolicy, (any, sweep) => sweep.End() || any);
         foreach (var sweep in task.Sweeps.Where(sweep => sweep.WasOvertaken))
@@ -428,10 +428,10 @@ public sealed class TimeSeriesStore : IDisposable
             _stored.Sums.Invalidate(sweep.Policy, sweep.Expired, _visible);
         }
 
-        _upkeep.End(_records.Heads, _wal.NextLsn);
-        _catalog.Sealed(); // Before the heads go: a reader with the old epoch looks for its new series only in them.
-        Volatile.Write(ref _generations, new Generations(_records.Heads, null));
-        task.Heads.Release();
+        _upkeep.End(_records.Memtable, _wal.NextLsn);
+        _catalog.Flushed(); // Before the memtable goes: a reader with the old epoch looks for new series only there.
+        Volatile.Write(ref _generations, new Generations(_records.Memtable, null));
+        task.Memtable.Release();
         if (emptied.Length > 0)
         {
             Apply([new CatalogRecord.DropSeries(emptied)], at);
@@ -446,7 +446,7 @@ public sealed class TimeSeriesStore : IDisposable
 
     private void ReportRemoval(SealTask task) => task.Garbage.ForEach(garbage => Removed?.Invoke(garbage));
 
-    /// <summary>Frees the memory reserved for further writes. No seal may be running.</summary>
+    /// <summary>Frees the memory reserved for further writes. No flush may be running.</summary>
     internal void Rest() => _records.Space.Trim();
 
     /// <summary>A single-threaded, disposable reader as of the last commit. It sees only the series in
@@ -506,7 +506,7 @@ public sealed class TimeSeriesStore : IDisposable
         _ordered.Dispose();
     }
 
-    /// <summary>Shuts down cleanly: seals everything, so any WAL damage is distinguishable from a torn tail.</summary>
+    /// <summary>Shuts down cleanly: flushes everything, so any WAL damage is distinguishable from a torn tail.</summary>
     public void Close()
     {
         Commit();
@@ -529,8 +529,8 @@ public sealed class TimeSeriesStore : IDisposable
         Dispose();
     }
 
-    /// <summary>Deletes the sealed part of the WAL. Only whole files can be dropped, and never the last one, so a fully
-    /// sealed WAL is reset instead.</summary>
+    /// <summary>Deletes the flushed part of the WAL. Only whole files can be dropped, and never the last one, so a fully
+    /// flushed WAL is reset instead.</summary>
     private void Trim()
     {
         var flushed = _ordered.FlushedLsn;
@@ -579,7 +579,7 @@ public sealed class TimeSeriesStore : IDisposable
     {
         while (true)
         {
-            // // The heads and the snapshot must match: retry if a seal began or ended between reading them.
+            // The memtables and the snapshot must match: retry if a flush began or ended between reading them.
             var generations = Volatile.Read(ref _generations);
             if (!generations.TryHold())
             {
@@ -587,7 +587,7 @@ public sealed class TimeSeriesStore : IDisposable
             }
 
             var (epoch, through) = (_catalog.Epoch, lsn ?? Volatile.Read(ref _visible));
-            var snapshot = _stored.Blocks.Read(firstUnsealed: epoch.FirstSeries);
+            var snapshot = _stored.Blocks.Read(firstUnflushed: epoch.FirstSeries);
             if (generations == Volatile.Read(ref _generations))
             {
                 return new StoreReader(_catalog, epoch, generations, snapshot, through, shards);
@@ -609,10 +609,10 @@ public sealed class TimeSeriesStore : IDisposable
 
 /// <summary>The points not known to be in the ordered store.</summary>
 /// <param name="Current">Receives writes.</param>
-/// <param name="Sealing">Being written to the ordered store, which may already hold the same data.</param>
-internal sealed record Generations(Heads Current, Heads? Sealing)
+/// <param name="Flushing">Being written to the ordered store, which may already hold the same data.</param>
+internal sealed record Generations(Memtable Current, Memtable? Flushing)
 {
-    /// <summary>False if a later seal has ended, so the memory of these heads may have been reused.</summary>
+    /// <summary>False if a later flush has ended, so the memory of these memtables may have been reused.</summary>
     public bool TryHold()
     {
         if (!Current.TryHold())
@@ -620,7 +620,7 @@ internal sealed record Generations(Heads Current, Heads? Sealing)
             return false;
         }
 
-        if (Sealing?.TryHold() == false)
+        if (Flushing?.TryHold() == false)
         {
             Current.Release();
             return false;
@@ -632,6 +632,6 @@ internal sealed record Generations(Heads Current, Heads? Sealing)
     public void Release()
     {
         Current.Release();
-        Sealing?.Release();
+        Flushing?.Release();
     }
 }

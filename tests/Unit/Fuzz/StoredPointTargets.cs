@@ -58,7 +58,7 @@ internal static class StoredPointTargets
             {
                 if (cursor.Key[0] is (byte)'B' or (byte)'V')
                 {
-                    blocks.Add((cursor.Key.ToArray(), SealedBlock.WithoutChecksum(cursor.Value).ToArray()));
+                    blocks.Add((cursor.Key.ToArray(), StoredBlock.WithoutChecksum(cursor.Value).ToArray()));
                 }
             }
         }
@@ -107,7 +107,7 @@ internal static class StoredPointTargets
     {
         var (value, batch) = (new ByteWriter(), new OrderedBatch());
         value.Raw(block);
-        SealedBlock.Close(value, key);
+        StoredBlock.Close(value, key);
         batch.Put(key, value.Written);
         ordered.Write(batch);
     }

@@ -35,7 +35,7 @@ public class SealSizeTests
 
         world.Write([.. Enumerable.Range(0, 1000).Select(point => $"m,s={point % series} v=1 {point}")]);
 
-        Assert.Equal((true, flushes), (world.Store.WantsSealWhenIdle, world.Store.WantsSealSoon));
+        Assert.Equal((true, flushes), (world.Store.WantsSealWhenIdle, world.Store.WantsFlushSoon));
     }
 
     [Fact]

@@ -5,19 +5,19 @@ using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>What came for one series since the last seal, as it came: points and deletions.</summary>
+/// <summary>What came for one series since the last flush, as it came: points and deletions.</summary>
 /// <remarks>
-/// A chain of segments in a <see cref="HeadArena"/>, each a <see cref="SegmentHeader"/> and rows that never change.
+/// A chain of segments in a <see cref="MemtableArena"/>, each a <see cref="SegmentHeader"/> and rows that never change.
 /// A row is the number of its shape and its LSN as varints, then the tags
 /// and the bytes of <see cref="PackedWord"/>s: the time and a value per field.
-/// LSN and time count from <see cref="Heads.FirstLsn"/> and <see cref="Heads.BaseNs"/>.
+/// LSN and time count from <see cref="Memtable.FirstLsn"/> and <see cref="Memtable.BaseNs"/>.
 /// Shape 0 is a deletion, whose value is its last time. A reader stops at the first row above its LSN, so it sees
-/// whole commits without a lock. A text's value is its address and length, see <see cref="Heads.Text"/>.
+/// whole commits without a lock. A text's value is its address and length, see <see cref="Memtable.Text"/>.
 /// A copied group is one row, whose two values are its last time and, like a text, its compressed body.
 /// </remarks>
 /// <param name="Series">Whose rows they are.</param>
 /// <param name="First">The address of the first segment.</param>
-internal readonly record struct SeriesHead(Series Series, int First);
+internal readonly record struct RowChain(Series Series, int First);
 
 /// <summary>The first word of a segment. Writing it publishes rows, or the next segment.</summary>
 /// <remarks>The high half is the capacity of a last segment, or the negated address of the next.</remarks>
@@ -37,11 +37,11 @@ internal readonly record struct SegmentHeader(long Bits)
     public long Linked(int next) => Empty(-next) | (uint)Length;
 }
 
-/// <summary>Walks over the rows of a head up to an LSN.</summary>
+/// <summary>Walks over the rows of a chain up to an LSN.</summary>
 [SuppressMessage("Performance", "CA1815", Justification = "nobody compares readers")]
-internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
+internal ref struct ChainReader(Memtable memtable, RowChain chain, ulong lsn)
 {
-    private int _next = head.First;
+    private int _next = chain.First;
     private ReadOnlySpan<byte> _bytes; // from the segment's first row to the end of its chunk
     private int _length; // of the segment
     private int _end; // of the row
@@ -58,10 +58,10 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
     public ulong Lsn { get; private set; }
 
     /// <summary>Of the row's values; 0 where none are kept.</summary>
-    public readonly ulong Version => heads.VersionAt(Lsn);
+    public readonly ulong Version => memtable.VersionAt(Lsn);
 
     /// <summary>The fields of the row; null for a deletion, whose value is its last time.</summary>
-    public HeadShape? Shape { get; private set; }
+    public RowShape? Shape { get; private set; }
 
     /// <summary>A value of the row. Ask in ascending order.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -78,7 +78,7 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
 
     /// <summary>The rows of a group with so many of its first fields, until this thread unpacks the next.</summary>
     public RowGroup Unpack(int fields) =>
-        GroupBatchReader.Unpack(heads.Text((ulong)Value(1)), Shape!.Fields.AsSpan(0, fields));
+        GroupBatchReader.Unpack(memtable.Text((ulong)Value(1)), Shape!.Fields.AsSpan(0, fields));
 
     /// <summary>Goes to the next row.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -92,7 +92,7 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
         var bytes = _bytes;
         var at = _end;
         var number = (int)Varint(bytes, ref at);
-        Lsn = heads.FirstLsn + Varint(bytes, ref at);
+        Lsn = memtable.FirstLsn + Varint(bytes, ref at);
         if (Lsn > lsn)
         {
             (_next, _end) = (0, _length);
@@ -101,13 +101,13 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
 
         if (number != _number)
         {
-            (_number, Shape) = (number, number == 0 ? null : heads.ShapeAt(number));
+            (_number, Shape) = (number, number == 0 ? null : memtable.ShapeAt(number));
             _count = Shape is null ? 1 : Shape.IsGroup ? 2 : Shape.Fields.Length;
         }
 
         var count = _count;
         var timeAt = at + 1 + count;
-        Time = heads.BaseNs + PackedWord.Read(bytes[timeAt..], bytes[at]);
+        Time = memtable.BaseNs + PackedWord.Read(bytes[timeAt..], bytes[at]);
         (_tags, _place, _placeAt) = (at + 1, 0, timeAt + PackedWord.Length(bytes[at]));
         _end = _placeAt + PackedWord.Length(bytes[_tags..], count);
         return true;
@@ -117,7 +117,7 @@ internal ref struct HeadReader(Heads heads, SeriesHead head, ulong lsn)
     {
         while (_end == _length && _next != 0)
         {
-            var segment = heads.Words[_next];
+            var segment = memtable.Words[_next];
             var header = new SegmentHeader(Volatile.Read(ref segment[0]));
             _bytes = MemoryMarshal.AsBytes(segment[1..]);
             (_next, _length, _end) = (header.Next, header.Length, 0);

@@ -3,8 +3,8 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>The fields that a row of a head has, in order.</summary>
-internal sealed class HeadShape(Field[] fields, bool isGroup)
+/// <summary>The fields that a row of a chain has, in order.</summary>
+internal sealed class RowShape(Field[] fields, bool isGroup)
 {
     public Field[] Fields { get; } = fields;
 
@@ -12,7 +12,7 @@ internal sealed class HeadShape(Field[] fields, bool isGroup)
     public bool IsGroup { get; } = isGroup;
 
     /// <summary>The fields for these names and types, which the measurement gets if it does not have them.</summary>
-    public static HeadShape Of(Measurement measurement, ReadOnlySpan<byte> fields, bool isGroup)
+    public static RowShape Of(Measurement measurement, ReadOnlySpan<byte> fields, bool isGroup)
     {
         var found = new List<Field>();
         var reader = new FieldsReader(fields);
@@ -21,7 +21,7 @@ internal sealed class HeadShape(Field[] fields, bool isGroup)
             found.Add(measurement.Take(Encoding.UTF8.GetString(reader.Name), reader.Type));
         }
 
-        return new HeadShape([.. found], isGroup);
+        return new RowShape([.. found], isGroup);
     }
 
     /// <summary>Which value of a row is the field's: the last, if a client named it twice; -1 if none is.</summary>

@@ -3,10 +3,10 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>What the heads say about one field of a series in a range of time: values in order, and ranges in which nothing older counts.</summary>
-internal sealed class HeadColumn(Field field, ColumnBuffer values, long fromNs, long toNs)
+/// <summary>What the memtables say about one field of a series in a range of time: values in order, and ranges in which nothing older counts.</summary>
+internal sealed class MemtableColumn(Field field, ColumnBuffer values, long fromNs, long toNs)
 {
-    private readonly List<(long FromNs, long ToNs)> _deleted = []; // of what is older than these heads
+    private readonly List<(long FromNs, long ToNs)> _deleted = []; // of what is older than these memtables
     private long _last = long.MinValue;
     private bool _isDisordered;
 
@@ -18,11 +18,11 @@ internal sealed class HeadColumn(Field field, ColumnBuffer values, long fromNs, 
 
     public ColumnBuffer Values => values;
 
-    /// <summary>Adds what one head has, up to an LSN. Older heads come first.</summary>
-    public void Add(Heads heads, SeriesHead head, ulong lsn)
+    /// <summary>Adds what one chain has, up to an LSN. Older chains come first.</summary>
+    public void Add(Memtable memtable, RowChain chain, ulong lsn)
     {
-        var reader = new HeadReader(heads, head, lsn);
-        var (shape, place) = (default(HeadShape), -1);
+        var reader = new ChainReader(memtable, chain, lsn);
+        var (shape, place) = (default(RowShape), -1);
         while (reader.MoveNext())
         {
             var time = reader.Time;
@@ -52,7 +52,7 @@ internal sealed class HeadColumn(Field field, ColumnBuffer values, long fromNs, 
                 _isDisordered |= time <= _last;
                 _last = time;
                 var value = (ulong)reader.Value(place);
-                Values.Add(time, field.Type == FieldType.Text ? Values.Keep(heads.Text(value)) : value);
+                Values.Add(time, field.Type == FieldType.Text ? Values.Keep(memtable.Text(value)) : value);
             }
         }
     }

@@ -12,7 +12,7 @@ namespace Trefoil.TimeSeries.Blocks;
 /// and for <see cref="SummarizedValues"/> or more nine 64-bit words: sum, lowest, highest, first, last, and the times of the last four. Both end with a CRC32C whose salt
 /// is that of the key, so a block is not taken for another's.
 /// </remarks>
-internal static class SealedBlock
+internal static class StoredBlock
 {
     /// <summary>Rows of a group at most: some 2 kB per field, so a question about an hour does not unpack a month.</summary>
     public const int MaxRows = 2048;

@@ -5,9 +5,9 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Everything that came between two seals, by series. One thread adds, any thread reads.</summary>
+/// <summary>Everything that came between two flushes, by series. One thread adds, any thread reads.</summary>
 /// <remarks>The store and each reader hold it. Its memory is reused when the last of them has released it.</remarks>
-internal sealed class Heads(SealSpace space)
+internal sealed class Memtable(FlushSpace space)
 {
     public const int PageSlots = 1 << PageBits;
 
@@ -19,7 +19,7 @@ internal sealed class Heads(SealSpace space)
     private Slot[]?[] _pages = []; // by series number
     private ulong[] _versions = []; // by LSN, from the first that has one
     private ulong _firstVersion;
-    private HeadShape?[] _shapes = new HeadShape?[16]; // 0 is none
+    private RowShape?[] _shapes = new RowShape?[16]; // 0 is none
     private int _shapeCount = 1;
     private byte[] _row = [];
     private long _plainBytes;
@@ -31,12 +31,12 @@ internal sealed class Heads(SealSpace space)
 
     public Removals Removals { get; } = new();
 
-    public HeadArena Words { get; } = new(space.Chunks);
+    public MemtableArena Words { get; } = new(space.Chunks);
 
     /// <summary>About how much memory this takes.</summary>
     public long Bytes => Words.Bytes + ((long)SlotBytes * Count) + _otherBytes;
 
-    /// <summary>The same with rows unpacked, which the time to read, seal or replay them follows.</summary>
+    /// <summary>The same with rows unpacked, which the time to read, flush or replay them follows.</summary>
     public long UnpackedBytes => Bytes + Math.Max(0, _plainBytes + (sizeof(long) * Count) - Words.Bytes);
 
     /// <summary>The LSN of the first row.</summary>
@@ -49,7 +49,7 @@ internal sealed class Heads(SealSpace space)
     public int Count { get; private set; }
 
     /// <summary>By series number, which is the order of the ordered store.</summary>
-    public IEnumerable<SeriesHead> All
+    public IEnumerable<RowChain> All
     {
         get
         {
@@ -59,7 +59,7 @@ internal sealed class Heads(SealSpace space)
                 {
                     if (Volatile.Read(ref page[at].First) is not 0 and var first)
                     {
-                        yield return new SeriesHead(page[at].Series, first);
+                        yield return new RowChain(page[at].Series, first);
                     }
                 }
             }
@@ -67,12 +67,12 @@ internal sealed class Heads(SealSpace space)
     }
 
     /// <summary>The series' rows; null if it has none.</summary>
-    public SeriesHead? Find(Series series)
+    public RowChain? Find(Series series)
     {
         var (pages, page) = (Volatile.Read(ref _pages), series.Number >> PageBits);
         var slots = page < pages.Length ? Volatile.Read(ref pages[page]) : null;
         var first = slots is null ? 0 : Volatile.Read(ref slots[series.Number & (PageSlots - 1)].First);
-        return first == 0 ? null : new SeriesHead(series, first);
+        return first == 0 ? null : new RowChain(series, first);
     }
 
     /// <summary>The text that a row's value stands for.</summary>
@@ -133,7 +133,7 @@ internal sealed class Heads(SealSpace space)
         _versions[place] = version;
     }
 
-    public HeadShape ShapeAt(int number) => Volatile.Read(ref _shapes)[number]!;
+    public RowShape ShapeAt(int number) => Volatile.Read(ref _shapes)[number]!;
 
     /// <summary>The number of a measurement's set of fields, as <see cref="FieldsReader"/> reads it; fields that the measurement does not have yet it gets.</summary>
     public int NumberOf(Measurement measurement, ReadOnlySpan<byte> fields, bool isGroup = false)
@@ -151,12 +151,12 @@ internal sealed class Heads(SealSpace space)
 
         if (_shapeCount == _shapes.Length)
         {
-            var larger = new HeadShape?[2 * _shapeCount];
+            var larger = new RowShape?[2 * _shapeCount];
             _shapes.CopyTo(larger, 0);
             Volatile.Write(ref _shapes, larger);
         }
 
-        _shapes[_shapeCount] = HeadShape.Of(measurement, fields, isGroup);
+        _shapes[_shapeCount] = RowShape.Of(measurement, fields, isGroup);
         known.Bytes.Add(fields);
         known.Numbers.Add(_shapeCount);
         _otherBytes += 200 + (2 * fields.Length);

@@ -1,8 +1,8 @@
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>The words of all heads between two seals. They never move. One thread allocates, any reads.</summary>
+/// <summary>The words of a memtable. They never move. One thread allocates, any reads.</summary>
 /// <remarks>An address is a chunk's number and an offset in it. 0 is no address.</remarks>
-internal sealed class HeadArena(ArrayStock<long> stock)
+internal sealed class MemtableArena(ArrayStock<long> stock)
 {
     public const int ChunkWords = 1 << ChunkBits;
 

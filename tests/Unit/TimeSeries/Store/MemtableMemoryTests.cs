@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Trefoil.Unit.TimeSeries.Store;
 
-public sealed class HeadMemoryTests
+public sealed class MemtableMemoryTests
 {
     [Fact]
     public void A_series_with_one_point_takes_48_bytes_until_it_is_sealed()
@@ -82,8 +82,8 @@ public sealed class HeadMemoryTests
     [Fact]
     public void Released_heads_give_their_memory_to_the_next()
     {
-        var space = new SealSpace();
-        var (first, second) = (new Heads(space), new Heads(space));
+        var space = new FlushSpace();
+        var (first, second) = (new Memtable(space), new Memtable(space));
         first.Words[first.Words.Allocate(1)][0] = 42;
         first.Release();
         Assert.False(first.TryHold());
@@ -94,7 +94,7 @@ public sealed class HeadMemoryTests
     public void Texts_of_any_length_and_the_widest_row_are_kept()
     {
         using var store = new AskedStore();
-        const int Chunk = 8 * HeadArena.ChunkWords;
+        const int Chunk = 8 * MemtableArena.ChunkWords;
         int[] lengths = [0, 1, 8, 9, Chunk - 8, Chunk, Chunk + 1, 3];
         store.Write(lengths.Select((length, time) => $"m a=\"\",s=\"{new string('x', length)}\",z=\"z\" {time}"));
         var widest = string.Join(',', Enumerable.Range(1, ushort.MaxValue).Select(value => $"v={value}i"));

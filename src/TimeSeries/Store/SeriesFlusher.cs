@@ -2,25 +2,25 @@ using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Turns the heads of series into groups of rows in the ordered store, which never overlap: what comes late is united with what is there.</summary>
+/// <summary>Turns the chains of series into groups of rows in the ordered store, which never overlap: what comes late is united with what is there.</summary>
 /// <remarks>
 /// Rows behind all others become groups of their own. A last group that is no larger than they are is taken up by them, as a binary counter
-/// carries: a series that gets few rows per seal has groups that grow, each row written about log2(<see cref="SealedBlock.MaxRows"/>) times, and none waits for others.
+/// carries: a series that gets few rows per flush has groups that grow, each row written about log2(<see cref="StoredBlock.MaxRows"/>) times, and none waits for others.
 /// </remarks>
-internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
+internal sealed class SeriesFlusher(CursorPool cursors, GroupWriter writer)
 {
     private readonly StoredGroups _groups = new(cursors);
-    private readonly HeadRows _head = new(writer.KeepsVersions);
+    private readonly MemtableRows _chain = new(writer.KeepsVersions);
     private readonly RowGroup _old = new(writer.KeepsVersions);
     private readonly RowUnion _union = new();
     private RowGroup _united = new(writer.KeepsVersions);
 
-    public void Seal(Heads heads, SeriesHead head, ulong lsn)
+    public void Flush(Memtable memtable, RowChain chain, ulong lsn)
     {
-        var series = head.Series;
-        _head.Load(heads, head, lsn);
+        var series = chain.Series;
+        _chain.Load(memtable, chain, lsn);
         var last = series.LastGroup ?? _groups.LastUpTo(Searched(series), long.MaxValue);
-        if (_head.Deleted.Count == 0 && (last.Rows == 0 || _head.Rows.Times[0] > last.LastNs))
+        if (_chain.Deleted.Count == 0 && (last.Rows == 0 || _chain.Rows.Times[0] > last.LastNs))
         {
             Append(series, last);
         }
@@ -75,18 +75,18 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
 
     private void Append(Series series, GroupExtent last)
     {
-        bool IsTakenUp(int rows) => rows > 0 && rows <= SealedBlock.MaxRows / 2 && rows <= _head.Rows.Count;
+        bool IsTakenUp(int rows) => rows > 0 && rows <= StoredBlock.MaxRows / 2 && rows <= _chain.Rows.Count;
         int before = series.RowsBeforeLast;
         while (IsTakenUp(last.Rows))
         {
             _groups.Read(series.Stored, series.Measurement.ByNumber, last, _old);
-            if (_old.TextBytes(0, _old.Count) + _head.Rows.TextBytes(0, _head.Rows.Count) > SealedBlock.MaxTextBytes)
+            if (_old.TextBytes(0, _old.Count) + _chain.Rows.TextBytes(0, _chain.Rows.Count) > StoredBlock.MaxTextBytes)
             {
                 break;
             }
 
-            Unite(0, _head.Rows.Count);
-            _united = _head.Exchange(_united);
+            Unite(0, _chain.Rows.Count);
+            _united = _chain.Exchange(_united);
             writer.Delete(series.Stored, series.Measurement.ByNumber.Length, last.StartNs);
 
             // Looking for a group costs as much as reading one. Of one that stays, only the size is needed.
@@ -96,11 +96,11 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
             before = -1;
         }
 
-        var rows = _head.Rows;
-        for (var start = 0; start < rows.Count; start += SealedBlock.MaxRows)
+        var rows = _chain.Rows;
+        for (var start = 0; start < rows.Count; start += StoredBlock.MaxRows)
         {
             before = last.Rows;
-            last = Put(series, rows, start, Math.Min(start + SealedBlock.MaxRows, rows.Count));
+            last = Put(series, rows, start, Math.Min(start + StoredBlock.MaxRows, rows.Count));
         }
 
         series.LastGroup = last;
@@ -109,15 +109,15 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
 
     private void Rewrite(Series series)
     {
-        var rows = _head.Rows;
-        var from = _head.Deleted.Select(range => range.FromNs).Append(rows.Count > 0 ? rows.Times[0] : long.MaxValue).Min();
-        var to = _head.Deleted.Select(range => range.ToNs).Append(rows.Count > 0 ? rows.Times[^1] : long.MinValue).Max();
-        var next = 0; // row of the head
+        var rows = _chain.Rows;
+        var from = _chain.Deleted.Select(range => range.FromNs).Append(rows.Count > 0 ? rows.Times[0] : long.MaxValue).Min();
+        var to = _chain.Deleted.Select(range => range.ToNs).Append(rows.Count > 0 ? rows.Times[^1] : long.MinValue).Max();
+        var next = 0; // row of the chain
         foreach (var group in _groups.Between(Searched(series), from, to))
         {
             var before = rows.FirstAt(next, group.StartNs);
             var behind = rows.FirstAfter(before, group.LastNs);
-            var losesRows = _head.Deleted.Exists(range => range.FromNs <= group.LastNs && range.ToNs >= group.StartNs);
+            var losesRows = _chain.Deleted.Exists(range => range.FromNs <= group.LastNs && range.ToNs >= group.StartNs);
             if (losesRows)
             {
                 NoteRemoval(series, group, BlockChanges.DeletedWorth);
@@ -144,7 +144,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
 
     private void PutEvenly(Series series, RowGroup rows, int start, int end)
     {
-        for (var groups = (end - start + SealedBlock.MaxRows - 1) / SealedBlock.MaxRows; groups > 0; groups--)
+        for (var groups = (end - start + StoredBlock.MaxRows - 1) / StoredBlock.MaxRows; groups > 0; groups--)
         {
             var next = start + ((end - start) / groups);
             Put(series, rows, start, next);
@@ -155,7 +155,7 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
     /// <summary>Writes rows as a group, or as several if their texts are long; returns the last.</summary>
     private GroupExtent Put(Series series, RowGroup rows, int start, int end)
     {
-        if (end - start > 1 && rows.TextBytes(start, end) > SealedBlock.MaxTextBytes)
+        if (end - start > 1 && rows.TextBytes(start, end) > StoredBlock.MaxTextBytes)
         {
             var middle = start + ((end - start) / 2);
             Put(series, rows, start, middle);
@@ -166,6 +166,6 @@ internal sealed class SeriesSealer(CursorPool cursors, GroupWriter writer)
         return new GroupExtent(rows.Times[start], rows.Times[end - 1], end - start);
     }
 
-    /// <summary>Rows of the head over the old group, into <see cref="_united"/>.</summary>
-    private void Unite(int start, int end) => _union.Unite(_old, _head.Deleted, _head.Rows, start, end, _united);
+    /// <summary>Rows of the chain over the old group, into <see cref="_united"/>.</summary>
+    private void Unite(int start, int end) => _union.Unite(_old, _chain.Deleted, _chain.Rows, start, end, _united);
 }

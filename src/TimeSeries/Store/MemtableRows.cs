@@ -4,9 +4,9 @@ using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Puts what a head has in order: rows by time, each time once, later values over earlier ones.</summary>
+/// <summary>Puts what a chain has in order: rows by time, each time once, later values over earlier ones.</summary>
 /// <param name="keepsVersions">Each value gets the version of its record.</param>
-internal sealed class HeadRows(bool keepsVersions)
+internal sealed class MemtableRows(bool keepsVersions)
 {
     private readonly List<RowColumn> _columns = []; // by field of the current shape
     private long[] _times = []; // by row, as they came
@@ -14,7 +14,7 @@ internal sealed class HeadRows(bool keepsVersions)
     private int[] _kept = []; // the rows that were not deleted, by time
     private TimeBounds _wanted;
 
-    /// <summary>Deletions, first and last time: of what is older than this head.</summary>
+    /// <summary>Deletions, first and last time: of what is older than this chain.</summary>
     public List<(long FromNs, long ToNs)> Deleted { get; } = [];
 
     public RowGroup Rows { get; private set; } = new(keepsVersions);
@@ -28,16 +28,16 @@ internal sealed class HeadRows(bool keepsVersions)
     }
 
     /// <summary>Rows outside the <paramref name="wanted"/> times may be missing or outdated.</summary>
-    public void Load(Heads heads, SeriesHead head, ulong lsn, TimeBounds? wanted = null)
+    public void Load(Memtable memtable, RowChain chain, ulong lsn, TimeBounds? wanted = null)
     {
         _wanted = wanted ?? TimeBounds.All;
         Deleted.Clear();
-        var (count, isDisordered) = ReadTimes(new HeadReader(heads, head, lsn));
+        var (count, isDisordered) = ReadTimes(new ChainReader(memtable, chain, lsn));
         Arrange(count, isDisordered);
-        Fill(new HeadReader(heads, head, lsn), heads);
+        Fill(new ChainReader(memtable, chain, lsn), memtable);
     }
 
-    private (int Count, bool IsDisordered) ReadTimes(HeadReader reader)
+    private (int Count, bool IsDisordered) ReadTimes(ChainReader reader)
     {
         var (count, isDisordered) = (0, false);
         while (reader.MoveNext())
@@ -121,10 +121,10 @@ internal sealed class HeadRows(bool keepsVersions)
     }
 
     /// <summary>In the order in which they came, so that later values are put over earlier ones.</summary>
-    private void Fill(HeadReader reader, Heads heads)
+    private void Fill(ChainReader reader, Memtable memtable)
     {
         var columns = Span<RowColumn>.Empty;
-        var shape = (HeadShape?)null;
+        var shape = (RowShape?)null;
         for (var row = 0; reader.MoveNext();)
         {
             if (reader.Shape is null || !reader.Overlaps(_wanted))
@@ -163,7 +163,7 @@ internal sealed class HeadRows(bool keepsVersions)
             for (var i = 0; i < columns.Length; i++)
             {
                 var value = (ulong)reader.Value(i);
-                value = columns[i].Texts is null ? value : columns[i].NumberOf(heads.Text(value));
+                value = columns[i].Texts is null ? value : columns[i].NumberOf(memtable.Text(value));
                 columns[i].Set(place, value, version);
             }
         }
