@@ -24,7 +24,11 @@ public sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnswer
         SetName set, ClusterPeer peer, bool givesOnly, Action<SyncReport> advanced, CancellationToken ended)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        var session = new SyncSession(set, givesOnly) { CopiesInBulk = CopiesInBulk() };
+        var session = new SyncSession(set, givesOnly)
+        {
+            CopiesInBulk = CopiesInBulk(),
+            Addressee = givesOnly ? peer.Id : NodeId.None,
+        };
         using var turn = givesOnly ? null : turns.Begin(new SyncPair(set.Id, peer.Id));
         try
         {

@@ -88,6 +88,11 @@ internal sealed class RecordCalls(
             return new GrpcStatus(GrpcCode.InvalidArgument, $"level is at most {DigestTree.Levels}, a node at most {ushort.MaxValue}");
         }
 
+        if (!question.IsFor(service.Self))
+        {
+            return new GrpcStatus(GrpcCode.FailedPrecondition, $"this is node {service.Self}, not {question.Addressee}");
+        }
+
         var isCopying = false;
         if (turns is not null && !question.Beginner.IsNone)
         {

@@ -29,6 +29,7 @@ internal static class SyncMessages
         Nodes = { request.Nodes.Select(node => (uint)node) },
         Beginner = Write(request.Beginner),
         BeginnerRecords = (ulong)request.BeginnerRecords,
+        Addressee = Write(request.Addressee),
     };
 
     /// <summary>Null if a number is none that a node can have.</summary>
@@ -39,6 +40,7 @@ internal static class SyncMessages
             {
                 Beginner = request.Beginner.Length == NodeId.Size ? NodeId.Read(request.Beginner.Span) : NodeId.None,
                 BeginnerRecords = (long)request.BeginnerRecords,
+                Addressee = request.Addressee.Length == NodeId.Size ? NodeId.Read(request.Addressee.Span) : NodeId.None,
             };
 
     public static SubtreeResponse Write(SyncAnswer.Subtree answer) => new()

@@ -107,6 +107,12 @@ internal sealed class SlotHolds(ShardMember member, KeysInFlight inFlight)
     /// calls <see cref="Wait"/> instead and the result is false.</summary>
     public bool TryRunOnAll(CommandContext context, CommandSpec spec)
     {
+        if (DoubtedClock.Refuses(context, spec))
+        {
+            context.Reply.Error(DoubtedClock.Refusal);
+            return true;
+        }
+
         if (!spec.Has(CommandFlags.Write))
         {
             spec.Handler!(context);

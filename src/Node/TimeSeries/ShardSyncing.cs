@@ -79,7 +79,7 @@ internal sealed class ShardSyncing(
             NewPrng(), node.Time, after, Tell, isWoken: true);
         stops.Push(syncer.DisposeAsync);
         WakeOnNewMap(syncer.Wake);
-        node.Calls.Add(new ShardCalls(answers.AnswerAsync, syncer.Asked, placement).Handlers);
+        node.Calls.Add(new ShardCalls(answers.AnswerAsync, syncer.Asked, placement) { Self = map().Self }.Handlers);
         node.Cluster.OnPeerLost(syncer.Repair);
         return syncer;
 

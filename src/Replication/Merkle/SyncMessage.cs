@@ -46,6 +46,11 @@ public abstract record SyncRequest(SetName Set)
         /// 0.</summary>
         internal long BeginnerRecords { get; init; }
 
+        /// <summary>Set in a handoff. Another node at that address refuses, so that it confirms nothing in this name.</summary>
+        internal NodeId Addressee { get; init; }
+
+        internal bool IsFor(NodeId node) => Addressee.IsNone || Addressee == node;
+
         public override int Bytes => SyncLimits.HeaderBytes + (3 * Nodes.Count);
     }
 

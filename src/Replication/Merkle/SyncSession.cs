@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Replication.Merkle;
 
 /// <summary>Who is asked.</summary>
@@ -46,6 +48,9 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
 
     /// <summary>What it did so far, and how it ended.</summary>
     public SyncReport Report { get; private set; } = new();
+
+    /// <summary>The only node that may answer; none if any may.</summary>
+    internal NodeId Addressee { get; init; }
 
     /// <summary>The feature level allows scans.</summary>
     internal bool CopiesInBulk { get; init; }
@@ -104,7 +109,7 @@ public sealed class SyncSession(SetName set, bool givesOnly = false)
         }
 
         var nodes = _open.Peek();
-        var request = new SyncRequest.GetSubtree(set, nodes.Level, nodes.Numbers);
+        var request = new SyncRequest.GetSubtree(set, nodes.Level, nodes.Numbers) { Addressee = Addressee };
         return _mine is null
             ? new SyncStep(SyncSide.Local, request)
             : new SyncStep(

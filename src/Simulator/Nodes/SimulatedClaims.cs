@@ -177,9 +177,20 @@ internal sealed class SimulatedClaims
     public void Ask(SimulatedNode peer, SyncRequest request, Action<SyncAnswer> answered, NodeId keptFor = default, Action? stored = null)
     {
         var (life, isOpen) = (_node.Life, true);
-        _world.Network.Call(_node.Index, peer.Index, SyncSizes.Of(request), () => peer.Claims.After(
-            TimeSpan.Zero, () => peer.Claims.Answer(request, keptFor, Reply)));
+        _world.Network.Call(_node.Index, peer.Index, SyncSizes.Of(request), () => peer.Claims.After(TimeSpan.Zero, Serve));
         After(Patience, () => Once(new SyncAnswer.Refused("There was no answer in time.")));
+
+        void Serve()
+        {
+            if (request is SyncRequest.GetSubtree subtree && !subtree.IsFor(peer.Identity.Node))
+            {
+                Reply(new SyncAnswer.Refused("Another node has this address."));
+            }
+            else
+            {
+                peer.Claims.Answer(request, keptFor, Reply);
+            }
+        }
 
         void Reply(SyncAnswer answer)
         {

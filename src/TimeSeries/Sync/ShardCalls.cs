@@ -16,6 +16,9 @@ public sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<ShardA
 {
     private readonly string _placement = PlacementCodec.Describe(placement);
 
+    /// <summary>Without it, a handoff is answered whoever it is for.</summary>
+    internal NodeId? Self { get; init; }
+
     /// <summary>For the server of this node.</summary>
     public IReadOnlyList<RpcHandler> Handlers =>
     [
@@ -34,6 +37,11 @@ public sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<ShardA
         if (ShardMessages.Read(request) is not { } question)
         {
             return new GrpcStatus(GrpcCode.InvalidArgument, $"level is at most {(int)DigestLevel.Series}");
+        }
+
+        if (Self is { } self && !question.IsFor(self))
+        {
+            return new GrpcStatus(GrpcCode.FailedPrecondition, $"this is node {self}, not {question.Addressee}");
         }
 
         if (request.Asker.Length == NodeId.Size)

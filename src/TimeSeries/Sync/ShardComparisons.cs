@@ -113,7 +113,11 @@ public sealed class ShardComparisons
         var settled = new HybridTime(clock.PhysicalMs - (long)Settling.TotalMilliseconds, 0, clock.Node).Packed;
         var through = job.Mark is null ? settled : ulong.MaxValue;
         var session = job.Target.IsHandoff
-            ? new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken) { UsesGroups = UsesGroups() }
+            ? new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken)
+            {
+                UsesGroups = UsesGroups(),
+                Addressee = shared.Peer.Id,
+            }
             : new ShardSession(shared.Takes, SyncSide.Remote, through, taken) { UsesGroups = UsesGroups() };
         _running[session] = new(job, Values: 0, Bytes: 0);
         return new ShardComparison(job.Pair, shared.Peer, session, now) { IsForBarriers = job.Mark is not null };

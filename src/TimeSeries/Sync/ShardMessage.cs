@@ -1,3 +1,4 @@
+using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.TimeSeries.Store;
 
@@ -56,6 +57,11 @@ public abstract record ShardRequest
 
         /// <summary>Where the parts are series: the part of time ends here, and <c>Bits</c> do not count.</summary>
         internal long? LastNs { get; init; }
+
+        /// <summary>Set in a handoff. Another node at that address refuses, so that it confirms nothing in this name.</summary>
+        internal NodeId Addressee { get; init; }
+
+        internal bool IsFor(NodeId node) => Addressee.IsNone || Addressee == node;
     }
 
     /// <summary>Points in full. Answered by <see cref="ShardAnswer.Points"/>.</summary>

@@ -20,6 +20,7 @@ internal static class ShardMessages
             From = request.From,
             Through = request.Through,
             Asker = UnsafeByteOperations.UnsafeWrap(Bytes(asker)),
+            Addressee = ByteString.CopyFrom(request.Addressee.IsNone ? [] : Bytes(request.Addressee)),
             Placement = placement,
             UsesGroups = request.UsesGroups,
         };
@@ -39,6 +40,7 @@ internal static class ShardMessages
         {
             UsesGroups = request.UsesGroups,
             LastNs = request.HasLastNs ? request.LastNs : null,
+            Addressee = request.Addressee.Length == NodeId.Size ? NodeId.Read(request.Addressee.Span) : NodeId.None,
         };
 
     public static GetDigestsResponse Write(ShardAnswer.Digests answer) => new()

@@ -1,3 +1,4 @@
+using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.TimeSeries.Store;
 
@@ -40,6 +41,9 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
 
     /// <summary>This node's feature level allows groups. They are used if the other side says the same.</summary>
     internal bool UsesGroups { get; init; }
+
+    /// <summary>The only node that may answer; none if any may.</summary>
+    internal NodeId Addressee { get; init; }
 
     private SyncSide To => from == SyncSide.Local ? SyncSide.Remote : SyncSide.Local;
 
@@ -102,7 +106,8 @@ public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong 
                 var request =
                     new ShardRequest.GetDigests(level, place.Shard, place.StartNs, place.Bits, place.From, through);
                 return new ShardStep(
-                    _there is null ? from : To, request with { UsesGroups = UsesGroups, LastNs = place.LastNs });
+                    _there is null ? from : To,
+                    request with { UsesGroups = UsesGroups, LastNs = place.LastNs, Addressee = Addressee });
             }
 
             Close(_open.Pop());

@@ -101,7 +101,7 @@ public sealed class ColdStartClockTests : IDisposable
     [Fact]
     public async Task A_static_node_that_has_stored_a_wrong_time_is_unready_and_names_the_remedy()
     {
-        using var cluster = await PointCluster.StartAsync(2, copies: 2, "one");
+        using var cluster = await PointCluster.StartAsync(2, copies: 2, "asynchronous");
         var (wrong, client) = (cluster.Nodes[0], cluster.Clients[0]);
         await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
         _clocks.Attach(wrong.Port, wrong.Variables);
@@ -135,7 +135,8 @@ public sealed class ColdStartClockTests : IDisposable
         await StartAsync(nodes[0]);
 
         await Eventually.Equals("SET", "OK", () => nodes[0].CallAsync("SET", "alone", "1"), Deadline);
-        foreach (var command in new[] { "EXISTS {k}before", "MGET alone {k}before", "INCR {k}before", "KEYS *" })
+        string[] commands = ["GET {k}before", "MGET alone {k}before", "INCR {k}before", "KEYS *", "SCAN 0", "RANDOMKEY"];
+        foreach (var command in commands)
         {
             Assert.Contains("confirmed this node's clock", await nodes[0].CallAsync(command.Split(' ')));
         }

@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Rpc;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding;
@@ -110,6 +111,18 @@ public sealed class StrayRecordsTests : IDisposable
         await GiveAsync();
 
         Assert.Empty(_asked);
+    }
+
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public async Task A_node_answers_only_a_handoff_that_is_for_it(int addressee, bool isAnswered)
+    {
+        var request = SyncMessages.Write(new SyncRequest.GetSubtree(default, 0, [0]) { Addressee = Member(addressee) });
+
+        var answer = await new RecordCalls(_owner, _ => { }).GetSubtreeAsync(request, CancellationToken.None);
+
+        Assert.Equal(isAnswered, answer.IsOk);
     }
 
     /// <summary>Runs the handoffs that are due a minute later. Other comparisons find no difference.</summary>

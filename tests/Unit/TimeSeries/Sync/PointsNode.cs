@@ -48,7 +48,10 @@ internal sealed class PointsNode : IAsyncDisposable
         var service = new TimeSeriesService(opened.Store, () => new HybridTime(nowMs, 0, Member(number)), TimeProvider.System, new QueryLimits(), error => throw error);
         var answers = new ShardAnswers(service, Placement, _ => { });
         PointsNode? node = null;
-        var calls = new ShardCalls(answers.AnswerAsync, asker => node?._syncer?.Asked(asker), Placement);
+        var calls = new ShardCalls(answers.AnswerAsync, asker => node?._syncer?.Asked(asker), Placement)
+        {
+            Self = Member(number),
+        };
         node = new PointsNode(number, service, answers, await RpcWorld.StartAsync([.. calls.Handlers, .. PointService.Handlers(service, Placement, _ => { })]));
         await service.Pump.ChangeAsync(new StoreChange.CreateDatabase("db", new RetentionPolicy("rp", 24 * RetentionPolicy.HourNs, RetentionPolicy.HourNs)));
         return node;
@@ -84,6 +87,9 @@ internal sealed class PointsNode : IAsyncDisposable
 
         return session.Report;
     }
+
+    public Task<ShardAnswer> AskAsync(PointsNode other, ShardRequest request) =>
+        _client.AskAsync(other.Record.Rpc, request, CancellationToken.None);
 
     /// <summary>Compares with others from now on, by itself.</summary>
     public void Compare(ShardRouter map, Action? beforeCall = null) => _syncer = new ShardSyncer(

@@ -109,6 +109,15 @@ public sealed class ShardSyncerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_node_does_not_answer_the_handoff_for_another()
+    {
+        var request = new ShardRequest.GetDigests(DigestLevel.Shards, 0, 0, 0, 0, 0) { Addressee = _nodes[1].Record.Id };
+
+        Assert.IsType<ShardAnswer.Digests>(await _nodes[0].AskAsync(_nodes[1], request));
+        Assert.IsType<ShardAnswer.Refused>(await _nodes[0].AskAsync(_nodes[0], request));
+    }
+
+    [Fact]
     public async Task Points_that_came_since_they_were_compared_do_not_go_with_the_others()
     {
         var store = _nodes[0].Service;

@@ -1,7 +1,6 @@
-using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Store;
 
-namespace Trefoil.KeyValue.Dispatch;
+namespace Trefoil.KeyValue.Commands;
 
 /// <summary>Refuses commands whose result would depend on a clock that no peer has confirmed.</summary>
 internal static class DoubtedClock
