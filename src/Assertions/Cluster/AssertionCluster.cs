@@ -63,6 +63,9 @@ public sealed class AssertionCluster : IDisposable
 
     internal AssertionService Service => _service;
 
+    /// <summary>The running requests with a long timeout, and the version of the ranges when each began.</summary>
+    internal ConcurrentDictionary<object, ulong> LongRequests { get; } = [];
+
     /// <inheritdoc cref="AssertionService.Barriers"/>
     internal BarrierDriver? Barriers => _service.Barriers;
 

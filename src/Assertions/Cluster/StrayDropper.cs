@@ -6,7 +6,7 @@ namespace Trefoil.Assertions.Cluster;
 /// <summary>Frees the space of claims that this node has given away. One owner.</summary>
 internal sealed class StrayDropper(AssertionCluster cluster, AntiEntropyDriver driver)
 {
-    /// <summary>Reads that began while this node was an owner have ended by then.</summary>
+    /// <summary>Requests with the usual timeouts that began while this node was an owner have ended by then.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(20);
 
     private readonly AssertionService _service = cluster.Service;
@@ -35,12 +35,15 @@ internal sealed class StrayDropper(AssertionCluster cluster, AntiEntropyDriver d
         {
             (_chosen, _chosenAt) = (confirmed, now);
         }
-        else if (now - _chosenAt >= Grace && _service.Time.GetElapsedTime(_service.LastScan) >= Grace)
+        else if (now - _chosenAt >= Grace && !MayBeRead(map))
         {
             (_version, _chosenAt) = (map.RangesVersion, now);
             Running = driver.GuardAsync(() => Task.Run(() => DropAsync(map)));
         }
     }
+
+    private bool MayBeRead(ClusterMap map) => _service.Time.GetElapsedTime(_service.LastScan) < Grace
+        || cluster.LongRequests.Any(request => request.Value < map.RangesVersion);
 
     private async Task DropAsync(ClusterMap map)
     {

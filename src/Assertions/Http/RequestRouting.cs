@@ -18,7 +18,25 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
 
     public AssertionCluster Cluster => cluster;
 
-    public async Task RunAsync(Exchange exchange, Route route)
+    public Task RunAsync(Exchange exchange, Route route) =>
+        exchange.Within > RequestDeadline.ForWrites && route.About != About.Node
+            ? RunLongAsync(exchange, route)
+            : RouteAsync(exchange, route);
+
+    private async Task RunLongAsync(Exchange exchange, Route route)
+    {
+        cluster.LongRequests[exchange] = cluster.Map.RangesVersion;
+        try
+        {
+            await RouteAsync(exchange, route);
+        }
+        finally
+        {
+            cluster.LongRequests.TryRemove(exchange, out _);
+        }
+    }
+
+    private async Task RouteAsync(Exchange exchange, Route route)
     {
         exchange.Map = cluster.Map;
         if (route.About == About.Node)

@@ -98,7 +98,6 @@ internal sealed class PrefixScan(AssertionService service, AssertionCluster clus
         ClaimKey? after = null;
         while (true)
         {
-            service.LastScan = service.Time.GetTimestamp();
             if (Read(only, ref after, take, ended) is var refusal && (refusal is not null || after is null))
             {
                 return refusal;

@@ -63,7 +63,7 @@ public sealed class AssertionService : IDisposable
     /// <summary>Only the <see cref="Pump"/> may write to it. Disposing it closes it without a flush.</summary>
     internal AssertionStore Store => _store;
 
-    /// <summary>The timestamp of the last page of a read that takes many, and needs its claims to stay here.</summary>
+    /// <summary>The timestamp of the last page that a backup has read. It needs the claims to stay here.</summary>
     internal long LastScan { get; set; }
 
     /// <summary>Null unless a node hosts this service.</summary>

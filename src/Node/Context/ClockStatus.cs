@@ -66,7 +66,8 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
     /// <summary>The doubt, where a majority can end it. Of two nodes, one must be able to serve alone.</summary>
     public string? BlockingDoubt => cluster.Topology.Machines.Count > ClockComparison.FewestPeers ? Doubt : null;
 
-    public string? Problem => Doubt ?? Disagreement ?? ClaimProblem() ?? StoresAhead.Select(Describe).FirstOrDefault();
+    public string? Problem =>
+        Doubt ?? Disagreement ?? ClaimProblem() ?? Unready ?? StoresAhead.Select(Describe).FirstOrDefault();
 
     public IEnumerable<ModelStore> StoresAhead => ModelStore.All.Where(IsAhead);
 

@@ -116,6 +116,8 @@ public sealed class ColdStartClockTests : IDisposable
         await Eventually.See(
             "check", "the remedy", () => Tool.TrefoilAsync("cluster", "check", "--node", $"127.0.0.1:{wrong.Port}"),
             run => run.Output.Contains("replace it by an empty one"), Deadline);
+        Assert.Equal(503, (await client.SendAsync("GET", "/health")).Status);
+        Assert.Equal(200, (await cluster.Clients[1].SendAsync("GET", "/health")).Status);
     }
 
     [Fact]
