@@ -13,6 +13,7 @@ internal static class DoubtedClock
         {
             "del" or "unlink" => false,
             "keys" or "scan" or "clusterscan" or "randomkey" => true,
+            "sort" or "sort_ro" or "move" or "copy" => true, // They reach keys by patterns, or in other databases.
             _ => context.Slot >= 0 && !spec.Has(CommandFlags.PubSub) && NamesExpiredKey(context, spec, stored),
         };
 

@@ -137,7 +137,8 @@ public sealed class ColdStartClockTests : IDisposable
         await StartAsync(nodes[0]);
 
         await Eventually.Equals("SET", "OK", () => nodes[0].CallAsync("SET", "alone", "1"), Deadline);
-        string[] commands = ["GET {k}before", "MGET alone {k}before", "INCR {k}before", "KEYS *", "SCAN 0", "RANDOMKEY"];
+        string[] commands =
+            ["GET {k}before", "MGET alone {k}before", "INCR {k}before", "KEYS *", "SCAN 0", "RANDOMKEY", "SORT l GET *"];
         foreach (var command in commands)
         {
             Assert.Contains("confirmed this node's clock", await nodes[0].CallAsync(command.Split(' ')));
