@@ -6,7 +6,7 @@ namespace Trefoil.KeyValue.Commands;
 internal static class DoubtedClock
 {
     public const string Refusal = "ERR A key seems to have expired, but no other node has confirmed this node's clock "
-        + "since its start. Start another node, or delete the key";
+        + "since its start. Start another node, or remove those that are gone from the cluster";
 
     public static bool Refuses(CommandContext context, CommandSpec spec) =>
         context.Store.DoubtedExpiries is { } stored && stored.EarliestMs <= context.NowMs && spec.Name switch
