@@ -123,6 +123,9 @@ internal static class FeatureLevel
     /// <summary>Dropping stray claims, the index of latent conflicts, and feeds that read only their prefix.</summary>
     public const int ClaimCosts = 5;
 
+    /// <summary>A handoff of claims or points names the node that must answer it.</summary>
+    public const int NamedHandoffs = 5;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 5;
 

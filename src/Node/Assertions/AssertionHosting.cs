@@ -197,8 +197,13 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         });
 
         async Task<SyncAnswer> AskAsync(HostPort peer, SyncRequest request, CancellationToken ended) =>
-            await source.UnlessDeadAsync(peer, _records!.AskAsync(peer, request, SyncTimeout, ended), time)
+            await source.UnlessDeadAsync(peer, _records!.AskAsync(peer, AtLevel(request), SyncTimeout, ended), time)
             ?? new SyncAnswer.Refused($"{peer} is down");
+
+        SyncRequest AtLevel(SyncRequest request) =>
+            request is SyncRequest.GetSubtree subtree && _service.Level() < FeatureLevel.NamedHandoffs
+                ? subtree with { Addressee = NodeId.None }
+                : request;
     }
 
     /// <summary>Stores hints for an unreachable member, outside all local ranges and hidden from reads.</summary>
