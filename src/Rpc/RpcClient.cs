@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
@@ -127,8 +126,9 @@ public sealed class RpcClient : IDisposable
         ArgumentNullException.ThrowIfNull(take);
         using var deadline = new CancellationTokenSource(within, _time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
-        var (message, headers) = Prepare(method.Path, request, within);
-        var bound = (Method<byte[], TResponse>)_methods.GetOrAdd(
+        using var message = new RequestBytes(request);
+        var headers = HeadersOf(method.Path, message, within);
+        var bound = (Method<RequestBytes, TResponse>)_methods.GetOrAdd(
             method, static (_, known) => Describe<TResponse>(known.Service, known.Name), method);
         try
         {
@@ -167,8 +167,9 @@ public sealed class RpcClient : IDisposable
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
-        var (_, headers) = Prepare(method.Path, first, lifetime);
-        var bound = (Method<byte[], TResponse>)_methods.GetOrAdd(
+        using var message = new RequestBytes(first);
+        var headers = HeadersOf(method.Path, message, lifetime);
+        var bound = (Method<RequestBytes, TResponse>)_methods.GetOrAdd(
             method, static (_, known) =>
                 Describe<TResponse>(known.Service, known.Name, MethodType.DuplexStreaming), method);
         return new(ChannelTo(peer).AsyncDuplexStreamingCall(bound, host: null, new CallOptions(headers)), _time);
@@ -199,16 +200,11 @@ public sealed class RpcClient : IDisposable
     }
 
     /// <summary>A unary call is the same on the wire as a stream of one message.</summary>
-    private static Method<byte[], TResponse> Describe<TResponse>(
+    private static Method<RequestBytes, TResponse> Describe<TResponse>(
         string service, string name, MethodType type = MethodType.ServerStreaming)
         where TResponse : IMessage, new()
     {
-        static void Write(byte[] message, SerializationContext output)
-        {
-            output.SetPayloadLength(message.Length);
-            output.GetBufferWriter().Write(message);
-            output.Complete();
-        }
+        static void Write(RequestBytes message, SerializationContext output) => message.WriteTo(output);
 
         static TResponse Read(DeserializationContext input)
         {
@@ -222,17 +218,11 @@ public sealed class RpcClient : IDisposable
             new(Write, _ => throw new NotSupportedException()), new((_, _) => throw new NotSupportedException(), Read));
     }
 
-    /// <summary>Serializes the request before the call, because the HMAC in the headers covers its bytes.</summary>
-    private (byte[] Message, Metadata Headers) Prepare(string path, IMessage request, TimeSpan within)
+    /// <summary>The request is serialized before the call, because the HMAC in the headers covers its bytes.</summary>
+    private Metadata HeadersOf(string path, RequestBytes message, TimeSpan within)
     {
-        var message = request.ToByteArray();
-        if (message.Length > GrpcFrame.MaxMessageBytes)
-        {
-            throw new ArgumentException($"A request of {message.Length} bytes exceeds the limit of {GrpcFrame.MaxMessageBytes}: send it in parts.", nameof(request));
-        }
-
         Metadata headers = new() { { TimeoutEntry, GrpcTimeout.Write(within) } };
-        if (_proof.Of(path, new ReadOnlySequence<byte>(message)) is { } shown)
+        if (_proof.Of(path, message.Bytes) is { } shown)
         {
             headers.Add(CallProof.Header, shown);
         }
@@ -242,7 +232,7 @@ public sealed class RpcClient : IDisposable
             headers.Add(CallerHeader, Caller());
         }
 
-        return (message, headers);
+        return headers;
     }
 
     private CallInvoker ChannelTo(HostPort peer) => _channels.TryGetValue(peer, out var known) ? known : Open(peer);

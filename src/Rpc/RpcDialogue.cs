@@ -9,7 +9,7 @@ namespace Trefoil.Rpc;
 /// </summary>
 /// <remarks>It has one user at a time, who disposes it after the first failure.</remarks>
 internal sealed class RpcDialogue<TRequest, TResponse>(
-    AsyncDuplexStreamingCall<byte[], TResponse> call, TimeProvider time)
+    AsyncDuplexStreamingCall<RequestBytes, TResponse> call, TimeProvider time)
     : IDisposable
     where TRequest : class, IMessage<TRequest>, new()
     where TResponse : class, IMessage<TResponse>, new()
@@ -23,12 +23,13 @@ internal sealed class RpcDialogue<TRequest, TResponse>(
     public async Task<RpcAnswer<TResponse>> AskAsync(TRequest request, TimeSpan within)
     {
         Requests++;
+        using var message = new RequestBytes(request);
         using var deadline = new CancellationTokenSource(within, time);
         using var abort = deadline.Token.Register(call.Dispose);
         try
         {
             // If the peer has ended the call, reading gives its status.
-            await call.RequestStream.WriteAsync(request.ToByteArray()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await call.RequestStream.WriteAsync(message).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return await call.ResponseStream.MoveNext(CancellationToken.None)
                 ? call.ResponseStream.Current
                 : new GrpcStatus(GrpcCode.Unavailable, "the peer has ended the call");
