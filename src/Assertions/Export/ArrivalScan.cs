@@ -18,6 +18,9 @@ internal sealed class ArrivalScan(OrderedSnapshot snapshot, long nowMs)
     private readonly RecordLookup _lookup = new(snapshot);
     private readonly ByteWriter _key = new();
 
+    /// <summary>Where the last page of this store ended. That stays valid even if its record is dropped.</summary>
+    public byte[] LastPosition { get; set; } = [];
+
     /// <summary>The position of the newest arrival.</summary>
     public static byte[] Head(OrderedSnapshot snapshot)
     {
@@ -35,7 +38,7 @@ internal sealed class ArrivalScan(OrderedSnapshot snapshot, long nowMs)
         {
             if (page.IsFull)
             {
-                return page.End(next.Written, hasMore: true);
+                return page.End(LastPosition = next.ToArray(), hasMore: true);
             }
 
             var reader = new ByteReader(arrivals.Value);
@@ -45,7 +48,7 @@ internal sealed class ArrivalScan(OrderedSnapshot snapshot, long nowMs)
             next.Raw(arrivals.Value);
         }
 
-        return page.End(next.Written, hasMore: false);
+        return page.End(LastPosition = next.ToArray(), hasMore: false);
     }
 
     /// <summary>0 unless the position is one of this store.</summary>
@@ -59,11 +62,11 @@ internal sealed class ArrivalScan(OrderedSnapshot snapshot, long nowMs)
             return 0;
         }
 
-        // A record that has changed since has left its place for a later one. A dropped one has no place.
+        // A record that has changed since has left its place for a later one.
         var number = StoreKeys.ArrivalOf(place);
         var last = key.Kind == RecordKind.Assertion ? _lookup.Claim(key.Id).Arrival : _lookup.Act(key).Arrival;
-        var hasLeft = last > number || (last == 0 && number < Removed.LastDropIn(snapshot));
-        return last == number || (hasLeft && !snapshot.Contains(place)) ? number : 0;
+        var hasLeft = last > number && !snapshot.Contains(place);
+        return last == number || hasLeft || position.SequenceEqual(LastPosition) ? number : 0;
     }
 
     private void Add(ScanPage.Writer page, RecordKey key)

@@ -11,6 +11,8 @@ namespace Trefoil.Node.Backup;
 internal sealed class ClaimReads(
     AssertionService service, IOrderedStore store, Func<IReadOnlyList<(NodeId, long)>> hints)
 {
+    private volatile byte[] _lastPosition = [];
+
     public void AddTo(BackupCalls calls)
     {
         calls.Reads[ClaimMessages.Status] = (request, _) => Task.FromResult(Status(request));
@@ -34,7 +36,10 @@ internal sealed class ClaimReads(
         using var snapshot = store.Snapshot();
         if (request.Kind == ScanKind.Arrivals)
         {
-            return new ArrivalScan(snapshot, service.NowMs).Read(request);
+            var arrivals = new ArrivalScan(snapshot, service.NowMs) { LastPosition = _lastPosition };
+            var page = arrivals.Read(request);
+            _lastPosition = arrivals.LastPosition;
+            return page;
         }
 
         service.LastScan = service.Time.GetTimestamp();

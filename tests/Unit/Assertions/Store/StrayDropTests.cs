@@ -36,11 +36,30 @@ public sealed class StrayDropTests
         var gone = Claim("b", "p", "v", 2);
         world.Post(Claim("a", "p", "v", 1), gone);
         using var before = world.Ordered.Snapshot();
+        var first = new ArrivalScan(before, 9);
+        first.Read(new(default, ScanKind.Arrivals, default, 9000));
 
         world.Store.Drop(new([gone.Id], world.Store.LastArrival));
         world.Post(Claim("c", "p", "v", 3));
 
         using var after = world.Ordered.Snapshot();
+        var next = new ArrivalScan(after, 9) { LastPosition = first.LastPosition };
+        var page = next.Read(new(default, ScanKind.Arrivals, ArrivalScan.Head(before), 9000));
+        Assert.Single(ScanPage.TryRead(page)!.Rows);
+    }
+
+    [Fact]
+    public void An_archiver_starts_again_in_a_replaced_store_that_has_dropped_claims()
+    {
+        using var damaged = Open();
+        using var replaced = Open();
+        var gone = Claim("b", "p", "v", 2);
+        damaged.Post(Claim("a", "p", "v", 1), gone);
+        replaced.Post(Claim("new", "p", "v", 3), gone);
+        replaced.Store.Drop(new([gone.Id], replaced.Store.LastArrival));
+
+        using var before = damaged.Ordered.Snapshot();
+        using var after = replaced.Ordered.Snapshot();
         var page = new ArrivalScan(after, 9).Read(new(default, ScanKind.Arrivals, ArrivalScan.Head(before), 9000));
         Assert.Single(ScanPage.TryRead(page)!.Rows);
     }
