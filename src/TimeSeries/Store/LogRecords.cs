@@ -149,7 +149,11 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
         return wal.Append(_head.Written);
     }
 
-    public void Apply(CatalogRecord change, ulong lsn) => Catalog.Apply(change, lsn, Memtable, _sums);
+    public void Apply(CatalogRecord change, ulong lsn)
+    {
+        Memtable.LastChangeLsn = lsn;
+        Catalog.Apply(change, lsn, Memtable, _sums);
+    }
 
     /// <summary>Takes a record of the log in; false if it is none that this version knows.</summary>
     public bool TryReplay(ulong lsn, ReadOnlySpan<byte> record)

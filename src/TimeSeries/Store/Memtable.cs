@@ -31,6 +31,9 @@ internal sealed class Memtable(FlushSpace space)
 
     public Removals Removals { get; } = new();
 
+    /// <summary>Later records have only added points.</summary>
+    public ulong LastChangeLsn { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public MemtableArena Words { get; } = new(space.Chunks);
 
     /// <summary>About how much memory this takes.</summary>

@@ -19,6 +19,9 @@ internal sealed class MemtableRows(bool keepsVersions)
 
     public RowGroup Rows { get; private set; } = new(keepsVersions);
 
+    /// <summary>What came up to this LSN is left out.</summary>
+    public ulong SkippedLsn { get; init; }
+
     /// <summary>Uses these rows from here on, and gives back those it had.</summary>
     public RowGroup Exchange(RowGroup rows)
     {
@@ -32,9 +35,15 @@ internal sealed class MemtableRows(bool keepsVersions)
     {
         _wanted = wanted ?? TimeBounds.All;
         Deleted.Clear();
-        var (count, isDisordered) = ReadTimes(new ChainReader(memtable, chain, lsn));
+        var reader = new ChainReader(memtable, chain, lsn);
+        if (SkippedLsn > 0)
+        {
+            reader.Skip(SkippedLsn);
+        }
+
+        var (count, isDisordered) = ReadTimes(reader);
         Arrange(count, isDisordered);
-        Fill(new ChainReader(memtable, chain, lsn), memtable);
+        Fill(reader, memtable);
     }
 
     private (int Count, bool IsDisordered) ReadTimes(ChainReader reader)

@@ -4,17 +4,18 @@ namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Computes how a memtable changes the sums: it adds its values, and subtracts those that it replaces or
 /// removes. Only series with a removal, or with a point out of order, need any earlier rows. One thread.</summary>
-/// <param name="earlier">The rows as they were when the memtable was empty.</param>
+/// <param name="earlier">The rows as they were before the changes.</param>
 /// <param name="grain">Chooses the cells.</param>
-internal sealed class MemtableSums(SeriesRows earlier, SumGrain grain)
+/// <param name="countedLsn">Unless it is 0, only later points count. No removal may have come with those.</param>
+internal sealed class MemtableSums(SeriesRows earlier, SumGrain grain, ulong countedLsn = 0)
 {
     private readonly SumChanges _changes = new(grain);
-    private readonly MemtableRows _chain = new(keepsVersions: true);
+    private readonly MemtableRows _chain = new(keepsVersions: true) { SkippedLsn = countedLsn };
 
     /// <summary>The changes up to an LSN, in one shard or in all.</summary>
     public SumChanges Of(Memtable memtable, ulong lsn, int? shard)
     {
-        var removals = memtable.Removals.Through(lsn);
+        var removals = countedLsn == 0 ? memtable.Removals.Through(lsn) : [];
         foreach (var chain in memtable.All.Where(chain => IsWanted(chain.Series) && chain.Series.IsAt(lsn)))
         {
             _chain.Load(memtable, chain, lsn);

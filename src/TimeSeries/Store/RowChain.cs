@@ -113,6 +113,22 @@ internal ref struct ChainReader(Memtable memtable, RowChain chain, ulong lsn)
         return true;
     }
 
+    /// <summary>Passes over the rows up to an LSN.</summary>
+    public void Skip(ulong throughLsn)
+    {
+        while (_end < _length || NextSegment())
+        {
+            var at = _end;
+            Varint(_bytes, ref at);
+            if (memtable.FirstLsn + Varint(_bytes, ref at) > throughLsn)
+            {
+                return;
+            }
+
+            MoveNext();
+        }
+    }
+
     private bool NextSegment()
     {
         while (_end == _length && _next != 0)

@@ -158,16 +158,27 @@ internal sealed class ShardSums(Catalog catalog, BlockStore blocks)
 
     private SumTable WithMemtable(SumTable flushed, StoreReader reader, int? shard)
     {
-        if (_cached is { } cached && cached.Flushed == flushed && cached.Lsn == reader.Lsn)
+        var memtable = reader.Generations.Current;
+        var cached = _cached is { } last && last.Flushed == flushed ? last : null;
+        if (cached?.Lsn == reader.Lsn)
         {
             return cached.Table;
         }
 
-        var changes = new MemtableSums(reader.EarlierRows(), Grain).Of(reader.Generations.Current, reader.Lsn, shard);
-        var table = flushed.With(changes);
-        _cached = shard is null ? new(flushed, reader.Lsn, table) : null;
+        var (table, counted) = cached?.LacksOnlyPoints(memtable, reader.Lsn) == true ? (cached.Table, cached.Lsn) : (flushed, 0);
+        table = table.With(new MemtableSums(reader.EarlierRows(counted), Grain, counted).Of(memtable, reader.Lsn, shard));
+        if (shard is null)
+        {
+            _cached = new(flushed, memtable.Number, reader.Lsn, table.Pruned(static _ => TimeBounds.All, Grain));
+        }
+
         return table;
     }
 
-    private sealed record CachedTable(SumTable Flushed, ulong Lsn, SumTable Table);
+    /// <summary>A flushed table with the changes of the next memtable up to an LSN.</summary>
+    private sealed record CachedTable(SumTable Flushed, int MemtableNumber, ulong Lsn, SumTable Table)
+    {
+        public bool LacksOnlyPoints(Memtable memtable, ulong lsn) =>
+            memtable.Number == MemtableNumber && memtable.LastChangeLsn <= Lsn && Lsn < lsn;
+    }
 }

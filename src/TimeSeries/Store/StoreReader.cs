@@ -119,8 +119,10 @@ public sealed class StoreReader : IDisposable
     /// <summary>Reads whole rows, of one series after the other.</summary>
     internal SeriesRows Rows() => new(_generations.Flushing, _generations.Current, _space.Cursors, _lsn);
 
-    /// <summary>The rows as they were when the current memtable was empty.</summary>
-    internal SeriesRows EarlierRows() => new(_generations.Flushing, null, _space.Cursors, _lsn);
+    /// <summary>The rows as they were at an LSN of the current memtable; for 0, when that was empty.</summary>
+    internal SeriesRows EarlierRows(ulong lsn) => lsn == 0
+        ? new(_generations.Flushing, null, _space.Cursors, _lsn)
+        : new(_generations.Flushing, _generations.Current, _space.Cursors, lsn);
 
     internal SeriesFinder FinderOf(IReadOnlySet<int>? shards) => new(_catalog, _epoch, _space.Cursors.Snapshot, _lsn, shards);
 
