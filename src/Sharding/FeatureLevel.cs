@@ -117,7 +117,7 @@ internal static class FeatureLevel
     /// <summary>The settings that a standalone cluster shares, and further key members for a dead node's copies.</summary>
     public const int SharedSettings = 5, SpareMembers = 5;
 
-    /// <summary>Points in partitions of time, and their stored sums by retention policy.</summary>
+    /// <summary>Points in partitions of time, their stored sums by retention policy, and groups in backups.</summary>
     public const int TimePartitions = 5;
 
     /// <summary>Dropping stray claims, the index of latent conflicts, and feeds that read only their prefix.</summary>

@@ -114,7 +114,11 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
             {
                 digest.Add(record, policy);
                 var cutoffNs = Expiry.CutoffOf(policy.DurationNs, NowNs);
-                record.Values.RemoveRange(0, record.Values.TakeWhile(value => value.TimeNs < cutoffNs).Count());
+                if (record.Times.FirstNs < cutoffNs)
+                {
+                    record.Values.RemoveAll(value => value.TimeNs < cutoffNs);
+                }
+
                 await sender.AddAsync(record);
             }
         }

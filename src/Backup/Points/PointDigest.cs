@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Trefoil.Backup.Models;
 using Trefoil.Primitives;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
@@ -33,6 +34,12 @@ internal sealed class PointDigest
         var name = record.Name;
         var series = PointHash.OfSeries(PointHash.OfPolicy(name.Database, name.Policy), SeriesKey.IdOf(name.Key));
         var fromNs = policy.DurationNs == 0 ? long.MinValue : _horizonNs - policy.DurationNs;
+        if (record.Group is { Rows: var rows })
+        {
+            Add(series, rows, rows.FirstAt(0, fromNs));
+            return;
+        }
+
         long? previous = null;
         foreach (ref var value in CollectionsMarshal.AsSpan(record.Values))
         {
@@ -42,6 +49,22 @@ internal sealed class PointDigest
                 _hash += PointHash.OfValue(PointHash.OfColumn(series, value.Field), value.TimeNs, bits, version: 0);
                 _points += previous == value.TimeNs ? 0 : 1;
                 previous = value.TimeNs;
+            }
+        }
+    }
+
+    private void Add(long series, RowGroup rows, int start)
+    {
+        var times = rows.Times;
+        _points += times.Length - start;
+        foreach (var column in rows.Columns)
+        {
+            var (hash, texts) = (PointHash.OfColumn(series, column.Field), column.Texts);
+            var values = column.Values;
+            for (var row = start; row < times.Length; row++)
+            {
+                var bits = texts is null ? values[row] : Hash64.Of(texts[(int)values[row]]);
+                _hash += PointHash.OfValue(hash, times[row], bits, version: 0);
             }
         }
     }

@@ -29,6 +29,14 @@ internal static class PointMerge
                 var (part, name) = (first.Part, first.Name);
                 while (heads.Count > 0)
                 {
+                    if (heads.Find(head => head.HasGroupBefore(heads)) is { } untouched)
+                    {
+                        yield return untouched.Stream.Current;
+                        await untouched.AdvanceAsync();
+                        heads.RemoveAll(head => head.HasLeft(part, name));
+                        continue;
+                    }
+
                     // No later record of any stream has a point up to this time.
                     var limitNs = heads.Min(head => head.LastNs);
                     merged.Name = name;
@@ -46,7 +54,7 @@ internal static class PointMerge
                         Resolve(merged.Values, 0, laterWins: false);
                     }
 
-                    heads.RemoveAll(head => head.HasEnded || (head.IsFresh && head.CompareTo(part, name) != 0));
+                    heads.RemoveAll(head => head.HasLeft(part, name));
                     yield return new(part, merged);
                 }
             }
@@ -129,7 +137,15 @@ internal static class PointMerge
 
         public SeriesName Name => stream.Current.Record.Name;
 
-        public long LastNs => stream.Current.Record.Values[^1].TimeNs;
+        public long LastNs => stream.Current.Record.Times.LastNs;
+
+        private long NextNs => _next == 0 ? stream.Current.Record.Times.FirstNs : stream.Current.Record.Values[_next].TimeNs;
+
+        /// <summary>Its record is a group that ends before what the others have, so it can stay compressed.</summary>
+        public bool HasGroupBefore(List<Head> heads) =>
+            stream.Current.Record.Group is not null && heads.TrueForAll(other => other == this || other.NextNs > LastNs);
+
+        public bool HasLeft(int part, SeriesName name) => HasEnded || (IsFresh && CompareTo(part, name) != 0);
 
         public int CompareTo(int part, SeriesName name) => Part != part ? Part - part : SeriesName.Compare(Name, name);
 

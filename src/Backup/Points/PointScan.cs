@@ -18,6 +18,7 @@ internal sealed class PointScan(PointNodes nodes, PointLayout layout)
 
     private readonly ConcurrentDictionary<NodeId, Lazy<Task<HashSet<int>>>> _caughtUp = [];
     private List<ExportSums>? _sums; // by shard
+    private volatile bool _hasOldNode;
 
     public PointLayout Layout => layout;
 
@@ -83,8 +84,19 @@ internal sealed class PointScan(PointNodes nodes, PointLayout layout)
         }
     }
 
-    private Task<ExportPage> PageAsync(ExportRequest request, CancellationToken ended) =>
-        AskAsync("export", request, ExportPage.Read, ended);
+    private async Task<ExportPage> PageAsync(ExportRequest request, CancellationToken ended)
+    {
+        var asksForGroups = !_hasOldNode;
+        try
+        {
+            return await AskAsync(asksForGroups ? "export-groups" : "export", request, ExportPage.Read, ended);
+        }
+        catch (BackupFailure failure) when (asksForGroups && PointNodes.IsOff(failure))
+        {
+            _hasOldNode = true;
+            return await PageAsync(request, ended);
+        }
+    }
 
     private Task<T> AskAsync<T>(string call, ExportRequest request, BodyReader<T> read, CancellationToken ended) =>
         nodes.Link.RetryAsync(topology => AskOwnersAsync(topology, call, request, read, ended), ended);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Model;
 
@@ -10,24 +11,35 @@ internal sealed class PointSender(PointNodes nodes, Action<long> restored, Cance
     /// <summary>Of a point before its remaining fields go into another: nodes pass on twice as much.</summary>
     private const int MaxBytes = 1 << 20;
 
-    /// <summary>A node can compress this much into one batch of groups.</summary>
-    private const int BatchBytes = 256 << 10;
+    /// <summary>Leaves room for one more record.</summary>
+    private const int BatchBytes = DenseGroups.MaxBytes / 2;
     private const int InFlight = 4;
 
     private readonly CancellationTokenSource _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
     private readonly Queue<(Task Call, long Points)> _sent = [];
     private readonly PointBatch _batch = new();
+    private readonly GroupBatchWriter _groups = new();
     private SeriesName? _last;
     private long _points;
+    private long _groupedPoints;
 
     public async ValueTask AddAsync(SeriesRecord record)
     {
         if (_last is not null && (_last.Database != record.Name.Database || _last.Policy != record.Name.Policy))
         {
+            await SendGroupsAsync();
             await SendAsync();
         }
 
         _last = record.Name;
+        if (record.Group is { } group)
+        {
+            _groups.Copy(group);
+            _groupedPoints += group.Rows.Count;
+            await (_groups.IsFull || _groups.Bytes.Length >= BatchBytes ? SendGroupsAsync() : Task.CompletedTask);
+            return;
+        }
+
         for (var next = Fill(record, 0); _batch.Bytes.Length >= BatchBytes; next = Fill(record, next))
         {
             await SendAsync();
@@ -37,6 +49,7 @@ internal sealed class PointSender(PointNodes nodes, Action<long> restored, Cance
     /// <summary>Completes when everything is acknowledged.</summary>
     public async Task FlushAsync()
     {
+        await SendGroupsAsync();
         await SendAsync();
         await DrainAsync(0);
     }
@@ -82,16 +95,47 @@ internal sealed class PointSender(PointNodes nodes, Action<long> restored, Cance
             return;
         }
 
-        var body = BackupMessage.Write(writer =>
-        {
-            writer.Text(_last!.Database);
-            writer.Text(_last.Policy);
-            writer.Raw(_batch.Bytes);
-        });
         await DrainAsync(InFlight - 1);
-        _sent.Enqueue((nodes.RestoreAsync("write", body, _ended.Token), _points));
+        _sent.Enqueue((CallAsync("write", _last!, _batch.Memory), _points));
         _batch.Clear();
         _points = 0;
+    }
+
+    private async Task SendGroupsAsync()
+    {
+        if (_groupedPoints == 0)
+        {
+            return;
+        }
+
+        await DrainAsync(InFlight - 1);
+        _sent.Enqueue((WriteGroupsAsync(_last!, _groups.Bytes.ToArray()), _groupedPoints));
+        _groups.Clear();
+        _groupedPoints = 0;
+    }
+
+    /// <summary>A node of release 0.4.0 or older takes only points.</summary>
+    private async Task WriteGroupsAsync(SeriesName name, byte[] groups)
+    {
+        try
+        {
+            await CallAsync("groups", name, groups);
+        }
+        catch (BackupFailure failure) when (PointNodes.IsOff(failure))
+        {
+            await CallAsync("write", name, DenseGroups.Points(groups).Memory);
+        }
+    }
+
+    private Task CallAsync(string call, SeriesName name, ReadOnlyMemory<byte> points)
+    {
+        var body = BackupMessage.Write(writer =>
+        {
+            writer.Text(name.Database);
+            writer.Text(name.Policy);
+            writer.Raw(points.Span);
+        });
+        return nodes.RestoreAsync(call, body, _ended.Token);
     }
 
     private async Task DrainAsync(int left)

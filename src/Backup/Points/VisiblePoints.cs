@@ -39,27 +39,32 @@ internal sealed class VisiblePoints
     /// <summary>Returns the record's retention policy, or null if none of its values remains.</summary>
     public RetentionPolicy? Filter(SeriesRecord record)
     {
-        var (name, values) = (record.Name, record.Values);
+        var (name, (fromNs, toNs)) = (record.Name, record.Times);
         if (!_policies.TryGetValue((name.Database, name.Policy), out var policy))
         {
             return null;
         }
 
         Follow(policy, Encoding.UTF8.GetString(SeriesKey.MeasurementOf(name.Key)));
-        if (_relevant.Count > 0 && values.Count > 0)
+        if (_relevant.Count > 0 && fromNs <= toNs)
         {
-            var (fromNs, toNs, oldest) = (values[0].TimeNs, values[^1].TimeNs, values.Min(value => value.Version));
+            var oldest = record.Group?.Rows.LowestVersion() ?? record.Values.Min(value => value.Version);
             var series = new Series(_measurement!, name.Key);
             foreach (var drop in _relevant.Where(drop => drop.Version >= oldest && drop.FromNs <= toNs && drop.ToNs >= fromNs
                 && drop.Series.Where?.Holds(series) != false))
             {
-                values.RemoveAll(
+                record.Values.RemoveAll(
                     value => value.Version <= drop.Version && value.TimeNs >= drop.FromNs && value.TimeNs <= drop.ToNs);
             }
         }
 
-        RenameConflicting(values);
-        return values.Count > 0 ? policy.Settings : null;
+        if (record.Group?.Rows.Columns.All(column => Fits(column.Field.Name, column.Field.Type)) == true)
+        {
+            return policy.Settings;
+        }
+
+        RenameConflicting(record.Values);
+        return record.Values.Count > 0 ? policy.Settings : null;
     }
 
     private static Drop Read(SchemaRecord record)

@@ -32,6 +32,8 @@ internal sealed class PointBackupCalls(
         reads["points/schema"] = Call(NoBody, (_, _) => SchemaAsync());
         reads["points/catch-up"] = Call(NoBody, (_, ended) => CatchUpAsync(ended));
         reads["points/export"] = Call(ExportRequest.Read, (request, ended) => Task.FromResult(Export(request, ended)));
+        reads["points/export-groups"] = Call(ExportRequest.Read, (request, ended) =>
+            Task.FromResult(Export(request with { UsesGroups = service.Store.ExportsGroups }, ended)));
         reads["points/sums"] = Call(ExportRequest.Read, (request, ended) => Task.FromResult(Sums(request, ended)));
         reads["points/changes"] = Call<ulong?>(
             static (ref reader) => reader.Bool() ? reader.Varint() : null, (after, _) => ChangesAsync(after));
@@ -39,6 +41,7 @@ internal sealed class PointBackupCalls(
         writes["points/fields"] = Call(BackupMessage.ReadSchema, (fields, _) => restore.KeepFieldsAsync(fields));
         writes["points/queries"] = Call(BackupMessage.ReadSchema, (queries, _) => restore.CreateQueriesAsync(queries));
         writes["points/write"] = Call(PointRestore.ReadWrite, (write, _) => restore.WriteAsync(write));
+        writes["points/groups"] = Call(PointRestore.ReadGroups, (write, _) => restore.WriteAsync(write));
     }
 
     /// <summary>Refuses new calls, cancels the running ones and waits for them.</summary>

@@ -1,5 +1,6 @@
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Downsampling;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Http;
@@ -16,7 +17,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
     private static readonly TimeSpan Straggling = TimeSpan.FromSeconds(1);
 
     /// <summary>Reads the database and policy names as strings, then a <see cref="PointBatch"/>.</summary>
-    public static (string Database, string Policy, PointBatch Batch) ReadWrite(ref ByteReader reader)
+    public static Points ReadWrite(ref ByteReader reader)
     {
         var (database, policy, batch) =
             (reader.Text(CatalogRecord.MaxName), reader.Text(CatalogRecord.MaxName), new PointBatch());
@@ -25,7 +26,21 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
             reader.Fail();
         }
 
-        return (database, policy, batch);
+        return new(database, policy, batch, Groups: []);
+    }
+
+    /// <summary>The same with <see cref="DenseGroups"/> instead of points.</summary>
+    public static Points ReadGroups(ref ByteReader reader)
+    {
+        var (database, policy) = (reader.Text(CatalogRecord.MaxName), reader.Text(CatalogRecord.MaxName));
+        var groups = reader.Raw(reader.Remaining).ToArray();
+        var last = DenseGroups.LastPoints(groups) ?? new();
+        if (last.Count == 0)
+        {
+            reader.Fail();
+        }
+
+        return new(database, policy, last, groups);
     }
 
     public async Task<ReadOnlyMemory<byte>> CreateAsync(DatabaseSettings database)
@@ -96,14 +111,22 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
         return BackupMessage.Write();
     }
 
-    public async Task<ReadOnlyMemory<byte>> WriteAsync((string Database, string Policy, PointBatch Batch) points)
+    public async Task<ReadOnlyMemory<byte>> WriteAsync(Points points)
     {
-        var (database, policy, batch) = points;
+        var (database, policy, batch, groups) = points;
         await service.Queries.Lookup.AwaitAsync(database, policy);
-        WriteResult result;
-        if (api.Coordinator is { } coordinator)
+        var coordinator = api.Coordinator;
+        var takesGroups = coordinator is not null && service.Store.TakesGroupWrites;
+        if (groups.Length > 0 && !takesGroups)
         {
-            var write = coordinator.Restore(database, policy, batch, WriteRoute.Deadline);
+            (batch, groups) = (DenseGroups.Points(groups), []);
+        }
+
+        batch.IsRestored = true;
+        WriteResult result;
+        if (coordinator is not null)
+        {
+            var write = coordinator.Restore(database, policy, batch, groups, WriteRoute.Deadline);
             result = await write.Done;
             await write.Released.WaitAsync(Straggling, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -137,4 +160,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
             throw BackupRefusal.Busy(refused.Error);
         }
     }
+
+    /// <summary>If there are groups, the batch has only the last point of each.</summary>
+    internal sealed record Points(string Database, string Policy, PointBatch Batch, byte[] Groups);
 }

@@ -15,8 +15,17 @@ internal static class BlockColumn
     private const int MaxTexts = ushort.MaxValue;
 
     /// <summary>Writes values; of texts they are numbers in <paramref name="texts"/>. <paramref name="scratch"/> is working memory for as many.</summary>
-    public static void Write(ByteWriter writer, FieldType type, ReadOnlySpan<ulong> values, SpanTable? texts, Span<long> scratch)
+    /// <remarks>If the caller has them <paramref name="encoded"/> already, those bytes are written.</remarks>
+    public static void Write(
+        ByteWriter writer, FieldType type, ReadOnlySpan<ulong> values, SpanTable? texts, Span<long> scratch,
+        ReadOnlySpan<byte> encoded = default)
     {
+        if (!encoded.IsEmpty)
+        {
+            writer.Raw(encoded);
+            return;
+        }
+
         scratch = scratch[..values.Length];
         if (type == FieldType.Float)
         {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
 using Trefoil.Primitives;
@@ -26,6 +27,9 @@ internal sealed class GroupBatchReader
 
     /// <summary>The bytes are no batch. The groups before the failure were whole.</summary>
     public bool Failed { get; private set; }
+
+    /// <summary>No group follows the current one.</summary>
+    public bool IsLast => _rest.IsEmpty;
 
     /// <summary>The current group. Its fields belong to no measurement.</summary>
     public RowGroup Rows { get; } = new(keepsVersions: true);
@@ -187,7 +191,14 @@ internal sealed class GroupBatchReader
             return false;
         }
 
-        if (!TryReadValues(ref reader, column.Field.Type, count) || !TryReadVersions(ref reader, count, lastCount))
+        var encoded = reader.Rest;
+        if (!TryReadValues(ref reader, column.Field.Type, count))
+        {
+            return false;
+        }
+
+        encoded = encoded[..^reader.Remaining];
+        if (!TryReadVersions(ref reader, count, lastCount))
         {
             return false;
         }
@@ -196,6 +207,7 @@ internal sealed class GroupBatchReader
         if (!hasTexts && !isSparse)
         {
             column.SetAll(0, _values.AsSpan(0, count), _versions);
+            column.Encoded.Add(0, count, encoded);
             return true;
         }
 
@@ -223,17 +235,23 @@ internal sealed class GroupBatchReader
 
         _texts.Clear();
         BlockColumn.Read(ref reader, _values.AsSpan(0, count), _texts);
-        for (var i = 0; i < count && !_isChecked && !reader.Failed; i++)
+        return !reader.Failed && (_isChecked || AreValues(type, _values.AsSpan(0, count)));
+    }
+
+    private bool AreValues(FieldType type, ReadOnlySpan<ulong> values)
+    {
+        foreach (var value in values)
         {
-            if (!IsValue(type, _values[i]))
+            if (!IsValue(type, value))
             {
                 return false;
             }
         }
 
-        return !reader.Failed;
+        return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool IsValue(FieldType type, ulong bits) => type switch
     {
         FieldType.Float => double.IsFinite(BitConverter.UInt64BitsToDouble(bits)),

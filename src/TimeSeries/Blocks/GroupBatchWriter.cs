@@ -71,6 +71,7 @@ internal sealed class GroupBatchWriter
     {
         WriteNames(group.Key, group.Fields);
         _bytes.Raw(group.Body);
+        _weight += GroupBatch.GroupWeight + GroupBatch.WeightOf(group.Rows, 0, group.Rows.Count);
     }
 
     private void ChooseColumns(RowGroup rows, int start, int end)
@@ -111,7 +112,8 @@ internal sealed class GroupBatchWriter
             PackedIntegers.Write(_bytes, _rows.AsSpan(0, count));
         }
 
-        BlockColumn.Write(_bytes, column.Field.Type, _values.AsSpan(0, count), column.Texts, _scratch);
+        var encoded = column.Encoded.Find(start, end);
+        BlockColumn.Write(_bytes, column.Field.Type, _values.AsSpan(0, count), column.Texts, _scratch, encoded);
         var repeatsVersions = _versions.AsSpan(0, count).SequenceEqual(_lastVersions.AsSpan(0, lastCount));
         _bytes.Bool(repeatsVersions);
         if (!repeatsVersions)

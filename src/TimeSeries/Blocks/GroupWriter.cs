@@ -40,7 +40,8 @@ internal sealed class GroupWriter(BlockChanges changes, OrderedBatch batch, bool
             BlockKeys.Write(key, series.Number, column.Field.Number + 1, times[0]);
             if (count == times.Length)
             {
-                StoredBlock.WriteValues(_block, key, column, column.Values[start..end], times, default, _scratch);
+                var encoded = column.Encoded.Find(start, end);
+                StoredBlock.WriteValues(_block, key, column, column.Values[start..end], times, default, _scratch, encoded);
             }
             else
             {

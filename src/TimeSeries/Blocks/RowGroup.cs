@@ -1,4 +1,3 @@
-using System.Numerics;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Blocks;
@@ -21,6 +20,9 @@ internal sealed class RowGroup(bool keepsVersions)
     /// <summary>In the order in which they came.</summary>
     public ArraySegment<RowColumn> Columns => new(_columns, 0, _used);
 
+    /// <summary>Every field has a value in every row.</summary>
+    public bool IsDense => Columns.All(column => column.CountIn(0, Count) == Count);
+
     public void Clear()
     {
         _byField.Clear();
@@ -42,6 +44,19 @@ internal sealed class RowGroup(bool keepsVersions)
 
     /// <summary>There are only so many rows: before the first column.</summary>
     public void Trim(int count) => Count = count;
+
+    public void SetTimes(int start, ReadOnlySpan<long> times) => times.CopyTo(_times.AsSpan(start));
+
+    /// <summary>The first row in a range, or its end, at which one of the <see cref="EncodedRuns"/> begins or ends.</summary>
+    public int NextBound(int start, int end)
+    {
+        foreach (var column in Columns)
+        {
+            end = Math.Min(end, column.Encoded.NextBound(start));
+        }
+
+        return end;
+    }
 
     /// <summary>Itself without rows.</summary>
     public RowGroup Emptied()
@@ -165,6 +180,7 @@ internal sealed class RowGroup(bool keepsVersions)
             if (areAdjacent && from.Texts is null && from.CountIn(0, places.Length) == places.Length)
             {
                 to.SetAll(places[0], from.Values[..places.Length], from.Versions);
+                to.Encoded.AddLarge(from.Encoded, places.Length, places[0]);
                 continue;
             }
 
@@ -176,109 +192,5 @@ internal sealed class RowGroup(bool keepsVersions)
                 }
             }
         }
-    }
-}
-
-/// <summary>The values of one field in a <see cref="RowGroup"/>.</summary>
-internal sealed class RowColumn(bool keepsVersions)
-{
-    private ulong[] _values = [];
-    private ulong[] _versions = []; // as many, if they are kept
-    private ulong[] _has = []; // a bit per row
-    private SpanTable? _texts;
-
-    public Field Field { get; private set; } = null!;
-
-    /// <summary>By row; of texts their numbers in <see cref="Texts"/>. Where there is none, anything.</summary>
-    public ReadOnlySpan<ulong> Values => _values;
-
-    /// <summary>By row; empty if none are kept.</summary>
-    public ReadOnlySpan<ulong> Versions => _versions;
-
-    /// <summary>Null if the values are none.</summary>
-    public SpanTable? Texts => Field.Type == FieldType.Text ? _texts : null;
-
-    public void Begin(Field field, int rows)
-    {
-        Field = field;
-        if (_values.Length < rows)
-        {
-            _values = new ulong[Math.Max(rows, 2 * _values.Length)];
-            _versions = keepsVersions ? new ulong[_values.Length] : [];
-            _has = new ulong[(_values.Length + 63) / 64];
-        }
-
-        _has.AsSpan(0, (rows + 63) / 64).Clear();
-        if (field.Type == FieldType.Text)
-        {
-            (_texts ??= new SpanTable()).Clear();
-        }
-    }
-
-    public bool Has(int row) => (_has[row >> 6] & (1ul << (row & 63))) != 0;
-
-    public void Set(int row, ulong value, ulong version)
-    {
-        _values[row] = value;
-        _has[row >> 6] |= 1ul << (row & 63);
-        if (keepsVersions)
-        {
-            _versions[row] = version;
-        }
-    }
-
-    /// <summary>Sets adjacent rows. Without versions, they get 0.</summary>
-    public void SetAll(int start, ReadOnlySpan<ulong> values, ReadOnlySpan<ulong> versions)
-    {
-        values.CopyTo(_values.AsSpan(start));
-        if (keepsVersions && versions.IsEmpty)
-        {
-            _versions.AsSpan(start, values.Length).Clear();
-        }
-        else if (keepsVersions)
-        {
-            versions[..values.Length].CopyTo(_versions.AsSpan(start));
-        }
-
-        for (int row = start, end = start + values.Length, bits; row < end; row += bits)
-        {
-            bits = Math.Min(64 - (row & 63), end - row);
-            _has[row >> 6] |= ulong.MaxValue >> (64 - bits) << (row & 63);
-        }
-    }
-
-    public void Remove(int row) => _has[row >> 6] &= ~(1ul << (row & 63));
-
-    /// <summary>The version of a value; 0 if none are kept.</summary>
-    public ulong VersionAt(int row) => keepsVersions ? _versions[row] : 0;
-
-    /// <summary>Sets the versions of all rows, whether they have a value or not.</summary>
-    public void Stamp(ReadOnlySpan<ulong> versions) => versions.CopyTo(_versions);
-
-    /// <summary>The number of a text, to be set.</summary>
-    public ulong NumberOf(ReadOnlySpan<byte> text)
-    {
-        var number = _texts!.Find(text);
-        return (ulong)(number < 0 ? _texts.Add(text) : number);
-    }
-
-    /// <summary>How many rows from one to another, that not included, have a value.</summary>
-    public int CountIn(int start, int end)
-    {
-        var count = 0;
-        for (var row = start; row < end;)
-        {
-            if ((row & 63) == 0 && end - row >= 64)
-            {
-                count += BitOperations.PopCount(_has[row >> 6]);
-                row += 64;
-            }
-            else
-            {
-                count += Has(row++) ? 1 : 0;
-            }
-        }
-
-        return count;
     }
 }

@@ -17,6 +17,9 @@ internal static class StoredBlock
     /// <summary>Rows of a group at most: some 2 kB per field, so a question about an hour does not unpack a month.</summary>
     public const int MaxRows = 2048;
 
+    /// <summary>A group with so many rows is not merged with later ones.</summary>
+    public const int LargeRows = (MaxRows / 2) + 1;
+
     /// <summary>Texts of a group at most, in bytes, unless it is a single row: a group is read, united and written as a whole.</summary>
     public const int MaxTextBytes = 4 << 20;
 
@@ -46,8 +49,10 @@ internal static class StoredBlock
     /// <param name="times">Of the values.</param>
     /// <param name="rows">Of the values, within the group; empty if every row has one. Used as working memory.</param>
     /// <param name="scratch">Working memory for as many.</param>
+    /// <param name="encoded">The values as a <see cref="BlockColumn"/>, if that is known.</param>
     public static void WriteValues(
-        ByteWriter writer, ReadOnlySpan<byte> key, RowColumn column, ReadOnlySpan<ulong> values, ReadOnlySpan<long> times, Span<long> rows, Span<long> scratch)
+        ByteWriter writer, ReadOnlySpan<byte> key, RowColumn column, ReadOnlySpan<ulong> values, ReadOnlySpan<long> times, Span<long> rows, Span<long> scratch,
+        ReadOnlySpan<byte> encoded = default)
     {
         var summarized = values.Length >= SummarizedValues;
         writer.Clear();
@@ -58,7 +63,7 @@ internal static class StoredBlock
             PackedIntegers.Write(writer, rows);
         }
 
-        BlockColumn.Write(writer, column.Field.Type, values, column.Texts, scratch);
+        BlockColumn.Write(writer, column.Field.Type, values, column.Texts, scratch, encoded);
         if (summarized)
         {
             var summary = BlockSummary.Of(column.Field.Type, times, values);
@@ -164,6 +169,14 @@ internal static class StoredBlock
 
         BlockColumn.Read(ref reader, values[..count], texts);
         return reader.Failed || count == 0 ? throw Damaged(key) : (count, sparse);
+    }
+
+    /// <summary>The <see cref="BlockColumn"/> in a checked block that has a value in every row.</summary>
+    public static ReadOnlySpan<byte> EncodedValues(ReadOnlySpan<byte> block)
+    {
+        var reader = new ByteReader(block[sizeof(byte)..]);
+        reader.Count(MaxRows);
+        return ReadHead(block).HasSummary ? reader.Rest[..^SummarySize] : reader.Rest;
     }
 
     private static ulong Word(ReadOnlySpan<byte> block, int index) => MemoryMarshal.Read<ulong>(block[^SummarySize..][(index * sizeof(ulong))..]);

@@ -137,6 +137,7 @@ internal sealed class StoredGroups(CursorPool cursors)
         if (!sparse && column.Texts is null)
         {
             column.SetAll(0, _values.AsSpan(0, count), versions: []);
+            column.Encoded.Add(0, count, StoredBlock.EncodedValues(StoredBlock.WithoutChecksum(_block.Written)));
             return;
         }
 

@@ -77,6 +77,12 @@ internal sealed class VersionBlock
 
     private static void Copy(RowColumn column, int start, Span<ulong> versions)
     {
+        if (column.CountIn(start, start + versions.Length) == versions.Length)
+        {
+            column.Versions.Slice(start, versions.Length).CopyTo(versions);
+            return;
+        }
+
         for (var i = 0; i < versions.Length; i++)
         {
             versions[i] = column.Has(start + i) ? column.VersionAt(start + i) : versions[i];
@@ -85,6 +91,11 @@ internal sealed class VersionBlock
 
     private bool Differs(RowColumn column, int start, int count)
     {
+        if (column.Versions.Slice(start, count).SequenceEqual(_rows.AsSpan(0, count)))
+        {
+            return false;
+        }
+
         for (var i = 0; i < count; i++)
         {
             if (column.Has(start + i) && column.VersionAt(start + i) != _rows[i])

@@ -3,6 +3,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Quorums;
 using Trefoil.Rpc.Barriers;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Store;
 
@@ -41,6 +42,9 @@ internal sealed class PartWrite
     }
 
     public BatchPart Part { get; }
+
+    /// <summary>The <see cref="DenseGroups"/> that the part's points stand for; empty if the points are sent.</summary>
+    public ReadOnlyMemory<byte> Groups => GroupBatch.Is(_message.Points.Span) ? _message.Points.Memory : default;
 
     /// <summary>Has the answers that came before the decision.</summary>
     public required WriteFence Fence { get; init; }
@@ -134,7 +138,8 @@ internal sealed class PartWrite
     private async Task KeepAsync(NodeId target)
     {
         var hint = new PointWrite(_message) { HasAcceptedTypes = HasAcceptedTypes };
-        hint.Points = UnsafeByteOperations.UnsafeWrap(Part.Batch.Memory); // A hint is never compressed.
+        var points = Groups.IsEmpty ? Part.Batch : DenseGroups.Points(Groups); // A hint is never compressed.
+        hint.Points = UnsafeByteOperations.UnsafeWrap(points.Memory);
         var isKept = await _paths.Keep(target, hint.ToByteArray());
         Step(effects => _write.Kept(target, isKept, effects));
         Leave();

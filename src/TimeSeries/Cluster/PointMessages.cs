@@ -29,18 +29,14 @@ internal readonly record struct PointAnswer(ReplicationError? Error, WriteResult
 /// <summary>Points, and what a store says of them, as messages.</summary>
 internal static class PointMessages
 {
-    [ThreadStatic]
-    private static BatchPacker? _packer;
-
     /// <summary>Points as they are sent; they share their bytes with the batch.</summary>
     public static PointWrite Write(string database, string policy, ulong version, PointBatch batch) =>
         new() { Database = database, RetentionPolicy = policy, Version = version, Points = UnsafeByteOperations.UnsafeWrap(batch.Memory) };
 
-    /// <summary>Replaces the points by groups, if they suit.</summary>
-    public static PointWrite Packed(PointWrite write, PointBatch batch)
+    /// <summary>Replaces the points of a part by the <see cref="DenseGroups"/> that they stand for.</summary>
+    public static PointWrite WithGroups(PointWrite write, BatchPart part, ReadOnlyMemory<byte> groups)
     {
-        var groups = (_packer ??= new()).TryPack(batch, write.Version);
-        write.Points = groups is null ? write.Points : UnsafeByteOperations.UnsafeWrap(groups);
+        write.Points = UnsafeByteOperations.UnsafeWrap(DenseGroups.Stamped(groups, part.Places, write.Version));
         return write;
     }
 

@@ -64,10 +64,11 @@ public sealed class WriteCoordinator
         return Write(new(database, policy, batch, level, within));
     }
 
-    /// <summary>Writes points that are sorted by series and time, as compressed groups where it can. The result of
-    /// those counts values, and gives no reason for a conflict of types.</summary>
-    internal PendingWrite Restore(string database, string policy, PointBatch batch, TimeSpan within) =>
-        Write(new(database, policy, batch, null, within) { Packs = _service.Store.TakesGroupWrites });
+    /// <summary>Writes restored points, or the <see cref="DenseGroups"/> that they stand for. The result of those
+    /// counts values, and gives no reason for a conflict of types.</summary>
+    internal PendingWrite Restore(
+        string database, string policy, PointBatch batch, ReadOnlyMemory<byte> groups, TimeSpan within) =>
+        Write(new(database, policy, batch, null, within) { Groups = groups });
 
     private PendingWrite Write(Request request) => _service.ClockRefusal() is { } doubt
         ? PendingWrite.Of(TooFewCopies(new(0, _router().MinCopies), doubt))
@@ -159,6 +160,7 @@ public sealed class WriteCoordinator
     /// <summary>The owners may have changed while the limits were decided.</summary>
     private PendingWrite SendAllBut(Request request, List<PointRefusal> excess)
     {
+        excess.RemoveAll(refusal => !LimitCheck.Applies(refusal.Kind, request.IsRestored));
         var groups = GroupsOf(_router());
         var splitter = new BatchSplitter(groups);
         var parts = splitter.Split(request.Batch, [.. request.Conflicts, .. excess]);
@@ -183,7 +185,7 @@ public sealed class WriteCoordinator
         {
             var tag = _service.Barriers?.NewTag(router.Ownership, [.. part.Owners.Owners, .. part.Owners.Joining]);
             var message = PointMessages.Write(request.Database, request.Policy, request.Version, part.Batch);
-            message = request.Packs ? PointMessages.Packed(message, part.Batch) : message;
+            message = request.Groups.IsEmpty ? message : PointMessages.WithGroups(message, part, request.Groups);
             var quorum = QuorumOf(router, part.Owners, request.Level, IsUp, request.Within);
             return new PartWrite(paths, router.Self, part, PointMessages.Tagged(message, tag), quorum)
             {
@@ -247,7 +249,7 @@ public sealed class WriteCoordinator
         foreach (var write in isFenced ? writes : [])
         {
             var verdict = await _service.Barriers!.CheckAsync(write.Fence, TimeLeft(request));
-            if (verdict != FenceVerdict.Holds && await ResendAsync(request, write.Part) is { } failure)
+            if (verdict != FenceVerdict.Holds && await ResendAsync(request, write) is { } failure)
             {
                 return failure;
             }
@@ -259,11 +261,12 @@ public sealed class WriteCoordinator
     /// <summary>
     /// Sends a part to its new owners. It keeps its version, so an owner that has it changes nothing.
     /// </summary>
-    private async Task<WriteResult?> ResendAsync(Request request, BatchPart part)
+    private async Task<WriteResult?> ResendAsync(Request request, PartWrite write)
     {
         // Slow owners may hold on to these points after the client's batch was released.
         var copy = new PointBatch();
-        copy.TryLoad(part.Batch.Bytes);
+        copy.TryLoad(write.Part.Batch.Bytes);
+        request = request with { Groups = write.Groups };
         var groups = GroupsOf(_router());
         var parts = new BatchSplitter(groups).Split(copy);
         return TimeLeft(request) == TimeSpan.Zero || parts.Any(each => each.Owners.Owners.Count == 0)
@@ -341,7 +344,10 @@ public sealed class WriteCoordinator
         /// <summary>Points that are not sent, so that the hints of the others have only accepted types.</summary>
         public List<PointRefusal> Conflicts { get; init; } = [];
 
-        public bool Packs { get; init; }
+        /// <summary>One for each point of the batch, or none.</summary>
+        public ReadOnlyMemory<byte> Groups { get; init; }
+
+        public bool IsRestored { get; } = Batch.IsRestored;
 
         public bool IsRepeated { get; init; }
 

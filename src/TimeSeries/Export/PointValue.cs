@@ -1,4 +1,6 @@
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Export;
 
@@ -11,6 +13,23 @@ internal record struct PointValue(long TimeNs, Field Field, ulong Bits, byte[]? 
 
     public static int Compare(Field left, Field right) =>
         string.CompareOrdinal(left.Name, right.Name) is not 0 and var order ? order : (int)left.Type - (int)right.Type;
+
+    /// <summary>Appends what some columns have in some rows, row by row.</summary>
+    public static void AddRows(List<PointValue> values, RowSlice slice, ReadOnlySpan<RowColumn> columns)
+    {
+        for (var row = slice.Start; row < slice.End; row++)
+        {
+            foreach (var column in columns)
+            {
+                if (column.Has(row))
+                {
+                    var (timeNs, bits) = (slice.Rows.Times[row], column.Values[row]);
+                    var text = column.Texts is { } texts ? texts[(int)bits].ToArray() : null;
+                    values.Add(new(timeNs, column.Field, text is null ? bits : 0, text, column.VersionAt(row)));
+                }
+            }
+        }
+    }
 
     /// <summary>Last writer wins, as in a store: the higher version, then the greater value.</summary>
     public readonly bool Replaces(in PointValue other) =>

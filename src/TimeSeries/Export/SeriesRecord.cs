@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Trefoil.Primitives;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
 
@@ -16,20 +17,55 @@ namespace Trefoil.TimeSeries.Export;
 /// <item>the zigzag delta of the version;</item>
 /// <item>a string's length and bytes, a float as u64, or else the zigzag delta to the field's previous value.</item>
 /// </list>
+/// Format 2, from feature level 5: the byte 2; the database and the policy, each after its length; and a
+/// <see cref="GroupBatch"/> of one group, which has its fields in the order of their names and in every row.
 /// </remarks>
 internal sealed class SeriesRecord
 {
-    private const byte Format = 1;
+    private const byte Format = 1, GroupFormat = 2;
     private const int MaxValues = 1 << 20;
 
     private readonly List<Field> _fields = [];
     private readonly Dictionary<Field, int> _indexes = [];
     private ulong[] _previous = [];
+    private GroupBatchReader? _reader;
 
     public SeriesName Name { get; set; } = null!;
 
     /// <summary>In the order of <see cref="PointValue.Compare(in PointValue, in PointValue)"/>.</summary>
-    public List<PointValue> Values { get; set; } = [];
+    /// <remarks>The caller may change them, so the record has no <see cref="Group"/> afterwards.</remarks>
+    public List<PointValue> Values
+    {
+        get
+        {
+            if (Group is { Rows: var rows })
+            {
+                field.Clear();
+                PointValue.AddRows(field, new(rows, 0, rows.Count), rows.Columns);
+                Group = null;
+            }
+
+            return field;
+        }
+
+        set;
+    } = [];
+
+    /// <summary>The points of a record of format 2.</summary>
+    public GroupBatchReader? Group { get; private set; }
+
+    public TimeBounds Times => Group is { Rows: var rows } ? new(rows.Times[0], rows.Times[^1])
+        : Values is [var first, ..] ? new(first.TimeNs, Values[^1].TimeNs)
+        : TimeBounds.None;
+
+    /// <summary>Writes a record of format 2.</summary>
+    public static void Write(ByteWriter writer, SeriesName name, ReadOnlySpan<byte> group)
+    {
+        writer.Byte(GroupFormat);
+        writer.Text(name.Database);
+        writer.Text(name.Policy);
+        writer.Raw(group);
+    }
 
     public void Write(ByteWriter writer)
     {
@@ -78,6 +114,12 @@ internal sealed class SeriesRecord
     /// <summary>False if the bytes are not a record with at least one value.</summary>
     public bool TryRead(ReadOnlySpan<byte> bytes)
     {
+        Group = null;
+        if (bytes is [GroupFormat, .. var rest])
+        {
+            return TryReadGroup(new ByteReader(rest));
+        }
+
         var reader = new ByteReader(bytes);
         if (reader.Byte() != Format || !TryReadHead(ref reader))
         {
@@ -126,7 +168,14 @@ internal sealed class SeriesRecord
     public DigestSum Sum()
     {
         var series = PointHash.OfSeries(PointHash.OfPolicy(Name.Database, Name.Policy), SeriesKey.IdOf(Name.Key));
-        var (sum, columns) = (default(DigestSum), _fields.ConvertAll(field => PointHash.OfColumn(series, field)));
+        var sum = default(DigestSum);
+        if (Group is { Rows: var rows })
+        {
+            sum.Add(series, new RowSlice(rows, 0, rows.Count), through: ulong.MaxValue);
+            return sum;
+        }
+
+        var columns = _fields.ConvertAll(field => PointHash.OfColumn(series, field));
         foreach (ref var value in CollectionsMarshal.AsSpan(Values))
         {
             var bits = value.Text is null ? value.Bits : Hash64.Of(value.Text);
@@ -165,6 +214,21 @@ internal sealed class SeriesRecord
 
         writer.Varint((ulong)values.Length);
         _previous = new ulong[_fields.Count];
+    }
+
+    private bool TryReadGroup(ByteReader reader)
+    {
+        var (database, policy) = (reader.Text(CatalogRecord.MaxName), reader.Text(CatalogRecord.MaxName));
+        var group = _reader ??= new();
+        group.Open(reader.Rest.ToArray());
+        if (reader.Failed || !group.MoveNext() || !group.IsLast || !group.Rows.IsDense)
+        {
+            return false;
+        }
+
+        (Name, Group) = (new(database, policy, group.Key.ToArray()), group);
+        var fields = group.Rows.Columns.Select(column => column.Field).ToList();
+        return fields.Zip(fields.Skip(1), PointValue.Compare).All(order => order < 0);
     }
 
     private bool TryReadHead(ref ByteReader reader)

@@ -18,17 +18,25 @@ internal sealed class ShardExport
     /// <summary>One timestamp in so many ends a record, so that an added or expired point changes only one.</summary>
     private const int MeanPoints = 1024;
 
+    /// <summary>The same for a group, once it is large enough to be stored as it is.</summary>
+    private const int MeanExtraPoints = 512;
+
+    /// <summary>Bounds the time for a page of groups that compress very well.</summary>
+    private const int PageValues = 1 << 20;
+
     private readonly ExportRequest _request;
     private readonly SeriesRows _rows;
-    private readonly SeriesRecord _record = new();
-    private readonly ByteWriter _writer = new();
+    private readonly RecordBuilder _record;
     private readonly List<(byte[] Record, int Points)> _records = [];
     private ExportPosition? _end;
     private long _pageBytes;
+    private long _pageValues;
     private long _recordBytes;
+    private long _lastNs;
     private int _points;
 
-    private ShardExport(ExportRequest request, SeriesRows rows) => (_request, _rows) = (request, rows);
+    private ShardExport(ExportRequest request, SeriesRows rows) =>
+        (_request, _rows, _record) = (request, rows, new(request.UsesGroups));
 
     public static ExportPage Read(TimeSeriesStore store, ExportRequest request, CancellationToken cancellation)
     {
@@ -84,51 +92,72 @@ internal sealed class ShardExport
         {
             var columns = rows.Columns.Where(column => !column.Field.IsReplaced).ToArray();
             Array.Sort(columns, static (left, right) => PointValue.Compare(left.Field, right.Field));
+            var first = start;
             for (var row = start; row < end; row++)
             {
-                var time = rows.Times[row];
-                if (AddPoint(columns, row, time)
-                    && (_recordBytes >= RecordBytes || Hash64.Of(MemoryMarshal.AsBytes([time])) % MeanPoints == 0)
-                    && !EndRecord(series))
+                if (!CountPoint(columns, row, rows.Times[row]) || !IsRecordComplete())
+                {
+                    continue;
+                }
+
+                _record.Add(new(rows, first, row + 1), columns);
+                first = row + 1;
+                if (!EndRecord(series))
                 {
                     return false;
                 }
             }
+
+            _record.Add(new(rows, first, end), columns);
         }
 
         return _points == 0 || EndRecord(series);
     }
 
     /// <summary>False if the row has no value.</summary>
-    private bool AddPoint(RowColumn[] columns, int row, long timeNs)
+    private bool CountPoint(RowColumn[] columns, int row, long timeNs)
     {
-        var before = _record.Values.Count;
+        var bytes = 0L;
         foreach (var column in columns)
         {
             if (column.Has(row))
             {
-                var bits = column.Values[row];
-                var text = column.Texts is { } texts ? texts[(int)bits].ToArray() : null;
-                _record.Values.Add(new(timeNs, column.Field, text is null ? bits : 0, text, column.VersionAt(row)));
-                _recordBytes += ValueBytes + (text?.Length ?? 0);
+                bytes += ValueBytes + (column.Texts is { } texts ? texts[(int)column.Values[row]].Length : 0);
             }
         }
 
-        _points += _record.Values.Count > before ? 1 : 0;
-        return _record.Values.Count > before;
+        if (bytes > 0)
+        {
+            (_points, _recordBytes, _lastNs) = (_points + 1, _recordBytes + bytes, timeNs);
+        }
+
+        return bytes > 0;
+    }
+
+    private bool IsRecordComplete()
+    {
+        if (_recordBytes >= RecordBytes)
+        {
+            return true;
+        }
+
+        return _request.UsesGroups
+            ? _points == StoredBlock.MaxRows || (_points >= StoredBlock.LargeRows && IsOneIn(MeanExtraPoints))
+            : IsOneIn(MeanPoints);
+
+        bool IsOneIn(uint points) => Hash64.Of(MemoryMarshal.AsBytes([_lastNs])) % points == 0;
     }
 
     /// <summary>False once the page is full.</summary>
     private bool EndRecord(Series series)
     {
         var policy = series.Measurement.Policy;
-        _record.Name = new(policy.Database.Name, policy.Settings.Name, series.Key.ToArray());
-        _writer.Clear();
-        _record.Write(_writer);
-        _records.Add((_writer.ToArray(), _points));
-        _end = new(_record.Name, _record.Values[^1].TimeNs);
-        _record.Values.Clear();
+        _end = new(new(policy.Database.Name, policy.Settings.Name, series.Key.ToArray()), _lastNs);
+        var record = _record.End(_end.Series);
+        _records.Add((record, _points));
+        _pageBytes += record.Length;
+        _pageValues += _recordBytes / ValueBytes;
         (_points, _recordBytes) = (0, 0);
-        return (_pageBytes += _writer.Length) < PageBytes;
+        return _pageBytes < PageBytes && _pageValues < PageValues;
     }
 }

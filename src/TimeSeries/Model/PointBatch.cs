@@ -61,7 +61,7 @@ public sealed class PointBatch
     /// <summary>Forgets all points.</summary>
     public void Clear()
     {
-        HasAcceptedTypes = false;
+        (HasAcceptedTypes, IsRestored) = (false, false);
         (_length, Count, _isLoaded) = (0, 0, false);
         _spellings.Clear();
         _shapes.Clear();
@@ -73,6 +73,9 @@ public sealed class PointBatch
 
     /// <summary>It is a hint whose coordinator found no conflict of types, so it may have been acknowledged.</summary>
     internal bool HasAcceptedTypes { get; set; }
+
+    /// <summary>Its points come from a backup.</summary>
+    internal bool IsRestored { get; set; }
 
     /// <summary>Takes the <see cref="Bytes"/> of a batch of another node instead of what is here, to be stored as they are: no point may be added.</summary>
     /// <remarks>What the other node's store refused counts again: this one decides for itself.</remarks>

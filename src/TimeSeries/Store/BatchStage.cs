@@ -14,12 +14,14 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
     private int _shapeCount;
     private string? _problem; // of the point under way, where it has one
     private RefusalKind _kind;
+    private bool _isRestored;
     private TimeBounds _times = TimeBounds.None;
 
     /// <summary>Takes a new batch in, and marks in it what is refused.</summary>
     public WriteResult.Stored Take(in Intake intake, PointBatch batch)
     {
         _refusals.Clear();
+        _isRestored = batch.IsRestored;
         var (written, refused) = (0, 0);
         var reader = new PointReader(batch.Bytes);
         for (var i = 0; Next(ref reader, intake.Policy); i++)
@@ -167,7 +169,8 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
             return false;
         }
 
-        if (intake.HasLimits && named.Series is null && _limits.OfSeries(policy, name, key, named.Id) is { } excess)
+        if (intake.HasLimits && named.Series is null && _limits.OfSeries(policy, name, key, named.Id) is { } excess
+            && LimitCheck.Applies(excess.Kind, _isRestored))
         {
             return Refuse(excess.Kind, excess.Error);
         }

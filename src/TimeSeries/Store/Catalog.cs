@@ -51,6 +51,9 @@ internal sealed partial class Catalog(IOrderedReader stored)
     /// <summary>How many were made since, dropped or not.</summary>
     public int NewSeries => _created.Count;
 
+    /// <inheritdoc cref="SeriesNumbers.Added"/>
+    public long AddedSeries => _series.Added;
+
     /// <summary>Series dropped since.</summary>
     public IReadOnlyList<Series> Dropped => _dropped;
 

@@ -101,8 +101,7 @@ internal sealed class GroupStage(Catalog catalog)
     private GroupBatchReader Add(Policy policy, Memtable memtable, ulong lsn, bool isWhole)
     {
         var rows = _group.Rows;
-        var hasNoEmptyRow = CountValues() == rows.Count * rows.Columns.Count
-            || Enumerable.Range(0, rows.Count).All(rows.IsOccupied);
+        var hasNoEmptyRow = rows.IsDense || Enumerable.Range(0, rows.Count).All(rows.IsOccupied);
         var group = isWhole && hasNoEmptyRow ? _group : Repack();
         var (id, times) = (SeriesKey.IdOf(group.Key), new TimeBounds(group.Rows.Times[0], group.Rows.Times[^1]));
         var shard = catalog.ShardOf(group.Key, id, times.FirstNs);

@@ -19,6 +19,9 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options)
     public static int RoomIn(Database database, TimeSeriesOptions options) => Math.Max(0, Math.Min(
         options.MaxSeriesPerDatabase - database.ActiveSeries, options.MaxValuesPerTag - database.MostTagValues));
 
+    /// <summary>A restore brings series that have ended faster than they become cold, so their tag values pile up.</summary>
+    public static bool Applies(RefusalKind limit, bool isRestored) => !isRestored || limit != RefusalKind.TagValueLimit;
+
     /// <summary>Null if a measurement may have so many fields.</summary>
     public static Excess? OfFields(string measurement, int count, int limit) => count <= limit ? null : new(
         RefusalKind.FieldLimit, $"max-fields-per-measurement limit exceeded ({limit}): measurement=\"{measurement}\"");

@@ -75,7 +75,7 @@ internal sealed class SeriesFlusher(CursorPool cursors, GroupWriter writer)
 
     private void Append(Series series, GroupExtent last)
     {
-        bool IsTakenUp(int rows) => rows > 0 && rows <= StoredBlock.MaxRows / 2 && rows <= _chain.Rows.Count;
+        bool IsTakenUp(int rows) => rows > 0 && rows < StoredBlock.LargeRows && rows <= _chain.Rows.Count;
         int before = series.RowsBeforeLast;
         while (IsTakenUp(last.Rows))
         {
@@ -97,10 +97,11 @@ internal sealed class SeriesFlusher(CursorPool cursors, GroupWriter writer)
         }
 
         var rows = _chain.Rows;
-        for (var start = 0; start < rows.Count; start += StoredBlock.MaxRows)
+        for (int start = 0, end; start < rows.Count; start = end)
         {
+            end = rows.NextBound(start, Math.Min(start + StoredBlock.MaxRows, rows.Count));
             before = last.Rows;
-            last = Put(series, rows, start, Math.Min(start + StoredBlock.MaxRows, rows.Count));
+            last = Put(series, rows, start, end);
         }
 
         series.LastGroup = last;
@@ -142,11 +143,14 @@ internal sealed class SeriesFlusher(CursorPool cursors, GroupWriter writer)
         PutEvenly(series, rows, next, rows.Count);
     }
 
+    /// <summary>A large group that came compressed keeps its bounds, and so its bytes.</summary>
     private void PutEvenly(Series series, RowGroup rows, int start, int end)
     {
-        for (var groups = (end - start + StoredBlock.MaxRows - 1) / StoredBlock.MaxRows; groups > 0; groups--)
+        while (start < end)
         {
-            var next = start + ((end - start) / groups);
+            var count = rows.NextBound(start, end) - start;
+            var groups = (count + StoredBlock.MaxRows - 1) / StoredBlock.MaxRows;
+            var next = start + (count / groups);
             Put(series, rows, start, next);
             start = next;
         }

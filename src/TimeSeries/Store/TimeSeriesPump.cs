@@ -34,6 +34,7 @@ public sealed class TimeSeriesPump : IDisposable
     private readonly Func<HybridTime> _clock;
     private readonly Func<long> _wallMs;
     private readonly GroupCommitWriter<IPost> _writer;
+    private readonly SeriesPromotion _promotion = new();
 #pragma warning disable CA2213 // It has no timer, and callers may use it after the pump has stopped.
     private readonly CancellationTokenSource _stopped = new();
 #pragma warning restore CA2213
@@ -218,6 +219,7 @@ public sealed class TimeSeriesPump : IDisposable
         foreach (var post in group)
         {
             post.Stage(_clock());
+            _promotion.Follow(_store.AddedSeries);
         }
 
         var now = _clock();

@@ -115,6 +115,9 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>The number of series in all databases. Any thread.</summary>
     public int SeriesCount => _catalog.Databases.Sum(database => database.SeriesCount);
 
+    /// <inheritdoc cref="SeriesNumbers.Added"/>
+    internal long AddedSeries => _catalog.AddedSeries;
+
     /// <summary>The number of series in the cold index, each once for every shard that it is in. Any thread.</summary>
     internal long ColdSeries => _catalog.Databases.SelectMany(database => database.Policies)
         .SelectMany(policy => policy.Measurements).Sum(measurement => (long)measurement.Cold.Count);
@@ -140,6 +143,9 @@ public sealed class TimeSeriesStore : IDisposable
 
     /// <inheritdoc cref="TimeSeriesOptions.UsesGroups"/>
     internal bool UsesGroups => _options.UsesGroups();
+
+    /// <summary>Whether the feature level allows groups in a backup.</summary>
+    internal bool ExportsGroups => _options.UsesPartitions();
 
     /// <summary>Whether all nodes take a quorum write as groups. A group must be of one shard.</summary>
     internal bool TakesGroupWrites => Position is not null && UsesGroups && !_catalog.SplitsSeries;

@@ -138,7 +138,9 @@ public sealed class PointBackupTests
         using var folder = new ModelHarness();
         var repository = new BackupRepository(new DirectoryStore(folder.Scratch, TimeProvider.System), TimeProvider.System);
         await source.RunAsync("CREATE DATABASE db");
-        await source.WriteAsync(string.Join('\n', Enumerable.Range(0, 1000).Select(i => $"m v={i} {i}")));
+
+        // These compress badly, so that their part is too large to be kept in the manifest.
+        await source.WriteAsync(string.Join('\n', Enumerable.Range(0, 1000).Select(i => $"m v={Math.Sqrt(i)} {i}")));
         IReadOnlyList<ManifestPart> previous = [];
 
         Assert.Equal((1, 1000), await BackUpAsync());
@@ -262,7 +264,7 @@ public sealed class PointBackupTests
         [
             "backup/points/map", "backup/points/schema", "backup/points/catch-up", "backup/points/export",
             "backup/points/changes", "restore/points/database", "restore/points/fields", "restore/points/write",
-            "restore/points/queries", "backup/points/sums",
+            "restore/points/queries", "backup/points/sums", "backup/points/export-groups", "restore/points/groups",
         ];
         foreach (var path in paths)
         {
@@ -300,7 +302,7 @@ public sealed class PointBackupTests
         public async Task<byte[]> CallAsync(
             NodeRecord node, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation)
         {
-            if (path.EndsWith("/export", StringComparison.Ordinal) && BackupMessage.TryRead(body.Span, ExportRequest.Read, out var request))
+            if (path.EndsWith("/export-groups", StringComparison.Ordinal) && BackupMessage.TryRead(body.Span, ExportRequest.Read, out var request))
             {
                 await before(node, request);
             }

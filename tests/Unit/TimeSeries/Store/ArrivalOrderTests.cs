@@ -1,7 +1,9 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.TimeSeries.Blocks;
+using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
+using Trefoil.TimeSeries.Sync;
 using Xunit;
 
 namespace Trefoil.Unit.TimeSeries.Store;
@@ -20,10 +22,10 @@ public sealed class ArrivalOrderTests
             writes.ForEach(write => ordered.Merge(write.Version, write.Points));
             foreach (var (version, points) in writes.OrderBy(_ => random.Next()))
             {
-                if (random.Chance(0.5) && new BatchPacker().TryPack(shuffled.Batch(points), version) is { } groups)
+                if (random.Chance(0.5))
                 {
                     packed++;
-                    Assert.NotNull(shuffled.Store.MergeGroups(new(SeriesWorld.Database, "", version, groups)));
+                    Assert.NotNull(shuffled.Store.MergeGroups(Pack(version, points)));
                 }
                 else
                 {
@@ -53,6 +55,109 @@ public sealed class ArrivalOrderTests
         Assert.False(written.MayHaveNewer(19_001, new(19_001, 19_001)));
         Assert.True(written.MayHaveNewer(5, new(0, 0)));
         Assert.All(Enumerable.Range(5, 9995), half => Assert.True(written.MayHaveNewer(2 * (ulong)half, new(2 * half, 2 * half))));
+    }
+
+    [Fact]
+    public void Large_copied_groups_stay_right_when_points_are_written_into_them()
+    {
+        for (var seed = 0ul; seed < 40; seed++)
+        {
+            var random = new Prng(seed);
+            using SeriesWorld written = Open(), copied = Open(), second = Open();
+            for (var version = 1ul << 16; version < 7 << 16; version += 1 << 16)
+            {
+                var (first, count) = (random.Below(12_000), random.Chance(0.6) ? 900 + random.Below(2000) : 2);
+                string[] points = [.. Enumerable.Range(first, count).Select(time => $"m v={random.Below(99)},w={time}i {time}")];
+                written.Merge(version, points);
+                Assert.NotNull(copied.Store.MergeGroups(Pack(version, points)));
+                copied.Store.Commit();
+                Assert.All([written, copied], world => world.Merge(version + 1, $"m v=-1 {first + (int)(seed * 100)}"));
+                Disturb(copied, random);
+            }
+
+            copied.Seal();
+            GroupsOf(copied).ForEach(groups => Assert.NotNull(second.Store.MergeGroups(groups)));
+            second.Store.Commit();
+            second.Seal();
+            Assert.All([copied, second], world => Assert.Equal(Show(written), Show(world)));
+        }
+    }
+
+    [Fact]
+    public void A_large_copied_group_is_stored_and_passed_on_with_the_bytes_that_it_came_with()
+    {
+        // Left to itself, a store would encode these zeros as decimals.
+        var (rows, unusual, batch) = (new RowGroup(keepsVersions: true), new ByteWriter(), new GroupBatchWriter());
+        unusual.Byte(3);
+        XorFloats.Write(unusual, new ulong[1500]);
+        foreach (var first in (int[])[0, 1500])
+        {
+            Enumerable.Range(first, 1500).Select(time => (long)time).ToArray().CopyTo(rows.Begin(1500));
+            var column = rows.Column(new Field(0, "v", FieldType.Float));
+            column.SetAll(0, new ulong[1500], versions: []);
+            column.Encoded.Add(0, 1500, unusual.Written);
+            batch.Add([1, 0, (byte)'m'], rows, 0, 1500);
+        }
+
+        using var world = Open();
+        world.Store.MergeGroups(new(SeriesWorld.Database, "", 1, batch.Bytes.ToArray()));
+        world.Store.Commit();
+        world.Seal();
+
+        var sent = Assert.Single(GroupsOf(world)).Points.ToArray();
+        Assert.Equal(batch.Bytes.ToArray(), sent);
+        Assert.Equal(2, sent.AsSpan().Count(unusual.Written));
+    }
+
+    [Fact]
+    public void Sums_that_are_asked_for_after_each_write_equal_those_of_the_points()
+    {
+        for (var seed = 0ul; seed < 100; seed++)
+        {
+            var random = new Prng(seed);
+            using var world = Open();
+            for (var step = 1; step < 12; step++)
+            {
+                world.Merge((ulong)random.Below(100_000) << 16, Draw(random));
+                if (random.Chance(0.2))
+                {
+                    var deletion = new StoreChange.DropMeasurement(SeriesWorld.Database, "m");
+                    world.Store.Stage(deletion, SeriesWorld.At(step * 5000));
+                    world.Store.Commit();
+                }
+
+                Disturb(world, random);
+                world.Store.ViewSums(shard: null, CancellationToken.None).Dispose();
+                using var points = world.Store.ReadShard(0);
+                var through = (ulong)random.Below(150_000) << 16;
+                var expected = points.DigestTimes(SumCell.WindowBits, 0, 9999, through, CancellationToken.None);
+                Assert.Equal(expected, world.Digest(0, through));
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(16, 64_000, 60_000, true)]
+    [InlineData(15, 64_000, 60_000, false)]
+    [InlineData(16, 64_000, 63_999, false)]
+    [InlineData(16, 640_000, 600_000, false)]
+    public void Many_modest_windows_that_a_lagging_node_has_in_part_are_sent_together(
+        int differing, long there, long here, bool isSent) =>
+        Assert.Equal(isSent, WindowRun.TakesAmong(differing, there, here));
+
+    private static VersionedPoints Pack(ulong version, string[] points)
+    {
+        using var world = Open();
+        world.Merge(version, points);
+        return Assert.Single(GroupsOf(world));
+    }
+
+    private static List<VersionedPoints> GroupsOf(SeriesWorld world)
+    {
+        using var reader = world.Store.ReadShard(0);
+        var page = new GroupPage(int.MaxValue);
+        Assert.Null(reader.ReadGroups(wanted: null, long.MinValue, long.MaxValue, GroupCursor.First, page));
+        return page.Batches();
     }
 
     private static SeriesWorld Open() => SeriesWorld.Open(new(new ShardingStrategy.BySeries(), 1));

@@ -1,0 +1,23 @@
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>Moves new series into the garbage collector's old generation, a few thousand at a time.</summary>
+/// <remarks>
+/// A collection stops all threads for as long as it copies survivors, and the collector waits the longer the more
+/// survives. Left alone, it would copy hundreds of thousands of series at once, which outlasts an election timeout.
+/// </remarks>
+internal sealed class SeriesPromotion
+{
+    private const int MostYoungSeries = 8192;
+
+    private long _promoted;
+
+    /// <param name="added">The number of series that have come into memory so far.</param>
+    public void Follow(long added)
+    {
+        if (added - _promoted >= MostYoungSeries)
+        {
+            _promoted = added;
+            GC.Collect(1);
+        }
+    }
+}
