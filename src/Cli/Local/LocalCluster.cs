@@ -1,9 +1,11 @@
 using System.Diagnostics;
+using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
 using Trefoil.Cli.Processes;
 using Trefoil.Client;
 using Trefoil.Primitives;
+using Trefoil.Sharding.Copies;
 
 namespace Trefoil.Cli.Local;
 
@@ -30,7 +32,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
 
     public static HostPort RespOf(NodeDirectory node) => new(Host, node.Ports.Resp);
 
-    /// <summary>Starts the given nodes that are not running, and waits until each answers PING.</summary>
+    /// <summary>Starts the given nodes that are not running, and waits until each has started all its data models.</summary>
     /// <remarks>On failure or cancellation, stops the nodes that this call started.</remarks>
     public async Task<CliFailure?> StartAsync(IReadOnlyList<NodeDirectory> nodes, CancellationToken cancellation)
     {
@@ -118,7 +120,7 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
         var start = time.GetTimestamp();
         while (true)
         {
-            var answered = await PingAsync(node, process, cancellation);
+            var answered = await HasStartedAsync(node, process, cancellation);
 
             // Checked after the PING: if the node could not bind the port, another server may have replied.
             if (process?.HasExited == true)
@@ -134,14 +136,14 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
 
             if (time.GetElapsedTime(start) > Timeouts.Progress)
             {
-                return CliFailure.Unreachable($"node {node.Index} does not answer PING on {RespOf(node)} after {Timeouts.Progress.TotalSeconds:0} s. The end of {node.Log}:\n{node.LogTail()}");
+                return CliFailure.Unreachable($"node {node.Index} has not finished starting on {RespOf(node)} after {Timeouts.Progress.TotalSeconds:0} s. The end of {node.Log}:\n{node.LogTail()}");
             }
 
             await Task.Delay(Poll, time, cancellation);
         }
     }
 
-    private async Task<bool> PingAsync(NodeDirectory node, Process? process, CancellationToken cancellation)
+    private async Task<bool> HasStartedAsync(NodeDirectory node, Process? process, CancellationToken cancellation)
     {
         var (connection, _) = await ConnectAsync(RespOf(node), Timeouts.Reply, time, cancellation);
         if (connection is null)
@@ -152,9 +154,14 @@ internal sealed class LocalCluster(LocalDirectory directory, bool attached, Time
         await using (connection)
         {
             var reply = connection.SendAsync(Password is null ? new RespCommand("PING") : new("AUTH", Password), cancellation);
+            var replies = Task.WhenAll(reply, connection.SendAsync(new RespCommand("TREFOIL.PEER"), cancellation));
             var timeout = Task.Delay(Timeouts.Reply, time, cancellation);
-            await Task.WhenAny(reply, timeout, process?.WaitForExitAsync(cancellation) ?? timeout);
-            return reply.IsCompletedSuccessfully && (await reply).Text is "PONG" or "OK";
+            await Task.WhenAny(replies, timeout, process?.WaitForExitAsync(cancellation) ?? timeout);
+
+            // Keys are served before the other data models have opened their ports.
+            return replies.IsCompletedSuccessfully
+                && await replies is [{ Text: "PONG" or "OK" }, var fields]
+                && !CopyField.Read(MemberView.PeerField(fields, CopyField.Name)).Contains(CopyProgress.Starting);
         }
     }
 

@@ -70,7 +70,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Time
     /// <summary>The copies that this node lacks. Until its stores are open, it cannot tell that it has any.</summary>
     public IReadOnlyList<CopyProgress> Copies => Models is { } models
         ? [.. models.SelectMany(model => model.Copies())]
-        : [new("data", "opening its stores", 0, 0, 0, null)];
+        : [CopyProgress.Starting];
 
     /// <summary>The fields that TREFOIL.PEER adds for <c>trefoil cluster</c>.</summary>
     public IEnumerable<KeyValuePair<string, string>> Fields()

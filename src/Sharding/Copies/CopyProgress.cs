@@ -12,6 +12,9 @@ internal sealed record CopyProgress(
 {
     public const string Keys = "keys", Claims = "claims", Points = "points";
 
+    /// <summary>All that a node reports until every data model has started.</summary>
+    public static readonly CopyProgress Starting = new("data", "opening its stores", 0, 0, 0, null);
+
     /// <summary>Null if the total is unknown or nothing arrives.</summary>
     public TimeSpan? Remaining => TotalBytes > DoneBytes && BytesPerSecond > 0
         ? TimeSpan.FromSeconds(Math.Min(Math.Ceiling((double)(TotalBytes - DoneBytes) / BytesPerSecond), int.MaxValue))

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.TimeSeries;
 using Xunit;
 
 namespace Trefoil.Cluster.Scenarios;
@@ -7,6 +8,22 @@ namespace Trefoil.Cluster.Scenarios;
 /// <summary><c>trefoil local</c>, from outside.</summary>
 public sealed class LocalCommandTests
 {
+    [Fact]
+    public async Task Restart_returns_only_when_every_data_model_is_served()
+    {
+        await using var cluster = await LocalCluster.WithAllModelsAsync(1, "--set", "timeseries=true");
+        using var client = new InfluxClient(cluster.BasePort + 501);
+        await client.QueryAsync("CREATE DATABASE db");
+        var points = Enumerable.Range(0, 90_000).Select(series => $"m,t={series} v=1 1");
+        await client.MustWriteAsync("db", string.Join('\n', points));
+
+        await cluster.KillAsync(1);
+        await cluster.RestartAsync(1);
+
+        Assert.True(await client.IsUpAsync());
+        Assert.Contains("[0,90000]", await client.QueryAsync("SELECT count(v) FROM m", "db"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_node_that_takes_seconds_to_reply_aborts_no_command()
     {
