@@ -13,6 +13,7 @@ internal sealed class RpcExchange(
 {
     private static readonly AsyncLocal<RpcExchange> Ambient = new();
     private volatile bool _hasRequest;
+    private byte[]? _borrowed;
     private RpcDenial? _denial; // stands unless the message proves that a node sent it
 
     /// <summary>The call being served. The library gives a marshaller no other way to reach it.</summary>
@@ -47,6 +48,10 @@ internal sealed class RpcExchange(
         }
 
         await endpoint(context);
+        if (_borrowed is not null)
+        {
+            ArrayPool<byte>.Shared.Return(_borrowed);
+        }
 
         // A malformed request is INVALID_ARGUMENT here; the library calls it INTERNAL.
         if (!_hasRequest && !context.Response.HasStarted && context.Response.Headers[GrpcStatus.CodeHeader] == "13")
@@ -58,7 +63,8 @@ internal sealed class RpcExchange(
     }
 
     /// <summary>Checks the HMAC over the bytes as they were sent, then parses them.</summary>
-    public TRequest Parse<TRequest>(string name, in ReadOnlySequence<byte> message)
+    public TRequest Parse<TRequest>(
+        string name, in ReadOnlySequence<byte> message, Func<ArraySegment<byte>, TRequest>? parseInPlace)
         where TRequest : IMessage, new()
     {
         if (_denial is not null && !guard.IsPeer(context, message))
@@ -74,6 +80,13 @@ internal sealed class RpcExchange(
         _denial = null; // The HMAC of a dialogue covers its first request.
         try
         {
+            if (parseInPlace is not null)
+            {
+                _borrowed = ArrayPool<byte>.Shared.Rent((int)message.Length);
+                message.CopyTo(_borrowed);
+                return parseInPlace(new(_borrowed, 0, (int)message.Length));
+            }
+
             var request = new TRequest();
             request.MergeFrom(message);
             return request;

@@ -97,7 +97,7 @@ public sealed class RpcHandler
         {
             var requests = new Marshaller<TRequest>(
                 (_, _) => throw new NotSupportedException(),
-                input => RpcExchange.Current.Parse<TRequest>(method.Name, input.PayloadAsReadOnlySequence()));
+                input => RpcExchange.Current.Parse(method.Name, input.PayloadAsReadOnlySequence(), method.ParseInPlace));
             var responses = new Marshaller<TResponse>(
                 (message, output) => RpcExchange.Current.Serialize(message, output), _ => throw new NotSupportedException());
             return add(ServerServiceDefinition.CreateBuilder(), new(type, method.Service, method.Name, requests, responses)).Build();

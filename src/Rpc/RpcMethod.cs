@@ -20,6 +20,9 @@ public sealed record RpcMethod<TRequest, TResponse>(string Service, string Name,
 
     internal RpcRight Right => IsForMembers ? RpcRight.Peer : _declared;
 
+    /// <summary>Parses a request in a pooled buffer, to which it may refer until its handler ends. Not for dialogues.</summary>
+    internal Func<ArraySegment<byte>, TRequest>? ParseInPlace { get; init; }
+
     /// <summary>The path of the HTTP/2 request.</summary>
     public string Path { get; } = $"/{Service}/{Name}";
 }

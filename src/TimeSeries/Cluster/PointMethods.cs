@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Trefoil.Rpc;
 using Trefoil.TimeSeries.Cluster.Messages;
 
@@ -8,8 +9,10 @@ internal static class PointMethods
 {
     private const string Service = "trefoil.timeseries.v1.PointService";
 
-    public static readonly RpcMethod<StorePointsRequest, StorePointsResponse> StorePoints = new(Service, "StorePoints", RpcRight.Peer);
-    public static readonly RpcMethod<PointWrite, PointOutcome> AdmitPoints = new(Service, "AdmitPoints", RpcRight.Peer);
+    public static readonly RpcMethod<StorePointsRequest, StorePointsResponse> StorePoints =
+        new(Service, "StorePoints", RpcRight.Peer) { ParseInPlace = ParseWrites };
+    public static readonly RpcMethod<PointWrite, PointOutcome> AdmitPoints =
+        new(Service, "AdmitPoints", RpcRight.Peer) { ParseInPlace = ParseWrite };
     public static readonly RpcMethod<GetDigestsRequest, GetDigestsResponse> GetDigests = new(Service, "GetDigests", RpcRight.Peer);
     public static readonly RpcMethod<GetPointsRequest, GetPointsResponse> GetPoints = new(Service, "GetPoints", RpcRight.Peer);
     public static readonly RpcMethod<GetGroupsRequest, GetGroupsResponse> GetGroups =
@@ -18,4 +21,10 @@ internal static class PointMethods
     public static readonly RpcMethod<MergeSchemaRequest, MergeSchemaResponse> MergeSchema = new(Service, "MergeSchema", RpcRight.Peer);
     public static readonly RpcMethod<GetSchemaDigestsRequest, GetSchemaDigestsResponse> GetSchemaDigests = new(Service, "GetSchemaDigests", RpcRight.Peer);
     public static readonly RpcMethod<GetSchemaRequest, GetSchemaResponse> GetSchema = new(Service, "GetSchema", RpcRight.Peer);
+
+    private static StorePointsRequest ParseWrites(ArraySegment<byte> bytes) => BorrowedFields.Parse<StorePointsRequest>(
+        bytes, StorePointsRequest.WritesFieldNumber, (request, write) => request.Writes.Add(ParseWrite(write)));
+
+    private static PointWrite ParseWrite(ArraySegment<byte> bytes) => BorrowedFields.Parse<PointWrite>(
+        bytes, PointWrite.PointsFieldNumber, (write, points) => write.Points = UnsafeByteOperations.UnsafeWrap(points));
 }
