@@ -128,31 +128,39 @@ internal static class PackedIntegers
     /// <summary>0, 1 or 2 differences: compared by the bits that the groups would take.</summary>
     private static int ShortestOrder(ReadOnlySpan<long> values)
     {
-        Span<long> bits = [0, long.MaxValue, long.MaxValue];
-        Span<long> differences = stackalloc long[GroupSize];
-        for (var order = 0; order <= MaxOrder && order < values.Length; order++)
-        {
-            bits[order] = 0;
-            for (var start = order; start < values.Length; start += GroupSize)
-            {
-                var group = differences[..Math.Min(GroupSize, values.Length - start)];
-                for (var i = 0; i < group.Length; i++)
-                {
-                    var at = start + i;
-                    group[i] = order switch
-                    {
-                        0 => values[at],
-                        1 => values[at] - values[at - 1],
-                        _ => values[at] - (2 * values[at - 1]) + values[at - 2],
-                    };
-                }
+        // Differences usually win, so the other two can stop early. Of equals, the lowest is the least work to read.
+        var differences = BitsOf(values, order: 1, most: long.MaxValue);
+        var plain = BitsOf(values, order: 0, most: differences);
+        var (order, bits) = plain <= differences ? (0, plain) : (1, differences);
+        return BitsOf(values, MaxOrder, most: bits - 1) < bits ? MaxOrder : order;
+    }
 
-                var (low, width) = RangeOf(group);
-                bits[order] += ((long)group.Length * width) + 64 - BitOperations.LeadingZeroCount(ZigZag(low));
-            }
+    /// <summary>It stops counting above <paramref name="most"/>.</summary>
+    private static long BitsOf(ReadOnlySpan<long> values, int order, long most)
+    {
+        var bits = order < values.Length ? 0 : long.MaxValue;
+        for (var start = order; start < values.Length && bits <= most; start += GroupSize)
+        {
+            var count = Math.Min(GroupSize, values.Length - start);
+            var group = values.Slice(start - order, order + count);
+            var (low, width) = order == 0 ? RangeOf(group) : RangeOfDifferences(group, order);
+            bits += ((long)count * width) + 64 - BitOperations.LeadingZeroCount(ZigZag(low));
         }
 
-        // Of equals the one that takes the least work to read.
-        return bits[0] <= bits[1] && bits[0] <= bits[2] ? 0 : bits[1] <= bits[2] ? 1 : 2;
+        return bits;
+    }
+
+    private static (long Low, int Width) RangeOfDifferences(ReadOnlySpan<long> values, int order)
+    {
+        var (low, high) = (long.MaxValue, long.MinValue);
+        for (var at = order; at < values.Length; at++)
+        {
+            var difference = values[at] - values[at - 1];
+            difference -= order == MaxOrder ? values[at - 1] - values[at - 2] : 0;
+            low = Math.Min(low, difference);
+            high = Math.Max(high, difference);
+        }
+
+        return (low, BitPacking.WidthOf((ulong)(high - low)));
     }
 }
