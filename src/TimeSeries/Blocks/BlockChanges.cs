@@ -10,8 +10,8 @@ internal sealed class BlockChanges(BlockStore store, Func<uint, long> retentionO
     /// <summary>A partition is rewritten once about one byte in so many has been deleted.</summary>
     public const int DeletedWorth = 32;
 
-    /// <summary>The same for expired bytes. The rest of their partition will soon expire too.</summary>
-    public const int ExpiredWorth = 8;
+    /// <summary>The same for expired bytes. The rest will soon expire too, so no more is rewritten than is freed.</summary>
+    public const int ExpiredWorth = 2;
 
     private readonly Dictionary<Partition, long> _worthBytes = [];
     private readonly HashSet<Partition> _shrunk = [];

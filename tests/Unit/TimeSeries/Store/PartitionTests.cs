@@ -56,6 +56,28 @@ public sealed class PartitionTests : IDisposable
     }
 
     [Fact]
+    public void Expiry_in_small_steps_asks_to_rewrite_no_more_than_it_frees()
+    {
+        _isUpgraded = true;
+        Fill();
+        var (bytes, written) = (_rocks.LiveBytes, 0L);
+
+        for (var hours = 3; hours <= 4 * 24; hours += 3)
+        {
+            _store.Expire(SeriesWorld.At(((FirstDay + Days) * DayMs) + (hours * DayMs / 24)));
+            Flush();
+            foreach (var range in _garbage.TakeDue())
+            {
+                _rocks.Compact(range.From, range.To);
+                written += _rocks.ApproximateBytes(range.From, range.To);
+            }
+        }
+
+        Assert.InRange(_rocks.LiveBytes, bytes * 0.85, bytes * 0.92);
+        Assert.InRange(written, 0, bytes - _rocks.LiveBytes);
+    }
+
+    [Fact]
     public void The_migration_waits_for_its_compactions_and_so_needs_little_space()
     {
         Fill();
