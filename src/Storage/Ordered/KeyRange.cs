@@ -5,4 +5,7 @@ internal readonly record struct KeyRange(byte[] First, byte[] Last)
 {
     public bool Overlaps(KeyRange other) =>
         First.AsSpan().SequenceCompareTo(other.Last) <= 0 && other.First.AsSpan().SequenceCompareTo(Last) <= 0;
+
+    public bool Contains(KeyRange other) =>
+        First.AsSpan().SequenceCompareTo(other.First) <= 0 && other.Last.AsSpan().SequenceCompareTo(Last) <= 0;
 }

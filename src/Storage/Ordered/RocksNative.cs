@@ -47,6 +47,11 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_compact_range_opt")]
     public static partial void Compact(RocksHandle store, nint options, byte* from, nuint fromLength, byte* to, nuint toLength);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_compact_files", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void CompactFiles(
+        RocksHandle store, nint options, string[] names, nuint count, int level, int path,
+        nint outputs, nint outputCount, nint job, out nint error);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_set_db_options", StringMarshalling = StringMarshalling.Utf8)]
     public static partial void SetOptions(RocksHandle store, int count, string[] names, string[] values, out nint error);
 
@@ -61,6 +66,9 @@ internal static unsafe partial class RocksNative
 
     [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_name")]
     public static partial nint LiveFileName(nint files, int index);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_level")]
+    public static partial int LiveFileLevel(nint files, int index);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_smallestkey")]
     public static partial byte* LiveFileFirstKey(nint files, int index, out nuint length);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Runtime.InteropServices;
 using Trefoil.Primitives;
 
 namespace Trefoil.Storage.Ordered;
@@ -175,20 +174,8 @@ public sealed unsafe class RocksStore : IOrderedStore
     }
 
     /// <summary>The names of all tables, or of those that overlap one of some ranges.</summary>
-    internal HashSet<string> LiveTables(IReadOnlyList<KeyRange>? ranges = null)
-    {
-        var files = RocksNative.LiveFiles(_handle);
-        var paths = Enumerable.Range(0, RocksNative.LiveFileCount(files))
-            .Where(i => ranges is null || ranges.Any(KeysOf(i).Overlaps))
-            .Select(i => RocksNative.LiveFileName(files, i));
-        HashSet<string> names = [.. paths.Select(path => Path.GetFileName(Marshal.PtrToStringUTF8(path)!))];
-        RocksNative.DestroyLiveFiles(files);
-        return names;
-
-        KeyRange KeysOf(int file) => new(
-            new Span<byte>(RocksNative.LiveFileFirstKey(files, file, out var length), (int)length).ToArray(),
-            new Span<byte>(RocksNative.LiveFileLastKey(files, file, out length), (int)length).ToArray());
-    }
+    internal HashSet<string> LiveTables(IReadOnlyList<KeyRange>? ranges = null) =>
+        [.. from table in RocksTable.AllOf(_handle) where ranges?.Any(table.Keys.Overlaps) != false select table.Name];
 
     /// <summary>The files that the store needs and that are gone. A compaction may delete a table at any time.</summary>
     internal List<string> MissingFiles()
@@ -205,6 +192,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>The same for the tables that overlap a range of keys.</summary>
     internal void Compact(byte[] from, byte[] to)
     {
+        SplitLevel0(new(from, to));
         fixed (byte* low = from, high = to)
         {
             RocksNative.Compact(_handle, low, (nuint)from.Length, high, (nuint)to.Length);
@@ -257,6 +245,25 @@ public sealed unsafe class RocksStore : IOrderedStore
         $"The store in '{directory}' {what}: {error}.{(IsDamage(error) ? " " + Remedy : "")}";
 
     private static bool IsDamage(string error) => error.StartsWith("Corruption", StringComparison.Ordinal);
+
+    /// <summary>
+    /// A table of level 0 may span all prefixes, and compacting it would rewrite the whole level below. So such tables
+    /// first go to an empty level, which splits them by prefix and rewrites nothing else.
+    /// </summary>
+    private void SplitLevel0(KeyRange range)
+    {
+        var tables = RocksTable.AllOf(_handle);
+        var newest = tables.FindAll(table => table.Level == 0);
+        var emptyLevel = tables.Except(newest).Select(table => table.Level - 1).DefaultIfEmpty().Min();
+        if (emptyLevel > 0 && newest.Exists(table => range.Overlaps(table.Keys) && !range.Contains(table.Keys)))
+        {
+            string[] names = [.. newest.Select(table => table.Name)];
+            RocksNative.CompactFiles(_handle, 0, names, (nuint)names.Length, emptyLevel, 0, 0, 0, 0, out var error);
+
+            // It is refused if RocksDB compacts them already. A failure of the disk is reported by the next write.
+            _ = RocksNative.Text(error);
+        }
+    }
 
     private bool Get(nint options, byte* key, nuint length, ByteWriter? value)
     {

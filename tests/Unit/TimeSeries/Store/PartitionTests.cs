@@ -78,6 +78,26 @@ public sealed class PartitionTests : IDisposable
     }
 
     [Fact]
+    public void Expiry_rewrites_no_other_partition_after_RocksDB_has_merged_the_tables_of_level_0()
+    {
+        _isUpgraded = true;
+        Fill();
+        var (bytes, nowMs) = (_rocks.LiveBytes, (FirstDay + Days) * DayMs);
+        var tables = _rocks.LiveTables();
+
+        for (var hours = 1; hours <= 2 * 24; hours++)
+        {
+            _store.Expire(SeriesWorld.At(nowMs + (hours * DayMs / 24)));
+            Flush();
+            Compact();
+        }
+
+        var kept = _rocks.LiveTables().Intersect(tables).Sum(name => _folder.GetFiles(name)[0].Length);
+        Assert.InRange(_rocks.LiveBytes, bytes * 0.9, bytes * 0.97);
+        Assert.InRange(kept, bytes * 0.85, bytes);
+    }
+
+    [Fact]
     public void The_migration_waits_for_its_compactions_and_so_needs_little_space()
     {
         Fill();
