@@ -86,7 +86,8 @@ public sealed class TimeSeriesPump : IDisposable
     public Task<WriteResult> WriteAsync(string database, string policy, PointBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        var post = new Post<WriteResult>(batch.Bytes.Length, at => _store.Stage(database, policy, batch, at));
+        var post = new Post<WriteResult>(
+            batch.Bytes.Length, at => _store.Stage(database, policy, batch, CoolSeries(database, policy, [batch], at)));
         return Room.AdmitsWrites ? _writer.PostAsync(post, Full, Closed) : Task.FromResult(NoRoom);
     }
 
@@ -112,7 +113,11 @@ public sealed class TimeSeriesPump : IDisposable
     /// <summary>See <see cref="TimeSeriesStore.Admit"/>. Null if too much waits, or the server is shutting down.</summary>
     internal Task<List<PointRefusal>[]?> AdmitAsync(string database, string policy, IReadOnlyList<PointBatch> batches)
     {
-        var post = new Post<List<PointRefusal>[]?>(ChangeBytes, _ => _store.Admit(database, policy, batches));
+        var post = new Post<List<PointRefusal>[]?>(ChangeBytes, at =>
+        {
+            CoolSeries(database, policy, batches, at);
+            return _store.Admit(database, policy, batches);
+        });
         return _writer.PostAsync(post, whenFull: null, whenClosed: null);
     }
 
@@ -240,14 +245,39 @@ public sealed class TimeSeriesPump : IDisposable
         var isUpkeepDue = (isIdle || _committedMs - _flushedMs >= UpkeepPauseMs) && _store.WantsUpkeep(Room.AdmitsWrites);
         if (_flusher is null && (_store.WantsSeal || (isIdle && _store.WantsSealWhenIdle) || isUpkeepDue))
         {
-            _flushing = isUpkeepDue ? _store.BeginUpkeep(_clock()) : _store.BeginSeal();
-            _flusher = new Thread(RunFlush) { IsBackground = true, Name = "time-series-seal" };
-            _flusher.Start();
+            StartFlush(isUpkeepDue ? _store.BeginUpkeep(_clock()) : _store.BeginSeal());
         }
         else if (_flusher is null && isIdle)
         {
             _store.Rest();
         }
+    }
+
+    /// <summary>
+    /// An import or restore adds ended series faster than they become cold. Before a limit refuses its batches, the
+    /// writer therefore waits for the flushes that move those series out of memory. Returns the time afterwards.
+    /// </summary>
+    private HybridTime CoolSeries(string database, string policy, IReadOnlyList<PointBatch> batches, HybridTime now)
+    {
+        for (; Room.AdmitsWrites && _store.NeedsCooling(database, policy, batches, now); now = _clock())
+        {
+            _store.Commit();
+            if (_flusher is null)
+            {
+                StartFlush(_store.BeginUpkeep(now));
+            }
+
+            EndSeal();
+        }
+
+        return now;
+    }
+
+    private void StartFlush(SealTask task)
+    {
+        _flushing = task;
+        _flusher = new Thread(RunFlush) { IsBackground = true, Name = "time-series-seal" };
+        _flusher.Start();
     }
 
     private void RunFlush()

@@ -220,6 +220,12 @@ public sealed class TimeSeriesStore : IDisposable
         return [.. batches.Select(batch => target is null ? [] : check.Admit(target, batch))];
     }
 
+    /// <summary>Whether the batches exceed a limit on series or tag values that flushes may make room under.</summary>
+    internal bool NeedsCooling(string database, string policy, IReadOnlyList<PointBatch> batches, HybridTime now) =>
+        RoomIn(database) < batches.Sum(batch => batch.Count)
+        && (_generations.Flushing is not null || _upkeep.MayCoolMany(now.PhysicalMs * 1_000_000))
+        && Admit(database, policy, batches).Any(refusals => refusals.Exists(refusal => refusal.Kind != RefusalKind.FieldLimit));
+
     /// <summary>Stages a <see cref="Blocks.GroupBatch"/> of another node, by the rules of <see cref="Merge"/>. Its
     /// version is the highest in it. Null if it is malformed, or if this store keeps no versions.</summary>
     internal WriteResult? MergeGroups(VersionedPoints groups)

@@ -73,6 +73,37 @@ public sealed class TimeSeriesPumpTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(5000, 1_000_000, false)]
+    [InlineData(5000, 1_000_000, true)]
+    [InlineData(1_000_000, 5000, false)]
+    [InlineData(1_000_000, 5000, true)]
+    public async Task A_fast_import_of_ended_series_waits_for_the_cold_index_and_meets_no_limit(
+        int maxSeries, int maxValues, bool isAdmitted)
+    {
+        const long dayMs = 86_400_000;
+        using var world = new SeriesWorld();
+        world.Options = new() { MaxSeriesPerDatabase = maxSeries, MaxValuesPerTag = maxValues, UsesGroups = () => true };
+        world.Start();
+        using var pump = new TimeSeriesPump(world.Store, new(), () => SeriesWorld.At(30 * dayMs), failure => throw failure);
+        await pump.ChangeAsync(new StoreChange.CreateDatabase("db"));
+
+        foreach (var day in Enumerable.Range(0, 20))
+        {
+            Assert.Equal(0, await RefusedAsync(day, 1000));
+        }
+
+        Assert.Equal(20_000, world.Store.SeriesCount);
+        Assert.Equal(3000, await RefusedAsync(20, 6000)); // The series of the last two days still count.
+
+        async Task<int> RefusedAsync(int day, int series)
+        {
+            var batch = world.Batch([.. Enumerable.Range(0, series).Select(n => $"m,pod={day}-{n} v=1 {day * dayMs}000000")]);
+            var refusals = isAdmitted ? (await pump.AdmitAsync("db", "", [batch]))![0].Count : 0;
+            return refusals > 0 ? refusals : Assert.IsType<WriteResult.Stored>(await pump.WriteAsync("db", "", batch)).Refused;
+        }
+    }
+
     private static async Task WriteAsync(TimeSeriesPump pump, int client, long start, int batches)
     {
         for (var i = 0; i < batches; i++)
