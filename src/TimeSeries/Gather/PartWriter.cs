@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using Trefoil.Primitives;
@@ -159,7 +160,10 @@ internal sealed class PartWriter
 
     private void Write(RowTable table)
     {
-        WriteTimes(table.Times);
+        var times = ArrayPool<long>.Shared.Rent(table.Count);
+        table.Times.CopyTo(times);
+        WriteTimes(times.AsSpan(0, table.Count));
+        ArrayPool<long>.Shared.Return(times);
         _bytes.Varint((ulong)table.Width);
         for (var column = 0; column < table.Width; column++)
         {

@@ -261,6 +261,6 @@ internal sealed class ResultWriter(PipeWriter to, TimePrecision? epoch, bool isC
             return;
         }
 
-        _json.WriteStringValue(TimeText.Format(ns, zone));
+        _json.WriteStringValue(TimeText.Format(ns, zone, stackalloc char[TimeText.MaxLength]));
     }
 }

@@ -5,18 +5,37 @@ namespace Trefoil.TimeSeries.InfluxQl;
 /// <summary>Instants as text, to the nanosecond, which <see cref="DateTime"/> does not keep.</summary>
 public static class TimeText
 {
+    internal const int MaxLength = 35;
+
     private const long NsPerTick = 100;
 
     /// <summary>RFC 3339 in UTC or in a zone, without trailing zeros: 2020-01-01T00:00:00.5Z.</summary>
-    public static string Format(long ns, TimeZoneInfo? zone = null)
+    public static string Format(long ns, TimeZoneInfo? zone = null) => new(Format(ns, zone, stackalloc char[MaxLength]));
+
+    /// <summary>The same into room for <see cref="MaxLength"/> characters. Returns the part that it has used.</summary>
+    internal static Span<char> Format(long ns, TimeZoneInfo? zone, Span<char> room)
     {
         var (second, rest) = Math.DivRem(ns, 1_000_000_000);
         (second, rest) = rest < 0 ? (second - 1, rest + 1_000_000_000) : (second, rest);
         var utc = DateTime.UnixEpoch.AddSeconds(second);
         var offset = zone?.GetUtcOffset(utc) ?? TimeSpan.Zero;
-        var fraction = rest == 0 ? "" : "." + rest.ToString("000000000", CultureInfo.InvariantCulture).TrimEnd('0');
-        var suffix = offset == TimeSpan.Zero ? "Z" : $"{(offset < TimeSpan.Zero ? '-' : '+')}{offset:hh\\:mm}";
-        return string.Create(CultureInfo.InvariantCulture, $"{utc + offset:yyyy-MM-ddTHH:mm:ss}{fraction}{suffix}");
+        (utc + offset).TryFormat(room, out var length, "s", CultureInfo.InvariantCulture);
+        if (rest != 0)
+        {
+            room[length++] = '.';
+            rest.TryFormat(room[length..], out var digits, "D9", CultureInfo.InvariantCulture);
+            length += room.Slice(length, digits).TrimEnd('0').Length;
+        }
+
+        if (offset == TimeSpan.Zero)
+        {
+            room[length++] = 'Z';
+            return room[..length];
+        }
+
+        room[length++] = offset < TimeSpan.Zero ? '-' : '+';
+        offset.TryFormat(room[length..], out var offsetLength, "hh\\:mm", CultureInfo.InvariantCulture);
+        return room[..(length + offsetLength)];
     }
 
     /// <summary>Whether a text in a query looks like a time: it begins with a date.</summary>

@@ -18,6 +18,7 @@ internal sealed class Budget(QueryLimits limits, CancellationToken stop) : IDisp
     private int _series;
     private long _held;
     private long _reserved;
+    private Lease? _kept;
 
     public int MaxRows => limits.MaxRows;
 
@@ -79,6 +80,13 @@ internal sealed class Budget(QueryLimits limits, CancellationToken stop) : IDisp
         _reserved = needed;
     }
 
+    /// <summary>Counts a table, and keeps it until the statement ends.</summary>
+    public void Keep(RowTable rows)
+    {
+        rows.MoveTo(_kept ??= new(this));
+        _kept.Take(rows.Measure());
+    }
+
     /// <summary>Counts a copy of an expression, typed or compiled.</summary>
     public void Hold(Expression? expression) => Hold((long)BytesPerTerm * (expression?.All().Count() ?? 0));
 
@@ -101,7 +109,11 @@ internal sealed class Budget(QueryLimits limits, CancellationToken stop) : IDisp
     }
 
     /// <summary>Gives all memory back.</summary>
-    public void Dispose() => Hold(-Math.Max(0, _held));
+    public void Dispose()
+    {
+        _kept?.Dispose();
+        Hold(-Math.Max(0, _held));
+    }
 
     public void TakeSeries(int count)
     {

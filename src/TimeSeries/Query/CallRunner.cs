@@ -10,6 +10,7 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
 
     private readonly Lease _scratch = new(budget);
     private IReadOnlyList<PointRead>? _reads;
+    private PartialWindows? _partials;
 
     /// <summary>What each call reads, in the order of the plan's calls.</summary>
     public IReadOnlyList<PointRead> Reads => _reads ??= [.. plan.Calls.Select(ReadOf)];
@@ -26,6 +27,7 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     public RowTable Run(int call, Group group, Lease kept)
     {
         var rows = Run(plan.Calls[call], Reads[call], group, windows).Cut(plan.Paging.Offset, plan.Paging.Limit);
+        rows.MoveTo(kept);
         _scratch.Clear();
         kept.Take(rows.Measure());
         return rows;
@@ -106,7 +108,8 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     /// <summary>Series by series, by whole blocks where nothing has to be asked of single points; null where an answer does not follow from partial ones.</summary>
     private RowTable? Partials(PointRead read, Group group)
     {
-        var partials = new PartialWindows(read.Function, read.Windows, _scratch);
+        var ended = _partials is { IsWorthReusing: true } ? _partials : null;
+        var partials = _partials = new PartialWindows(read.Function, read.Windows, _scratch, ended);
         if (read.Function.Length == 0 || !group.InAnyOrder.All(source => source.TryAdd(read, partials)))
         {
             return null;

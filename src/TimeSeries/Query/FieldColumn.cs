@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Model;
@@ -77,6 +78,14 @@ internal sealed class FieldColumn : IDisposable
         _budget.ReturnPoints(_left);
         _cursor.Dispose();
         Conflicting?.Dispose();
+        ReturnBlock();
+    }
+
+    private void ReturnBlock()
+    {
+        ArrayPool<long>.Shared.Return(_times);
+        ArrayPool<ulong>.Shared.Return(_bits);
+        (_times, _bits) = ([], []);
     }
 
     private void NextBlock()
@@ -91,7 +100,8 @@ internal sealed class FieldColumn : IDisposable
 
         if (_times.Length < _left)
         {
-            (_times, _bits) = (new long[_left], new ulong[_left]);
+            ReturnBlock();
+            (_times, _bits) = (ArrayPool<long>.Shared.Rent(_left), ArrayPool<ulong>.Shared.Rent(_left));
         }
 
         _cursor.Times.CopyTo(_times);

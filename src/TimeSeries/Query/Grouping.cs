@@ -39,7 +39,7 @@ internal sealed class Grouping(IPoints points, Budget budget)
         var places = all.Index().ToDictionary(pair => pair.Item, pair => pair.Index);
         foreach (var (group, rows) in runner.Run(all, inner.Windows.Over(Math.Max(inner.Own.From!.Value, windows.From), Math.Min(inner.Own.To!.Value, windows.To))))
         {
-            budget.Hold(rows.Measure());
+            budget.Keep(rows);
             groups.Take(group.Name, [.. tags.Select(tag => group.Tags[places[tag]])])
                 .Sources.Add(new RowSource(rows, columns, group.Tags, budget.Stop));
         }

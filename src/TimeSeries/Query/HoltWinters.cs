@@ -91,7 +91,7 @@ internal sealed class HoltWinters
         for (var i = 0; i < rows.Count; i++)
         {
             var start = windows.At(rows.Times[i]).Start;
-            if (!rows[i][0].IsNumber || !double.IsFinite(rows[i][0].Number) || series.Times.EndsWith(start))
+            if (!rows[i][0].IsNumber || !double.IsFinite(rows[i][0].Number) || (series.Count > 0 && series.Times[^1] == start))
             {
                 continue;
             }

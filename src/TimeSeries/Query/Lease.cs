@@ -1,8 +1,10 @@
 namespace Trefoil.TimeSeries.Query;
 
-/// <summary>Memory of a statement that becomes garbage all at once: that of a group, a call, or a piece.</summary>
+/// <summary>Memory of a statement that ends all at once, with its tables: that of a group, a call, or a piece.</summary>
 internal sealed class Lease(Budget budget) : IDisposable
 {
+    private readonly List<RowTable> _tables = [];
+
     public long Bytes { get; private set; }
 
     /// <summary>Counts bytes before they are allocated. A negative number gives them back.</summary>
@@ -12,7 +14,18 @@ internal sealed class Lease(Budget budget) : IDisposable
         budget.Hold(bytes);
     }
 
-    public void Clear() => Take(-Bytes);
+    public void Own(RowTable table) => _tables.Add(table);
+
+    public void Clear()
+    {
+        foreach (var table in _tables)
+        {
+            table.Release(this);
+        }
+
+        _tables.Clear();
+        Take(-Bytes);
+    }
 
     public void Dispose() => Clear();
 }

@@ -8,16 +8,21 @@ namespace Trefoil.TimeSeries.Query;
 /// <param name="function">Of those that <see cref="Has"/>.</param>
 /// <param name="windows">The windows.</param>
 /// <param name="memory">Counts what it allocates.</param>
-internal sealed class PartialWindows(string function, Windows windows, Lease memory)
+/// <param name="ended">One that is no longer used, whose room this takes over.</param>
+internal sealed class PartialWindows(string function, Windows windows, Lease memory, PartialWindows? ended = null)
 {
     private const int BytesPerWindow = 256;
+    private const int MostReusedWindows = 8192;
 
-    private readonly Dictionary<long, int> _places = [];
-    private readonly List<long> _starts = [];
-    private readonly List<Partial> _partials = [];
+    private readonly Dictionary<long, int> _places = Emptied(ended?._places);
+    private readonly List<long> _starts = Emptied(ended?._starts);
+    private readonly List<Partial> _partials = Emptied(ended?._partials);
     private readonly bool _isSum = function is "sum" or "mean";
     private FieldType _type;
     private RowTable? _page;
+
+    /// <summary>The room for more windows would be slow to clear, and too much to keep uncounted.</summary>
+    public bool IsWorthReusing => _starts.Count <= MostReusedWindows;
 
     /// <summary>Whether a function's answer follows from partials.</summary>
     public static bool Has(string function) => function is "count" or "sum" or "mean" or "min" or "max" or "first" or "last" or "spread";
@@ -136,18 +141,31 @@ internal sealed class PartialWindows(string function, Windows windows, Lease mem
         }
     }
 
-    /// <summary>The answers, the earliest window first.</summary>
+    /// <summary>The answers, the earliest window first. Nothing may be added afterwards.</summary>
     /// <param name="width">Cells of a row; all but the first stay null.</param>
     public RowTable Results(int width)
     {
         var results = new RowTable(width, memory);
-        foreach (var (start, place) in _places.OrderBy(pair => pair.Key))
+        _starts.Sort();
+        foreach (var start in _starts)
         {
-            var (value, time) = _partials[place].Result(function, _type);
+            var (value, time) = _partials[_places[start]].Result(function, _type);
             results.Add(time ?? start, value);
         }
 
         return results;
+    }
+
+    private static List<T> Emptied<T>(List<T>? used)
+    {
+        used?.Clear();
+        return used ?? [];
+    }
+
+    private static Dictionary<long, int> Emptied(Dictionary<long, int>? used)
+    {
+        used?.Clear();
+        return used ?? [];
     }
 
     /// <summary>The first place at or after <paramref name="from"/> with a time that is not before <paramref name="end"/>. Windows are often short: it is looked for nearby first.</summary>

@@ -1,47 +1,67 @@
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>Times, each with the same number of cells: what passes from step to step of a SELECT.</summary>
-/// <param name="width">Cells of a row.</param>
-/// <param name="memory">Counts what it allocates, and what the tables made from it do; null if the owner does.</param>
-internal sealed class RowTable(int width, Lease? memory = null)
+internal sealed class RowTable
 {
     public const int CellBytes = 24;
 
     private const int TextBytesPerPageCell = 64;
 
-    private long[] _times = [];
-    private Cell[] _cells = [];
+    private PagedRows<long> _times = new(width: 1);
+    private PagedRows<Cell> _cells;
+    private Lease? _memory;
     private long _textBytes;
+
+    /// <param name="width">Cells of a row.</param>
+    /// <param name="memory">Counts it and the tables made from it, and ends them. Null if the owner counts it.</param>
+    public RowTable(int width, Lease? memory = null)
+    {
+        (Width, _cells, _memory) = (width, new(width), memory);
+        memory?.Own(this);
+    }
 
     /// <summary>The rows that make it <see cref="IsFull"/>.</summary>
     public int PageRows { get; init; } = int.MaxValue;
 
     /// <summary>It has a page of rows, or fewer with long texts.</summary>
     public bool IsFull =>
-        Count >= PageRows || _textBytes > Math.Max(4096, (long)PageRows * width * TextBytesPerPageCell);
+        Count >= PageRows || _textBytes > Math.Max(4096, (long)PageRows * Width * TextBytesPerPageCell);
 
-    public int Width => width;
+    public int Width { get; }
 
     public int Count { get; private set; }
 
-    public ReadOnlySpan<long> Times => _times.AsSpan(0, Count);
+    public TimeColumn Times => new(this);
 
     /// <summary>The cells of a row.</summary>
-    public Span<Cell> this[int row] => _cells.AsSpan(row * width, width);
+    public Span<Cell> this[int row] => _cells[row];
 
     /// <summary>Adds a row, its cells null until they are set.</summary>
     public Span<Cell> Add(long time)
     {
-        if (Count == _times.Length)
+        if (Count == _times.Capacity)
         {
-            Grow(Math.Max(1, 2L * Count));
+            _times.Grow(_memory);
         }
 
-        _times[Count++] = time;
-        return this[Count - 1];
+        if (Count == _cells.Capacity)
+        {
+            _cells.Grow(_memory);
+        }
+
+        _times[Count][0] = time;
+        return _cells[Count++];
     }
 
-    public void Add(long time, ReadOnlySpan<Cell> cells) => cells.CopyTo(Add(time));
+    public void Add(long time, ReadOnlySpan<Cell> cells)
+    {
+        // A copy in bulk would make the next collection scan the page, even if no cell has a text.
+        var row = Add(time);
+        for (var i = 0; i < cells.Length; i++)
+        {
+            row[i] = cells[i];
+        }
+    }
 
     /// <summary>Adds a row with one cell and nothing in the others.</summary>
     public void Add(long time, Cell first) => Add(time)[0] = first;
@@ -49,21 +69,17 @@ internal sealed class RowTable(int width, Lease? memory = null)
     /// <summary>Adds the rows of another table, which has as many cells in each.</summary>
     public void Add(RowTable rows)
     {
-        if (_times.Length < Count + rows.Count)
+        for (var row = 0; row < rows.Count; row++)
         {
-            Grow(Math.Max(2L * _times.Length, (long)Count + rows.Count));
+            Add(rows.Times[row], rows[row]);
         }
-
-        rows.Times.CopyTo(_times.AsSpan(Count));
-        rows._cells.AsSpan(0, rows.Count * width).CopyTo(_cells.AsSpan(Count * width));
-        Count += rows.Count;
     }
 
     /// <summary>Maps a time to a number that ascends in the direction of the query, and that number back.</summary>
     public static long Order(long time, bool descending) => descending ? ~time : time;
 
     /// <summary>An empty table of the same width that is counted with this one.</summary>
-    public RowTable Like() => new(width, memory);
+    public RowTable Like() => new(Width, _memory);
 
     /// <summary>Counts the texts of the last row, for a table that may be the only one to refer to them.</summary>
     public void CountText()
@@ -71,14 +87,21 @@ internal sealed class RowTable(int width, Lease? memory = null)
         if (TextBytes(Count - 1) is > 0 and var bytes)
         {
             _textBytes += bytes;
-            memory?.Take(bytes);
+            _memory?.Take(bytes);
         }
+    }
+
+    /// <summary>Lets it outlive its lease: the other one ends it. The caller counts it there.</summary>
+    public void MoveTo(Lease memory)
+    {
+        _memory = memory;
+        memory.Own(this);
     }
 
     /// <summary>About how many bytes it keeps alive.</summary>
     public long Measure()
     {
-        var bytes = BytesOf(_times.Length);
+        var bytes = _times.Bytes + _cells.Bytes;
         for (var row = 0; row < Count; row++)
         {
             bytes += TextBytes(row);
@@ -87,11 +110,21 @@ internal sealed class RowTable(int width, Lease? memory = null)
         return bytes;
     }
 
+    /// <summary>Gives its pages to other tables, unless it has moved from that lease. Reading a row then throws.</summary>
+    public void Release(Lease memory)
+    {
+        if (_memory == memory)
+        {
+            _times.Release();
+            _cells.Release();
+        }
+    }
+
     /// <summary>Forgets all rows and keeps their room.</summary>
     public void Clear()
     {
-        _cells.AsSpan(0, Count * width).Clear();
-        memory?.Take(-_textBytes);
+        _cells.Clear(Count);
+        _memory?.Take(-_textBytes);
         (Count, _textBytes) = (0, 0);
     }
 
@@ -99,7 +132,7 @@ internal sealed class RowTable(int width, Lease? memory = null)
     /// <remarks>They come series by series, each in order: such runs are merged, which costs less than sorting them all.</remarks>
     public RowTable Sorted(bool descending)
     {
-        long Key(int row) => Order(_times[row], descending);
+        long Key(int row) => Order(Times[row], descending);
         var runs = new PriorityQueue<(int Next, int End), (long Key, int Next)>();
         for (var start = 0; start < Count;)
         {
@@ -119,14 +152,13 @@ internal sealed class RowTable(int width, Lease? memory = null)
         }
 
         var sorted = Like();
-        sorted.Grow(Count);
         while (runs.TryDequeue(out var run, out _))
         {
             var (next, end) = run;
             var others = runs.TryPeek(out _, out var first) ? first : (long.MaxValue, int.MaxValue);
             do
             {
-                sorted.Add(_times[next], this[next]);
+                sorted.Add(Times[next], this[next]);
                 next++;
             }
             while (next < end && (Key(next), next).CompareTo(others) < 0);
@@ -146,7 +178,7 @@ internal sealed class RowTable(int width, Lease? memory = null)
         var reversed = Like();
         for (var i = Count - 1; i >= 0; i--)
         {
-            reversed.Add(_times[i], this[i]);
+            reversed.Add(Times[i], this[i]);
         }
 
         return reversed;
@@ -164,39 +196,41 @@ internal sealed class RowTable(int width, Lease? memory = null)
         var cut = Like();
         for (var i = offset; i < end; i++)
         {
-            cut.Add(_times[i], this[(int)i]);
+            cut.Add(Times[(int)i], this[(int)i]);
         }
 
         return cut;
-    }
-
-    private long BytesOf(long rows) => rows * (sizeof(long) + ((long)width * CellBytes));
-
-    private void Grow(long room)
-    {
-        memory?.Take(BytesOf(room - _times.Length));
-        if (room * Math.Max(1, width) > Array.MaxLength)
-        {
-            throw new QueryFailure("one series of the answer has too many values: ask for less time");
-        }
-
-        Array.Resize(ref _times, (int)room);
-        Array.Resize(ref _cells, (int)room * width);
     }
 
     /// <summary>A text that the row before has too, such as a tag's value, is not counted again.</summary>
     private long TextBytes(int row)
     {
         var bytes = 0L;
-        for (var i = row * width; i < (row + 1) * width; i++)
+        var cells = this[row];
+        for (var i = 0; i < cells.Length; i++)
         {
-            if (_cells[i].Kind == CellKind.Text
-                && (row == 0 || !ReferenceEquals(_cells[i].Text, _cells[i - width].Text)))
+            if (cells[i].Kind == CellKind.Text && (row == 0 || !ReferenceEquals(cells[i].Text, this[row - 1][i].Text)))
             {
-                bytes += Cell.BytesOf(_cells[i].Text);
+                bytes += Cell.BytesOf(cells[i].Text);
             }
         }
 
         return bytes;
+    }
+
+    /// <summary>The time of each row.</summary>
+    internal readonly struct TimeColumn(RowTable table)
+    {
+        public int Length => table.Count;
+
+        public long this[int row] => table._times[row][0];
+
+        public void CopyTo(Span<long> target)
+        {
+            for (var row = 0; row < Length; row++)
+            {
+                target[row] = this[row];
+            }
+        }
     }
 }

@@ -6,6 +6,8 @@ namespace Trefoil.TimeSeries.Query;
 /// <summary>Functions of all points of a window. The first cell of a row is the value; the others show the rest of a point that is chosen.</summary>
 internal static class WindowFunctions
 {
+    private const int MostOnStack = 1024;
+
     private static readonly Comparer<Cell> CellOrder = Comparer<Cell>.Create((left, right) => left.CompareTo(right));
 
     /// <summary>Computes one window and adds what it comes to: one row, none, or for distinct, top and bottom some.</summary>
@@ -28,7 +30,7 @@ internal static class WindowFunctions
                 var index = (int)Math.Floor(((end - start) * argument / 100) + 0.5) - 1;
                 if (index >= 0 && index < end - start)
                 {
-                    var ranked = ByValue(rows, start, end)[index];
+                    var ranked = Ranked(rows, start, end, index, index).Low;
                     result.Add(rows.Times[ranked], rows[ranked]);
                 }
 
@@ -37,19 +39,23 @@ internal static class WindowFunctions
                 Top(name == "top", (int)Math.Min(argument, end - start), rows, start, end, result);
                 break;
             case "distinct":
-                var seen = new HashSet<Cell>();
-                foreach (var row in Enumerable.Range(start, end - start).OrderBy(row => rows.Times[row]).ThenBy(row => rows[row][0], CellOrder))
-                {
-                    if (seen.Add(rows[row][0]))
-                    {
-                        result.Add(windowStart, rows[row][0]);
-                    }
-                }
-
+                Distinct(rows, start, end, windowStart, result);
                 break;
             default:
                 result.Add(windowStart, Aggregate(name, rows, start, end));
                 break;
+        }
+    }
+
+    private static void Distinct(RowTable rows, int start, int end, long windowStart, RowTable result)
+    {
+        var seen = new HashSet<Cell>();
+        foreach (var row in Enumerable.Range(start, end - start).OrderBy(row => rows.Times[row]).ThenBy(row => rows[row][0], CellOrder))
+        {
+            if (seen.Add(rows[row][0]))
+            {
+                result.Add(windowStart, rows[row][0]);
+            }
         }
     }
 
@@ -101,8 +107,8 @@ internal static class WindowFunctions
             case "stddev":
                 return Deviation(rows, start, end);
             case "median":
-                var ranked = ByValue(rows, start, end);
-                var (low, high) = (rows[ranked[(count - 1) / 2]][0].Number, rows[ranked[count / 2]][0].Number);
+                var middle = Ranked(rows, start, end, (count - 1) / 2, count / 2);
+                var (low, high) = (rows[middle.Low][0].Number, rows[middle.High][0].Number);
                 return Cell.Of(low + ((high - low) / 2));
             default:
                 return Mode(rows, start, end);
@@ -163,24 +169,30 @@ internal static class WindowFunctions
         }
     }
 
-    private static int[] ByValue(RowTable rows, int start, int end)
+    /// <summary>The rows that have two ranks by value.</summary>
+    private static (int Low, int High) Ranked(RowTable rows, int start, int end, int low, int high)
     {
-        var (order, values) = (new int[end - start], new double[end - start]);
-        for (var i = start; i < end; i++)
+        var count = end - start;
+        var order = count <= MostOnStack ? stackalloc int[count] : new int[count];
+        var values = count <= MostOnStack ? stackalloc double[count] : new double[count];
+        for (var i = 0; i < count; i++)
         {
-            (order[i - start], values[i - start]) = (i, rows[i][0].Number);
+            (order[i], values[i]) = (start + i, rows[start + i][0].Number);
         }
 
         // Large integers lose digits as doubles: they are ranked as what they are.
         if (rows[start][0].Kind == CellKind.Float)
         {
-            Array.Sort(values, order);
+            values.Sort(order);
         }
         else
         {
-            Array.Sort(order, (left, right) => rows[left][0].CompareTo(rows[right][0]));
+            SortByCells(order, rows);
         }
 
-        return order;
+        return (order[low], order[high]);
     }
+
+    private static void SortByCells(Span<int> order, RowTable rows) =>
+        order.Sort((left, right) => rows[left][0].CompareTo(rows[right][0]));
 }

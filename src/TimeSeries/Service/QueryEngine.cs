@@ -20,7 +20,10 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     private const long NsPerTick = 100;
 
     /// <summary>A smaller streamed reply is sent in one piece, so that an error comes without any rows.</summary>
-    private const long PieceBytes = 1 << 20;
+    private const long FirstPieceBytes = 1 << 20;
+
+    /// <summary>Each garbage collection copies the piece that a query is filling.</summary>
+    private const long LaterPieceBytes = 64 << 10;
 
     private const int BytesPerSeries = 160;
 
@@ -178,6 +181,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         using var memory = new Lease(budget);
         IReadOnlyList<string> columns = [plan.TimeColumn, .. plan.Columns];
         var (piece, row, last) = (new List<ResultSeries>(), new Cell[columns.Count], default(Group));
+        var pieceBytes = FirstPieceBytes;
         foreach (var (group, rows) in new SelectRunner(plan, points, budget).Run())
         {
             for (var i = 0; i < rows.Count; i++, last = group)
@@ -186,11 +190,11 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 var continues = ReferenceEquals(group, last);
                 if (piece.Count > 0 && (request.ChunkRows > 0
                     ? !continues || piece[0].Count == request.ChunkRows
-                    : request.IsStreamed && memory.Bytes >= PieceBytes))
+                    : request.IsStreamed && memory.Bytes >= pieceBytes))
                 {
                     piece[^1].IsPartial = continues;
                     yield return new QueryResult(0, piece, IsPartial: true);
-                    piece = [];
+                    (piece, pieceBytes) = ([], LaterPieceBytes);
                     memory.Clear();
                 }
 
