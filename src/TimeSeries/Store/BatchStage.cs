@@ -157,8 +157,8 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         var policy = intake.Policy;
         var key = reader.At(named.KeyAt, named.KeyLength);
         var fields = reader.At(shape.FieldsAt, shape.FieldsLength);
-        var name = named.Series is null ? Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key)) : named.Series.Measurement.Name;
-        var measurement = policy.Find(name);
+        var measurement = named.Series?.Measurement ?? policy.Find(SeriesKey.MeasurementOf(key));
+        var name = measurement?.Name ?? Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key));
 
         // Not in memory when the batch named it: it may be cold, or a point that spells it in another way has made it since.
         var shard = catalog.ShardOf(key, named.Id, reader.Time);
@@ -185,15 +185,16 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
     {
         var reader = new FieldsReader(fields);
         var count = measurement?.Fields.Count ?? 0;
+        Span<char> room = stackalloc char[Utf8Names.ShortName];
         while (reader.MoveNext())
         {
-            var field = Encoding.UTF8.GetString(reader.Name);
+            var field = Utf8Names.Decode(reader.Name, room);
             var known = measurement?.Find(field)?.Type;
             count += known is null ? 1 : 0;
             known ??= FirstTypeOf(reader.Name, fields);
             if (known != reader.Type && !keepsConflicts)
             {
-                return Refuse(RefusalKind.FieldType, ConflictNames.Refusal(name, field, reader.Type, known.Value));
+                return Refuse(RefusalKind.FieldType, ConflictNames.Refusal(name, new(field), reader.Type, known.Value));
             }
         }
 

@@ -51,8 +51,8 @@ internal sealed partial class Catalog(IOrderedReader stored)
     /// <summary>How many were made since, dropped or not.</summary>
     public int NewSeries => _created.Count;
 
-    /// <inheritdoc cref="SeriesNumbers.Added"/>
-    public long AddedSeries => _series.Added;
+    /// <summary>Called on the writer's thread for each series that comes into memory.</summary>
+    public Action? SeriesAdded { get; set; }
 
     /// <summary>Series dropped since.</summary>
     public IReadOnlyList<Series> Dropped => _dropped;
@@ -285,13 +285,15 @@ internal sealed partial class Catalog(IOrderedReader stored)
 
     private Series Add(Policy policy, int number, ReadOnlySpan<byte> key, ulong id, int shard, ulong lsn)
     {
-        var measurement = policy.Take(Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key)));
+        var name = SeriesKey.MeasurementOf(key);
+        var measurement = policy.Find(name) ?? policy.Take(Encoding.UTF8.GetString(name));
         var series = new Series(number, measurement, _keys.Add(key), id, shard, lsn);
         IdleShards.Remove(shard);
         policy.Series.Add(series);
         measurement.Add(series);
         policy.Database.MostTagValues = Math.Max(policy.Database.MostTagValues, measurement.Index.MostValues);
         _series.Add(series);
+        SeriesAdded?.Invoke();
         return series;
     }
 

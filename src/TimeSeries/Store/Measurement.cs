@@ -48,14 +48,16 @@ public sealed class Measurement
     internal bool IsAgreed => Array.Exists(Volatile.Read(ref _byName), known => known.IsAgreed);
 
     /// <summary>The field of this name; null if no point had one.</summary>
-    public Field? Find(string field)
+    public Field? Find(string field) => Find(field.AsSpan());
+
+    internal Field? Find(ReadOnlySpan<char> field)
     {
         var fields = Volatile.Read(ref _byName);
         var (low, high) = (0, fields.Length - 1);
         while (low <= high)
         {
             var middle = (low + high) / 2;
-            var order = string.CompareOrdinal(fields[middle].Name, field);
+            var order = fields[middle].Name.AsSpan().SequenceCompareTo(field);
             if (order == 0)
             {
                 return fields[middle];

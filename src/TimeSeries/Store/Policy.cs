@@ -49,6 +49,8 @@ public sealed class Policy
 
     internal Measurement? Find(string measurement) => _measurements.GetValueOrDefault(measurement);
 
+    internal Measurement? Find(ReadOnlySpan<byte> measurement) => Utf8Names.Find(_measurements, measurement);
+
     internal Measurement Take(string measurement) => _measurements.GetOrAdd(measurement, name => new Measurement(this, name));
 
     internal void Remove(Measurement measurement) => _measurements.TryRemove(measurement.Name, out _);

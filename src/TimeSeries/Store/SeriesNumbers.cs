@@ -10,9 +10,6 @@ internal sealed class SeriesNumbers
     /// <summary>By number.</summary>
     public IEnumerable<Series> All => _pages.Values.SelectMany(page => page.Slots).OfType<Series>();
 
-    /// <summary>How many series have come into memory since the store was opened.</summary>
-    public long Added { get; private set; }
-
     public Series? Find(int number) => _pages.GetValueOrDefault(number / PageSize)?.Slots[number % PageSize];
 
     public void Add(Series series)
@@ -24,7 +21,6 @@ internal sealed class SeriesNumbers
 
         page.Slots[series.Number % PageSize] = series;
         page.Count++;
-        Added++;
     }
 
     public void Remove(Series series)

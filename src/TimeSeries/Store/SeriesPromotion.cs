@@ -7,16 +7,15 @@ namespace Trefoil.TimeSeries.Store;
 /// </remarks>
 internal sealed class SeriesPromotion
 {
-    private const int MostYoungSeries = 8192;
+    private const int MostYoungSeries = 2048;
 
-    private long _promoted;
+    private int _young;
 
-    /// <param name="added">The number of series that have come into memory so far.</param>
-    public void Follow(long added)
+    public void Count()
     {
-        if (added - _promoted >= MostYoungSeries)
+        if (++_young == MostYoungSeries)
         {
-            _promoted = added;
+            _young = 0;
             GC.Collect(1);
         }
     }

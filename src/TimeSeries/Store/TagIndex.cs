@@ -7,8 +7,6 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>Which series of a measurement have a tag: key, value, series. One thread adds, any thread reads.</summary>
 internal sealed class TagIndex
 {
-    private const int ShortName = 256;
-
     private readonly ConcurrentDictionary<string, KeyValues> _keys = new(StringComparer.Ordinal);
 
     /// <summary>Every series of the measurement.</summary>
@@ -49,15 +47,14 @@ internal sealed class TagIndex
 
     /// <summary>Makes a string only of a name that is new.</summary>
     private static T Take<T>(ConcurrentDictionary<string, T> known, ReadOnlySpan<byte> utf8, Func<string, T> make)
+        where T : class
     {
-        var name = utf8.Length <= ShortName ? stackalloc char[utf8.Length] : new char[utf8.Length];
-        name = name[..Encoding.UTF8.GetChars(utf8, name)];
-        if (known.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out var found))
+        if (Utf8Names.Find(known, utf8) is { } found)
         {
             return found;
         }
 
-        var text = name.ToString();
+        var text = Encoding.UTF8.GetString(utf8);
         return known[text] = make(text);
     }
 

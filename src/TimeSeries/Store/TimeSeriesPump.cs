@@ -34,7 +34,6 @@ public sealed class TimeSeriesPump : IDisposable
     private readonly Func<HybridTime> _clock;
     private readonly Func<long> _wallMs;
     private readonly GroupCommitWriter<IPost> _writer;
-    private readonly SeriesPromotion _promotion = new();
 #pragma warning disable CA2213 // It has no timer, and callers may use it after the pump has stopped.
     private readonly CancellationTokenSource _stopped = new();
 #pragma warning restore CA2213
@@ -56,6 +55,7 @@ public sealed class TimeSeriesPump : IDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         (_store, _clock, _wallMs) = (store, clock, options.WallMs);
+        _store.SeriesAdded = new SeriesPromotion().Count;
         _writer = new(new WriteSize(options.MaxWaitingBytes), new WriteSize(options.CommitBytes), Commit, fatal)
         {
             Starting = Begin,
@@ -224,7 +224,6 @@ public sealed class TimeSeriesPump : IDisposable
         foreach (var post in group)
         {
             post.Stage(_clock());
-            _promotion.Follow(_store.AddedSeries);
         }
 
         var now = _clock();

@@ -115,8 +115,8 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>The number of series in all databases. Any thread.</summary>
     public int SeriesCount => _catalog.Databases.Sum(database => database.SeriesCount);
 
-    /// <inheritdoc cref="SeriesNumbers.Added"/>
-    internal long AddedSeries => _catalog.AddedSeries;
+    /// <inheritdoc cref="Catalog.SeriesAdded"/>
+    internal Action? SeriesAdded { get => _catalog.SeriesAdded; set => _catalog.SeriesAdded = value; }
 
     /// <summary>The number of series in the cold index, each once for every shard that it is in. Any thread.</summary>
     internal long ColdSeries => _catalog.Databases.SelectMany(database => database.Policies)
