@@ -42,11 +42,14 @@ class Store:
         began, before = time.monotonic(), self.cpu()
         yield
         self.note(f"{what}, s", time.monotonic() - began)
+        self.await_quiet()
+        self.note(f"{what}, CPU s", self.cpu() - before)
+
+    def await_quiet(self) -> None:
         last = -QUIET_CPU
         while self.cpu() - last >= QUIET_CPU:
             last = self.cpu()
             time.sleep(QUIET_SECONDS)
-        self.note(f"{what}, CPU s", self.cpu() - before)
 
     def tables(self) -> dict[Path, int]:
         sizes = {}
@@ -128,8 +131,7 @@ class Store:
             self.command("backup", "drill", "--from", self.repository, "--nodes", "3")
 
     def replace(self) -> None:
-        self.nodes[2].stop()
-        subprocess.run(["rm", "-r", self.nodes[2].folder / "data"], check=True)
+        self.nodes[2].wipe()
         with self.measuring("replacing a machine"):
             self.start(self.nodes[2:])
 

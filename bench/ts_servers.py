@@ -3,6 +3,7 @@ import http.client
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -166,6 +167,10 @@ class Trefoil(Server):
         self.port = self.base + PORTS.index("line-protocol")
         self.serve = [program, "serve", "--timeseries", "true", "--assertions", "false", "--data-dir", f"{folder}/data"]
         self.command = self.serve + [f"--{name}-port={self.base + offset}" for offset, name in enumerate(PORTS)]
+
+    def wipe(self) -> None:
+        self.stop()
+        shutil.rmtree(self.folder / "data")
 
     def compacted(self) -> int:
         self.stop()  # A clean stop flushes everything.
