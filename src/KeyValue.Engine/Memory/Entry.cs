@@ -23,8 +23,11 @@ internal readonly unsafe struct Entry(byte* address)
     private const int HeadSize = 6;
     private const int WideSize = 12;
 
-    /// <summary>Maximum spare capacity of a growing string, in bytes.</summary>
+    /// <summary>A growing string doubles its capacity up to this many bytes.</summary>
     private const int SlackLimit = 1 << 20;
+
+    /// <summary>A large one grows by this fraction. Fixed steps would copy it in quadratic time.</summary>
+    private const int SlackShare = 8;
 
     public byte* Address => address;
 
@@ -111,7 +114,8 @@ internal readonly unsafe struct Entry(byte* address)
     /// <summary>A zero-filled string to be written in parts. A growing one gets up to double the capacity.</summary>
     public static Entry CreateZeroed(ReadOnlySpan<byte> key, int length, long expireAtMs, bool grows)
     {
-        var room = grows ? (int)Math.Min((long)length + Math.Min(length, SlackLimit), int.MaxValue) : length;
+        var slack = Math.Max(Math.Min(length, SlackLimit), length / SlackShare);
+        var room = grows ? (int)Math.Min((long)length + slack, int.MaxValue) : length;
         var entry = Allocate((byte)EntryType.String | InPartsFlag, key, length, room, expireAtMs);
         entry.Value.Clear();
         return entry;

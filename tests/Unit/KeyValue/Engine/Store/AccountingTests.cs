@@ -13,6 +13,20 @@ namespace Trefoil.Unit.KeyValue.Engine.Store;
 /// <summary>What is accounted is what the heap grows by: eviction trusts the first, the machine feels the second.</summary>
 public sealed class AccountingTests
 {
+    [Fact]
+    public void A_large_string_is_copied_ever_more_seldom_as_it_grows()
+    {
+        var (keys, piece, sizes) = (new Keyspace(), new byte[256 << 10], new HashSet<long>());
+        for (var length = 0; length < 48 << 20; sizes.Add(keys.Bytes))
+        {
+            length = keys.Table(0).WriteRange("key"u8, length, piece, nowMs: 0);
+        }
+
+        Assert.InRange(sizes.Count, 1, 25);
+        Assert.InRange(keys.Bytes, 48 << 20, 55 << 20);
+        keys.Discard();
+    }
+
     /// <summary>How much of what, spread over how many slots.</summary>
     [Theory]
     [InlineData("integer", 200_000, 8, 16384)]
