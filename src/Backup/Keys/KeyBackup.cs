@@ -32,10 +32,7 @@ internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBa
         }
 
         await new LogCopy(link, time).RunAsync(
-            snapshot,
-            async (shard, token) => (await ExportAsync(snapshot, [.. PartNote.OfSlots, .. PartNote.OfDatabases], token))
-                .Select(export => export.NewestOf(shard)).Aggregate(LogPosition.Later),
-            cancellation);
+            snapshot, token => ExportAsync(snapshot, [.. PartNote.OfSlots, .. PartNote.OfDatabases], token), cancellation);
     }
 
     public Task<ChangeBatch> ReadChangesAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation) =>

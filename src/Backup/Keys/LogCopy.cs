@@ -16,18 +16,22 @@ internal sealed class LogCopy(IClusterLink link, TimeProvider time)
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Runs <paramref name="export"/>, which returns the newest position of its copies of a shard.</summary>
+    /// <summary>Only for its moves.</summary>
+    private readonly ShardHistory _history = new(0);
+
+    private long _order;
+
+    /// <summary>Runs <paramref name="export"/>, which copies the tables.</summary>
     public async Task RunAsync(
-        ISnapshotWriter snapshot, Func<NodeId, CancellationToken, Task<LogPosition>> export,
-        CancellationToken cancellation)
+        ISnapshotWriter snapshot, Func<CancellationToken, Task<PartExport[]>> export, CancellationToken cancellation)
     {
         await using var part = snapshot.BeginUnlimited(PartName);
         var step = await link.RetryAsync(topology => ReadAsync(topology, null, cancellation), cancellation);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var exported = export(step.Place.Shard, stop.Token);
+        var exported = export(stop.Token);
         try
         {
-            while (!exported.IsCompleted || PositionOf(step.Place).IsBefore(await exported))
+            while (!exported.IsCompleted || PositionOf(step.Place).IsBefore(Newest(await exported, step.Place.Shard)))
             {
                 if (!step.HasMore)
                 {
@@ -37,6 +41,7 @@ internal sealed class LogCopy(IClusterLink link, TimeProvider time)
                 step = await link.RetryAsync(topology => ReadAsync(topology, step.Place, cancellation), cancellation);
                 if (!step.Record.IsEmpty)
                 {
+                    Follow(step.Record.Span);
                     await part.AddAsync(step.Record, items: 0, cancellation);
                 }
             }
@@ -48,14 +53,42 @@ internal sealed class LogCopy(IClusterLink link, TimeProvider time)
         }
 
         _ = OwnerIn(await link.RetryAsync(_ => link.TopologyAsync(cancellation), cancellation));
+        RequireMovedValues(await exported);
         await part.CompleteAsync(default, cancellation);
     }
+
+    private static LogPosition Newest(PartExport[] exports, NodeId shard) =>
+        exports.Select(export => export.NewestOf(shard)).Aggregate(LogPosition.Later);
 
     private static LogPosition PositionOf(LogPlace place) => new(place.Epoch.Epoch, place.Lsn);
 
     private static NodeRecord OwnerIn(Topology topology) => !topology.IsStandalone()
         ? throw new BackupFailure("The cluster became sharded during the backup. Run it again.")
         : topology.OwnerOf(0) ?? throw new BackupFailure("The keys have no primary.") { IsTransient = true };
+
+    private void Follow(ReadOnlySpan<byte> record)
+    {
+        var reader = new ByteReader(record);
+        KeyMessages.RequireAnswer(reader.Byte() == ChangeRecord.Version);
+        reader.Node();
+        _history.Follow(ref reader, untilMs: null, spill: null, ref _order);
+    }
+
+    /// <summary>A primary logs moved values in full while it is asked for copies. A new one, or one that was not asked
+    /// for a while, does not know of the backup.</summary>
+    private void RequireMovedValues(PartExport[] exports)
+    {
+        foreach (var run in exports.SelectMany(export => export.Runs).Where(run => run is { Section: not null, IsServed: true }))
+        {
+            _history.Start(run);
+        }
+
+        if (_history.HasMissedValue)
+        {
+            throw new BackupFailure(
+                "A large key was renamed or moved during a failover or a pause of the backup, which missed it. Run it again.");
+        }
+    }
 
     /// <summary>Without a place, finds the end of the log.</summary>
     private async Task<ShardStep> ReadAsync(Topology topology, LogPlace? place, CancellationToken cancellation)

@@ -1,9 +1,7 @@
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Keys;
 
@@ -25,61 +23,31 @@ internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, Recor
 
     public async Task RunAsync(PlannedPart part, CancellationToken cancellation)
     {
-        var (tables, runs) = (part.Tables, part.Runs);
+        var tables = part.Tables;
         using var copies = new SlotSpill(Path.Combine(source.Scratch, $"keys-{tables.Start}"), SpillBytes);
-        var (run, left) = (-1, 0L);
-        await foreach (var stored in part.Stored is null
-            ? AsyncEnumerable.Empty<ReadOnlyMemory<byte>>() : source.ReadAsync(part.Stored, cancellation))
+        await foreach (var (slot, run, record) in part.ReadAsync(source, cancellation))
         {
-            for (; left == 0; left = runs[run].Records)
-            {
-                KeyMessages.RequireStored(++run < runs.Count);
-            }
-
-            left--;
-            var slot = SlotOf(stored.Span, tables);
-            if (ShardUsing(slot, runs[run]) is not { } shard)
+            if (ShardUsing(slot, run) is not { } shard)
             {
                 continue;
             }
 
             if (PassesThrough(slot))
             {
-                await take(slot, stored[1..]);
+                await take(slot, record);
             }
             else
             {
-                copies.Add(slot, shard, 0, stored.Span[1..]);
+                copies.Add(slot, shard, 0, record.Span);
             }
         }
 
-        KeyMessages.RequireStored(left == 0 && runs.Skip(run + 1).All(rest => rest.Records == 0));
         foreach (var slot in Enumerable.Range(tables.Start, tables.Count).Where(slot => !PassesThrough(slot)))
         {
             var table = Build(slot, copies);
             await (Spreads ? SpreadAsync(table) : SendAsync(slot, table.Entries()));
             table.Clear();
         }
-    }
-
-    private static int SlotOf(ReadOnlySpan<byte> stored, SlotRange tables)
-    {
-        var reader = new ByteReader(stored);
-        var (version, slot) = (reader.Byte(), reader.UInt16());
-        KeyMessages.RequireStored(
-            !reader.Failed && version == PartNote.Version && slot >= tables.Start && slot <= tables.End);
-        return slot;
-    }
-
-    private static void Apply(SlotTable table, ReadOnlySpan<byte> record)
-    {
-        var effect = new EffectReader(record);
-        while (effect.Next())
-        {
-            KeyMessages.RequireStored(table.Apply(ref effect));
-        }
-
-        KeyMessages.RequireStored(!effect.Failed);
     }
 
     private bool PassesThrough(int slot) => !Spreads && plan.Sources[slot].Length <= 1 && !plan.Changes.Has(slot);
@@ -107,7 +75,7 @@ internal sealed class PartRestore(IRestoreSource source, RestorePlan plan, Recor
             {
                 if (record.Shard == from.Shard && record.Order >= from.From && record.Order <= from.To)
                 {
-                    Apply(table, record.Bytes.Span);
+                    plan.Moved.Apply(table, record);
                 }
             }
 

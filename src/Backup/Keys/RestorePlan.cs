@@ -10,9 +10,6 @@ namespace Trefoil.Backup.Keys;
 /// <summary>One shard's share of a slot: its copy in the backup, and its changes between two positions.</summary>
 internal readonly record struct SlotSource(int Shard, PartRun? Run, long From = 0, long To = long.MaxValue);
 
-/// <summary>A part's tables and their backup data, which is absent if the source cluster lacked them.</summary>
-internal sealed record PlannedPart(SnapshotPart? Stored, SlotRange Tables, List<PartRun> Runs);
-
 /// <summary>Determines which records make up each slot at the restore point.</summary>
 /// <remarks>Each shard's log is replayed on that shard's own copy, so migration records need no special handling. A
 /// slot then consists of its newest owner's keys and those that <c>MIGRATE</c> had moved from there.</remarks>
@@ -29,6 +26,8 @@ internal sealed class RestorePlan(IRestoreSource source) : IDisposable
     public PlannedPart Catalog { get; private set; } = null!;
 
     public SlotSpill Changes { get; } = new(Path.Combine(source.Scratch, "key-changes"), SpillBytes);
+
+    public MovedValues Moved { get; private set; } = null!;
 
     /// <summary>Indexed by table. If two sources have the same key, the first wins.</summary>
     public SlotSource[][] Sources { get; } = new SlotSource[Tables.Count][];
@@ -61,12 +60,33 @@ internal sealed class RestorePlan(IRestoreSource source) : IDisposable
             Sources[table] = table == Tables.Catalog ? Catalogs()
                 : source.UntilMs is null && log is null ? Served(table) : AtRestorePoint(table);
         }
+
+        await FindMovedValuesAsync(cancellation);
     }
 
-    public void Dispose() => Changes.Dispose();
+    public void Dispose()
+    {
+        Changes.Dispose();
+        Moved?.Dispose();
+    }
 
     private static string TimeOf(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(ms, 0, 1L << 47))
         .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    private async Task FindMovedValuesAsync(CancellationToken cancellation)
+    {
+        Moved = new(Path.Combine(source.Scratch, "moved-values"), _shards.Values.Sum(shard => shard.Moves.Count));
+        foreach (var shard in _shards.Values.Where(shard => shard.Moves.Count > 0))
+        {
+            if (shard.HasMissedValue)
+            {
+                throw new BackupFailure("The backup lacks a key that was renamed while it ran. Restore another one.");
+            }
+
+            using var sources = new MoveSources(source, shard, Changes, Moved);
+            await sources.FindAsync(Parts, cancellation);
+        }
+    }
 
     private ShardHistory ShardOf(NodeId id) =>
         _shards.TryGetValue(id, out var shard) ? shard : _shards[id] = new ShardHistory(_shards.Count);

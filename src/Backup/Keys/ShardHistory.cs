@@ -26,6 +26,14 @@ internal struct ShardSlot
         || epoch > section.Epoch || (epoch == section.Epoch && lsn > section.Positions[slot - section.First]);
 }
 
+/// <summary>A <see cref="KeyMove"/> whose value the target's copy lacks.</summary>
+/// <param name="Position">Its record.</param>
+/// <param name="Order">Its place among all changes, which no other move shares.</param>
+/// <param name="From">The source table.</param>
+/// <param name="To">The target table.</param>
+/// <param name="Since">The source's changes before this place had been flushed.</param>
+internal sealed record StoredMove(LogPosition Position, long Order, int From, int To, long Since);
+
 /// <summary>Replays one shard's history from backup to restore point, grouping the needed records by slot.</summary>
 internal sealed class ShardHistory(int number)
 {
@@ -37,6 +45,12 @@ internal sealed class ShardHistory(int number)
     public int Number => number;
 
     public ShardSlot[] Slots { get; } = new ShardSlot[Tables.Count];
+
+    /// <summary>In the order of the log.</summary>
+    public List<StoredMove> Moves { get; } = [];
+
+    /// <summary>Whether a value had left its table when that was copied, and had not arrived in the other's copy.</summary>
+    public bool HasMissedValue => Moves.Exists(move => !Lacks(move.From, move.Position) && Lacks(move.To, move.Position));
 
     /// <summary>An interval around the restore point for which the archive lacks the shard's state.</summary>
     public (long FromMs, long ToMs)? Unknown { get; private set; }
@@ -56,8 +70,8 @@ internal sealed class ShardHistory(int number)
 
     /// <summary>Processes the rest of a <see cref="ChangeRecord"/>, after its shard field, and spills its WAL records.
     /// <paramref name="untilMs"/> is the restore point, or null for the backup's own log, which is applied in full.
-    /// <paramref name="order"/> counts the WAL records of all shards.</summary>
-    public void Follow(ref ByteReader reader, long? untilMs, SlotSpill spill, ref long order)
+    /// <paramref name="order"/> counts the WAL records and moves of all shards.</summary>
+    public void Follow(ref ByteReader reader, long? untilMs, SlotSpill? spill, ref long order)
     {
         var (epoch, lsn, timeMs) = (reader.Varint(), reader.Varint(), 0L);
         while (!reader.Ended)
@@ -72,7 +86,7 @@ internal sealed class ShardHistory(int number)
                     var record = reader.Bytes(int.MaxValue);
                     if (!_isPast)
                     {
-                        Take(record, ref epoch, ++lsn, spill, ++order);
+                        Take(record, ref epoch, ++lsn, spill, ref order);
                     }
 
                     break;
@@ -118,8 +132,9 @@ internal sealed class ShardHistory(int number)
         return roles;
     }
 
-    private void Take(ReadOnlySpan<byte> record, ref ulong epoch, ulong lsn, SlotSpill spill, long order)
+    private void Take(ReadOnlySpan<byte> record, ref ulong epoch, ulong lsn, SlotSpill? spill, ref long order)
     {
+        order++;
         if (EpochRecord.TryRead(record, out _, out var begun))
         {
             // Epoch 0 only marks a copy as different from all others.
@@ -147,12 +162,25 @@ internal sealed class ShardHistory(int number)
         {
             var effects = new EffectReader(part);
             KeyMessages.RequireStored(!effects.Failed && !effects.IsClearAll);
-            if (Slots[effects.Slot].Lacks(effects.Slot, epoch, lsn))
+            var position = new LogPosition(epoch, lsn);
+            if (KeyMove.TryRead(part, out var move))
             {
-                spill.Add(effects.Slot, number, order, part);
+                order++;
+                if (Lacks(move.To, position))
+                {
+                    Moves.Add(new StoredMove(position, order, move.From, move.To, Slots[move.From].From));
+                    spill?.Add(move.To, number, order, part);
+                }
+            }
+
+            if (Lacks(effects.Slot, position))
+            {
+                spill?.Add(effects.Slot, number, order, part);
             }
         }
     }
+
+    private bool Lacks(int slot, LogPosition position) => Slots[slot].Lacks(slot, position.Epoch, position.Lsn);
 
     private void Change(ulong version, SlotRole[] roles, long order)
     {

@@ -8,11 +8,11 @@ namespace Trefoil.Backup.Keys;
 internal readonly record struct SpilledRecord(int Shard, long Order, ReadOnlyMemory<byte> Bytes);
 
 /// <summary>Groups records by slot, in memory at first and then in a file.</summary>
-/// <remarks>One thread adds; afterwards any thread may read.</remarks>
-internal sealed class SlotSpill(string path, int memoryBytes) : IDisposable
+/// <remarks>One thread adds and may read; afterwards any thread may read.</remarks>
+internal sealed class SlotSpill(string path, int memoryBytes, int slots = Tables.Count) : IDisposable
 {
-    private readonly ByteWriter?[] _buffers = new ByteWriter?[Tables.Count];
-    private readonly List<(long Offset, int Length)>?[] _extents = new List<(long, int)>?[Tables.Count];
+    private readonly ByteWriter?[] _buffers = new ByteWriter?[slots];
+    private readonly List<(long Offset, int Length)>?[] _extents = new List<(long, int)>?[slots];
     private SafeFileHandle? _file;
     private long _fileBytes;
     private long _buffered;
@@ -72,7 +72,7 @@ internal sealed class SlotSpill(string path, int memoryBytes) : IDisposable
     {
         var blocks = new List<ReadOnlyMemory<byte>>();
         var start = _fileBytes;
-        for (var slot = 0; slot < Tables.Count; slot++)
+        for (var slot = 0; slot < slots; slot++)
         {
             if (_buffers[slot] is { } buffer)
             {

@@ -42,6 +42,9 @@ internal enum EffectKind : byte
     /// <summary>Sets a field's expiry (<see cref="Memory.Entry.NoExpiry"/> for none): Unix ms, field.</summary>
     SetFieldExpiry = 13,
 
+    /// <summary>Moves the key's value and expiry to another table (<see cref="KeyMove"/>): table, key there.</summary>
+    Move = 14,
+
     /// <summary>Pushes to the head of a list: element.</summary>
     PushHead = 16,
 

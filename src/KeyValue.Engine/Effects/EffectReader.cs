@@ -79,7 +79,7 @@ internal ref struct EffectReader
         EffectKind.SetExpiry => (1, 0),
         EffectKind.SetInteger or EffectKind.RemoveElements or EffectKind.RemoveRanks => (2, 0),
         EffectKind.SetString or EffectKind.WriteRange or EffectKind.Restore or EffectKind.SetFieldExpiry
-            or EffectKind.SetElement or EffectKind.InsertElement or EffectKind.SetScore => (1, 1),
+            or EffectKind.SetElement or EffectKind.InsertElement or EffectKind.SetScore or EffectKind.Move => (1, 1),
         EffectKind.SetField => (0, 2),
         EffectKind.SetExpiringField => (1, 2),
         _ => (0, 1),

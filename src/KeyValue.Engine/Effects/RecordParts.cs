@@ -5,13 +5,14 @@ namespace Trefoil.KeyValue.Effects;
 
 /// <summary>The single-table records in a record: its parts if it spans tables, else the record itself.</summary>
 /// <remarks>
-/// <code>record = [65532 u16][part] ...    part = [varint length][an ordinary record]</code>
-/// A table has at most one part. No part depends on another, so each is applied or skipped by its own table's LSN.
+/// <code>record = [65532 or 65530 u16][part] ...    part = [varint length][an ordinary record]</code>
+/// After 65532, a table has at most one part. No part depends on another, so each is applied or skipped by its own
+/// table's LSN. After 65530, some parts are a <see cref="KeyMove"/>. A table may then have several, in their order.
 /// </remarks>
 internal ref struct RecordParts
 {
-    /// <summary>Takes the place of the table number of other records.</summary>
-    public const ushort Spanning = 65532;
+    /// <summary>Take the place of the table number of other records.</summary>
+    public const ushort Spanning = 65532, Moving = 65530;
 
     private readonly bool _spans;
     private ByteReader _rest;
@@ -27,7 +28,9 @@ internal ref struct RecordParts
     /// <summary>A malformed part is empty, which is no valid record.</summary>
     public ReadOnlySpan<byte> Current { get; private set; }
 
-    public static bool Spans(ReadOnlySpan<byte> record) => TableOf(record) == Spanning;
+    public static bool Spans(ReadOnlySpan<byte> record) => TableOf(record) is Spanning or Moving;
+
+    public static bool HasMoves(ReadOnlySpan<byte> record) => TableOf(RecordNote.Strip(record)) == Moving;
 
     /// <summary>A record's leading number; <see cref="Tables.Count"/> or more if it is not single-table.</summary>
     public static int TableOf(ReadOnlySpan<byte> record) =>

@@ -11,6 +11,9 @@ internal sealed class KeyReload(KeyStorage storage, Keyspace keys, Func<Keyspace
     /// <summary>After so many passes that met a rename or copy from another key, its whole table is rebuilt.</summary>
     private const int MostNarrowPasses = 2;
 
+    /// <summary>Moves can lead through any number of tables, so after this many passes all are rebuilt.</summary>
+    private const int MostPartialPasses = 4;
+
     private const string Unreadable = "the WAL cannot be read";
     private const string TailIsSaved = "its snapshot contains records that the primary does not have";
 
@@ -84,6 +87,10 @@ internal sealed class KeyReload(KeyStorage storage, Keyspace keys, Func<Keyspace
             }
 
             touched.AddSources(wholeTables: pass >= MostNarrowPasses);
+            if (pass >= MostPartialPasses)
+            {
+                touched.AddAll();
+            }
         }
     }
 

@@ -34,6 +34,11 @@ internal sealed class KeySelection
 
         foreach (var part in new RecordParts(record))
         {
+            if (KeyMove.TryRead(part, out var move))
+            {
+                Add(move.To, move.Name);
+            }
+
             var effect = new EffectReader(part);
             while (effect.Next())
             {
@@ -51,10 +56,12 @@ internal sealed class KeySelection
 
             if (effect.IsClearAll || effect.Failed)
             {
-                Array.Fill(_isWhole, true);
+                AddAll();
             }
         }
     }
+
+    public void AddAll() => Array.Fill(_isWhole, true);
 
     /// <summary>Selects the sources that <see cref="Narrow"/> has missed, or their whole tables.</summary>
     public void AddSources(bool wholeTables)
@@ -72,6 +79,12 @@ internal sealed class KeySelection
     /// <remarks>The result is valid until the next call.</remarks>
     public ReadOnlySpan<byte> Narrow(ReadOnlySpan<byte> part)
     {
+        if (KeyMove.TryRead(part, out var move))
+        {
+            NoteSource(move.From, move.Key, move.To, move.Name);
+            return Contains(move.From, move.Key) ? part : default;
+        }
+
         var table = RecordParts.TableOf(part);
         if (table >= Tables.Count || _isWhole[table])
         {
@@ -108,12 +121,16 @@ internal sealed class KeySelection
         var other = effect.Bytes();
         var source = effect.Kind == EffectKind.Rename ? effect.Key : other;
         var target = effect.Kind == EffectKind.Rename ? other : effect.Key;
-        if (Contains(table, target) && !Contains(table, source))
-        {
-            _sources.Add((table, source.ToArray()));
-        }
-
+        NoteSource(table, source, table, target);
         return isSelected;
+    }
+
+    private void NoteSource(int from, ReadOnlySpan<byte> source, int to, ReadOnlySpan<byte> target)
+    {
+        if (Contains(to, target) && !Contains(from, source))
+        {
+            _sources.Add((from, source.ToArray()));
+        }
     }
 
     private void Add(int table, ReadOnlySpan<byte> key) =>

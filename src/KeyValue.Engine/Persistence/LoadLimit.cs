@@ -20,11 +20,16 @@ internal sealed class LoadLimit(Keyspace keys, long maxBytes)
         // Once over, aim for half, which leaves room for the records that follow.
         if (!_dropped[slot] && slot != Tables.Catalog && keys.Bytes > (_isExceeded ? maxBytes / 2 : maxBytes))
         {
-            (_dropped[slot], _isExceeded) = (true, true);
-            keys.ExistingTable(slot)?.Clear();
+            Drop(slot);
         }
 
         return _dropped[slot];
+    }
+
+    public void Drop(int slot)
+    {
+        (_dropped[slot], _isExceeded) = (true, true);
+        keys.ExistingTable(slot)?.Clear();
     }
 
     /// <summary>Logs the dropped slots as emptied, so that no later start brings their old keys back.</summary>

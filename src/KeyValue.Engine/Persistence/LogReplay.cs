@@ -58,6 +58,12 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
         }
 
         HasChanges = true;
+        if (RecordParts.HasMoves(record))
+        {
+            ApplyMoves(lsn, record);
+            return;
+        }
+
         foreach (var part in new RecordParts(record))
         {
             if (Only is null)
@@ -70,6 +76,48 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
             }
         }
     }
+
+    /// <summary>A move joins the tables of two workers, so its record is a barrier, unless the snapshot covers it.</summary>
+    private void ApplyMoves(ulong lsn, ReadOnlySpan<byte> record)
+    {
+        if (lsn <= snapshot.Lsn)
+        {
+            return;
+        }
+
+        Finish();
+        foreach (var part in new RecordParts(record))
+        {
+            var wanted = Only is null ? part : Only.Narrow(part);
+            var isUnwanted = wanted.IsEmpty && !part.IsEmpty;
+            if (!isUnwanted)
+            {
+                ApplyPart(lsn, wanted);
+            }
+        }
+
+        MoveReplay.Finish(keys, lsn, record);
+    }
+
+    private void ApplyPart(ulong lsn, ReadOnlySpan<byte> part)
+    {
+        var isMove = KeyMove.TryRead(part, out var move);
+        var isDropped = IsDropped(RecordParts.TableOf(part));
+
+        // Later records would rebuild a part of a value that never arrived, so its new table is dropped too.
+        var dropsTarget = isMove && (isDropped || IsDropped(move.To)) && keys.Table(move.To).LastLsn < lsn;
+        if (!isDropped && !MoveReplay.ApplyPart(keys, lsn, part, out var effect))
+        {
+            Refuse(lsn, effect.Place);
+        }
+
+        if (dropsTarget)
+        {
+            limit!.Drop(move.To);
+        }
+    }
+
+    private bool IsDropped(int table) => table < Tables.Count && limit?.Skips(table) == true;
 
     private void Post(ulong lsn, ReadOnlySpan<byte> record)
     {
@@ -118,7 +166,7 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
         while (batch.Length > 0)
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(batch[sizeof(ulong)..]);
-            if (limit?.Skips(BinaryPrimitives.ReadUInt16LittleEndian(batch[HeaderBytes..])) != true)
+            if (!IsDropped(BinaryPrimitives.ReadUInt16LittleEndian(batch[HeaderBytes..])))
             {
                 Apply(BinaryPrimitives.ReadUInt64LittleEndian(batch), batch.Slice(HeaderBytes, length));
             }
@@ -131,11 +179,16 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
     {
         if (!keys.Apply(lsn, record, out var effect))
         {
-            // Report the earliest failure, which may have caused the later ones.
-            lock (_refusing)
-            {
-                _refused = _refused?.Lsn < lsn ? _refused : (lsn, effect.Place);
-            }
+            Refuse(lsn, effect.Place);
+        }
+    }
+
+    /// <summary>Keeps the earliest failure, which may have caused the later ones.</summary>
+    private void Refuse(ulong lsn, string what)
+    {
+        lock (_refusing)
+        {
+            _refused = _refused?.Lsn < lsn ? _refused : (lsn, what);
         }
     }
 }

@@ -19,7 +19,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
     private readonly RdbWriter _section = new();
     private readonly RdbWriter _slice = new();
     private ulong _crc;
-    private SlotReader?[]? _readers;
+    private KeyspaceReader? _tables;
 
     /// <summary>A slot is buffered up to about this length; a longer one goes to the file as it is read.</summary>
     public int SectionBytes { get; init; } = 7 << 20;
@@ -55,7 +55,9 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
     public IEnumerable<int> Steps(ulong coveredLsn, long nowMs)
     {
         CatalogSection? catalog = null;
-        _readers = IsOfOneLsn ? keys.ReadAll(() => catalog = CatalogSection.Of(keys)) : null;
+        _tables = IsOfOneLsn
+            ? KeyspaceReader.AtOneLsn(keys, () => catalog = CatalogSection.Of(keys))
+            : KeyspaceReader.InTurn(keys);
         _rdb.Header(keys.SnapshotVersion);
         _rdb.Aux("redis-ver", "7.0.15");
         _rdb.Aux("redis-bits", 64);
@@ -90,7 +92,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
     /// <summary>Returns the buffer. The caller still owns the file.</summary>
     public void Dispose()
     {
-        Array.ForEach(_readers ?? [], reader => reader?.Dispose());
+        _tables?.Dispose();
         _rdb.Dispose();
         _section.Dispose();
         _slice.Dispose();
@@ -153,9 +155,7 @@ internal sealed class SnapshotWriter(IDiskFile file, Keyspace keys) : ISlotSink,
         for (var slot = first; slot < end; slot++)
         {
             yield return slot;
-            using var reader = _readers is not null ? Interlocked.Exchange(ref _readers[slot], null)
-                : keys.ExistingTable(slot) is { } table ? new SlotReader(table) : null;
-
+            using var reader = _tables!.Take(slot);
             if (reader is null or { Lsn: 0, Count: 0 })
             {
                 continue;

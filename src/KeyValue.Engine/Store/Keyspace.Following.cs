@@ -94,24 +94,29 @@ public sealed partial class Keyspace
         foreach (var part in new RecordParts(record))
         {
             _ = RecordParts.TableOf(part) is < Tables.Count and var slot ? Locks.Join(slot) : null;
+            _ = KeyMove.TryRead(part, out var move) ? Locks.Join(move.To) : null;
+        }
+
+        if (RecordParts.HasMoves(record))
+        {
+            Moves.Pin(Locks.Joined);
         }
 
         return AppendLocked(lsn, record);
     }
 
     /// <summary>Starts reading every table at one LSN.</summary>
-    internal SlotReader?[] ReadAll(Action atThatLsn)
+    internal void PinAll(KeyspaceReader snapshot, Action atThatLsn)
     {
-        var readers = new SlotReader?[Tables.Count];
         var tables = LockAll();
         foreach (var table in tables.Where(table => table.Slot != Tables.Catalog))
         {
-            readers[table.Slot] = new SlotReader(table);
+            snapshot.Pin(table);
         }
 
+        snapshot.EndPinning();
         atThatLsn();
         Unlock(tables);
-        return readers;
     }
 
     /// <summary>What was unknown in the last record that <see cref="Append"/> refused.</summary>

@@ -52,6 +52,8 @@ public sealed partial class Keyspace
     /// <summary>Must be taken before locking more than one table.</summary>
     internal SlotLocks Locks { get; }
 
+    internal MoveGuard Moves { get; } = new();
+
     /// <summary>Commands may span tables, and multiple databases are available.</summary>
     internal bool IsStandalone { get => _isStandalone; set => _isStandalone = value; }
 
@@ -210,6 +212,11 @@ public sealed partial class Keyspace
     {
         record = RecordNote.Strip(record);
         effect = new EffectReader(record);
+        if (RecordParts.HasMoves(record))
+        {
+            return MoveReplay.Apply(this, lsn, record, out effect);
+        }
+
         if (RecordParts.Spans(record))
         {
             foreach (var part in new RecordParts(record))
@@ -229,6 +236,19 @@ public sealed partial class Keyspace
             return true;
         }
 
+        if (!ApplyEffects(lsn, ref effect))
+        {
+            return false;
+        }
+
+        var table = Table(effect.Slot);
+        table.LastLsn = Math.Max(table.LastLsn, lsn);
+        return true;
+    }
+
+    /// <summary>Applies the effects on one table unless it is already newer, and leaves its LSN as it is.</summary>
+    internal bool ApplyEffects(ulong lsn, ref EffectReader effect)
+    {
         if (effect.Failed)
         {
             return false;
@@ -248,7 +268,6 @@ public sealed partial class Keyspace
             }
         }
 
-        table.LastLsn = lsn;
         if (effect.Slot == Tables.Catalog)
         {
             ReadLayout();

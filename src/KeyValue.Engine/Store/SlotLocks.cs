@@ -17,8 +17,13 @@ internal sealed class SlotLocks(Keyspace keys)
     private readonly List<SlotTable> _changed = [];
     private readonly int?[] _counted = new int?[Tables.Count]; // each table's share of _openBytes
     private readonly List<SlotTable> _uncounted = []; // joined, or joined again, since the last count
+    private readonly bool[] _isMoved = new bool[Tables.Count];
+    private readonly List<SlotTable> _moved = [];
     private long _openBytes;
+
+    /// <summary>The next record. Before it is appended, it has only moves and what came before them in their tables.</summary>
     private ByteWriter _record = new();
+
     private int _depth;
 
     /// <summary>Whether several tables' effects may share a record. If not, each table gets its own.</summary>
@@ -44,6 +49,8 @@ internal sealed class SlotLocks(Keyspace keys)
             return last;
         }
     }
+
+    private bool HasParts => _changed.Count > 0 || _moved.Count > 0;
 
     /// <summary>Holds may nest. On the outermost call, the caller must hold no table lock.</summary>
     public Hold Enter()
@@ -86,7 +93,7 @@ internal sealed class SlotLocks(Keyspace keys)
         }
 
         _uncounted.Clear();
-        return _openBytes;
+        return _openBytes + _record.Length;
     }
 
     public List<SlotTable> JoinDatabase(int database)
@@ -95,10 +102,36 @@ internal sealed class SlotLocks(Keyspace keys)
         return [.. Enumerable.Range(first, end - first).Select(Join)];
     }
 
+    /// <summary>Whether a move of this table is not in the log yet. It needs only the table's lock.</summary>
+    public bool HasOpenMove(SlotTable table) => _isMoved[table.Slot];
+
+    /// <summary>Whether a move between these joined tables fits into the next record.</summary>
+    public bool HasRoomForMove(SlotTable from, SlotTable to) => IsAtomic && keys.Log is { IsFollowing: false } log
+        && (long)_record.Length + (from.OpenRecord?.Length ?? 0) + (to.OpenRecord?.Length ?? 0) <= log.SplitBytes;
+
+    /// <summary>Logs a move between two joined tables, after their effects so far and before their later ones.</summary>
+    public void RecordMove(KeyMove move)
+    {
+        if (_moved.Count == 0)
+        {
+            _record.UInt16(RecordParts.Moving);
+        }
+
+        EndPart(Join(move.From));
+        EndPart(Join(move.To));
+        var part = EffectWriter.Rent();
+        move.Write(part);
+        _record.Bytes(part.Written);
+        part.Return();
+    }
+
+    /// <summary>Appends the moves so far, for a table that must append its later effects by itself.</summary>
+    public void CommitMoves() => Append(isLast: false);
+
     /// <summary>Appends the effects so far to the log. The tables stay locked.</summary>
     public void Commit()
     {
-        var bytes = 0L;
+        long bytes = _record.Length;
         foreach (var table in _joined)
         {
             Uncount(table);
@@ -107,7 +140,7 @@ internal sealed class SlotLocks(Keyspace keys)
                 continue;
             }
 
-            if (_changed.Count > 0 && (!IsAtomic || bytes + part.Length > keys.Log!.SplitBytes))
+            if (HasParts && (!IsAtomic || bytes + part.Length > keys.Log!.SplitBytes))
             {
                 Append(isLast: false);
                 bytes = 0;
@@ -117,7 +150,7 @@ internal sealed class SlotLocks(Keyspace keys)
             bytes += part.Length;
         }
 
-        if (_changed.Count > 0)
+        if (HasParts)
         {
             Append(isLast: true);
         }
@@ -132,22 +165,49 @@ internal sealed class SlotLocks(Keyspace keys)
         }
     }
 
+    private void EndPart(SlotTable table)
+    {
+        if (table.OpenRecord is { } part)
+        {
+            _record.Bytes(part.Written);
+            table.DropOpenRecord();
+        }
+
+        if (!_isMoved[table.Slot])
+        {
+            _isMoved[table.Slot] = true;
+            _moved.Add(table);
+        }
+    }
+
     private void Append(bool isLast)
     {
-        WrittenLsn = keys.Log!.Record(_changed is [var only] ? only.OpenRecord!.Written : Combine(), isLast);
+        var isOfOneTable = _changed.Count == 1 && _moved.Count == 0;
+        WrittenLsn = keys.Log!.Record(isOfOneTable ? _changed[0].OpenRecord!.Written : Combine(), isLast);
         foreach (var table in _changed)
         {
             table.Recorded(WrittenLsn);
         }
 
+        foreach (var table in _moved)
+        {
+            (table.LastLsn, _isMoved[table.Slot]) = (WrittenLsn, false);
+        }
+
         _changed.Clear();
+        _moved.Clear();
         _record = _record.Length > KeptBytes ? new ByteWriter() : _record;
+        _record.Clear();
     }
 
     private ReadOnlySpan<byte> Combine()
     {
-        _record.Clear();
-        _record.UInt16(RecordParts.Spanning);
+        if (_moved.Count == 0)
+        {
+            _record.Clear();
+            _record.UInt16(RecordParts.Spanning);
+        }
+
         foreach (var table in _changed)
         {
             _record.Bytes(table.OpenRecord!.Written);

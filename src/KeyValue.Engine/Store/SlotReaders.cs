@@ -124,6 +124,20 @@ internal sealed class SlotReaders
         }
     }
 
+    /// <summary>Whether a reader has yet to deliver the value that this key has now, element by element.</summary>
+    public bool Walks(ReadOnlySpan<byte> key)
+    {
+        foreach (var reader in _readers)
+        {
+            if (reader.WalkOf(key) is not null)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>The slot no longer needs an entry. True if readers still do; they then free it.</summary>
     public bool Retain(Entry entry)
     {

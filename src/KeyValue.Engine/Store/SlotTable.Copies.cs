@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Renames and copies within a slot. Only the two keys are logged; replay sees the same contents.</summary>
+/// <summary>Renames, moves and copies. Only the two keys are logged; replay sees the same contents.</summary>
 public sealed partial class SlotTable
 {
     /// <summary>Renames a key, overwriting the destination; false if the source does not exist.</summary>
@@ -26,6 +26,30 @@ public sealed partial class SlotTable
         Put(hash, _index.Find(hash, to), entry);
         entry.Clock = clock;
         Readers?.Renamed(key, to);
+        return true;
+    }
+
+    /// <summary>Hands a key's value to another table, overwriting the destination; false if there is no such key.</summary>
+    /// <remarks>The caller logs it (<see cref="SlotLocks.RecordMove"/>). Nothing expires.</remarks>
+    internal bool MoveTo(ReadOnlySpan<byte> key, SlotTable target, ReadOnlySpan<byte> name)
+    {
+        var found = _index.Find(key);
+        if (!found.Found)
+        {
+            return false;
+        }
+
+        Changed(key);
+        target.Changed(name);
+        var clock = found.Entry.Clock;
+
+        // A reader takes only this table's lock, so it keeps the value and the target gets a copy.
+        var entry = Readers?.Walks(key) == true
+            ? KeyedValue.Copy(found.Entry, name)
+            : Rewrap(found.Entry, name, found.Entry.ExpireAtMs);
+        Take(found);
+        target.Put(entry);
+        entry.Clock = clock;
         return true;
     }
 

@@ -25,8 +25,15 @@ public sealed partial class SlotTable
     /// <summary>The open record was appended at this LSN.</summary>
     internal void Recorded(ulong lsn)
     {
+        DropOpenRecord();
+        LastLsn = lsn;
+    }
+
+    /// <summary>The caller has taken over its effects.</summary>
+    internal void DropOpenRecord()
+    {
         _record!.Return();
-        (_record, LastLsn) = (null, lsn);
+        _record = null;
     }
 
     private EffectWriter? BeginEffect(EffectKind kind, ReadOnlySpan<byte> key)
@@ -38,6 +45,11 @@ public sealed partial class SlotTable
 
         if (_record?.Length > log.SplitBytes)
         {
+            if (_owner.Locks.HasOpenMove(this))
+            {
+                _owner.Locks.CommitMoves();
+            }
+
             Append(_record);
         }
 

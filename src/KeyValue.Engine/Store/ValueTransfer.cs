@@ -1,11 +1,12 @@
+using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Copies and moves values between tables. The caller holds their locks.</summary>
-/// <remarks>Within a table, the effect only names the two keys. Between tables the contents are logged, because a
-/// snapshot may hold the source at a later LSN than the target.</remarks>
+/// <remarks>Within a table, the effect only names the two keys. Between tables the contents are logged, which keeps
+/// the tables independent in snapshots and replay. Only the move of a large value is a <see cref="KeyMove"/>.</remarks>
 internal static class ValueTransfer
 {
     /// <summary>Overwrites the target with the value and expiry of the source key, which must exist.</summary>
@@ -24,12 +25,19 @@ internal static class ValueTransfer
     }
 
     /// <summary>As <see cref="Copy"/>, and the source key is removed.</summary>
-    public static void Move(SlotTable from, ReadOnlySpan<byte> key, SlotTable to, ReadOnlySpan<byte> name, long nowMs)
+    /// <remarks><paramref name="mayHandOver"/> says whether the cluster may log a <see cref="KeyMove"/>.</remarks>
+    public static void Move(
+        SlotTable from, ReadOnlySpan<byte> key, SlotTable to, ReadOnlySpan<byte> name, long nowMs, bool mayHandOver)
     {
         if (from == to)
         {
             to.NotifyIfReplaced(name, nowMs);
             from.Rename(key, name, nowMs);
+            return;
+        }
+
+        if (mayHandOver && TryHandOver(from, key, to, name, nowMs))
+        {
             return;
         }
 
@@ -55,6 +63,32 @@ internal static class ValueTransfer
         {
             to.SetString(name, entry.Text(stackalloc byte[IntegerText.MaxLength]), entry.ExpireAtMs);
         }
+    }
+
+    private static bool TryHandOver(
+        SlotTable from, ReadOnlySpan<byte> key, SlotTable to, ReadOnlySpan<byte> name, long nowMs)
+    {
+        var (keys, bytes) = (from.Owner, KeyedValue.BytesOf(from.Look(key, nowMs).Entry));
+        var isLarge = bytes > keys.SliceLimits.LargeBytes;
+        if (!isLarge || !keys.Locks.HasRoomForMove(from, to) || !keys.Moves.TryPin(from, to, nowMs))
+        {
+            return false;
+        }
+
+        if (from.Readers is not null)
+        {
+            SlabHeap.RequireRoom(bytes);
+        }
+
+        // An expired target is removed as such.
+        if (to.Contains(name, nowMs))
+        {
+            to.NotifyIfReplaced(name, nowMs);
+        }
+
+        from.MoveTo(key, to, name);
+        keys.Locks.RecordMove(new KeyMove(from.Slot, key, to.Slot, name));
+        return true;
     }
 
     private static void WriteElements(KeyEntry entry, SlotTable to, ReadOnlySpan<byte> name, long nowMs)

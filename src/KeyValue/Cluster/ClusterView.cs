@@ -75,6 +75,9 @@ internal sealed class ClusterView
     /// <summary>The <see cref="FeatureLevel"/> of what this node may log.</summary>
     private int Level { get; init; }
 
+    /// <summary>A value may change its table without being logged. Slot migration could not follow that.</summary>
+    public bool MayHandOverValues => IsStandalone && !IsClosing && Supports(FeatureLevel.KeyMoves);
+
     public bool Supports(int level) => Level >= level;
 
     /// <summary>Why <paramref name="features"/> (a plural) cannot be used yet; null if they can.</summary>

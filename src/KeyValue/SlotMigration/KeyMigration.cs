@@ -264,7 +264,7 @@ public sealed class KeyMigration : IMigratingSlots, IDisposable
                 }
             }
         }
-        else if (slot == RecordParts.Spanning)
+        else if (RecordParts.Spans(record))
         {
             // Written by a script that began before the cluster became sharded.
             foreach (var part in new RecordParts(record))

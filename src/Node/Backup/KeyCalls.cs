@@ -23,7 +23,7 @@ internal sealed class KeyCalls : IDisposable
         var (export, restore) = (new KeyExport(server, _files, _held), new KeyRestore(server, _files));
         calls.Reads[Name(KeyCallNames.Count)] = (request, _) => Task.FromResult(export.Count(request.Span));
         calls.Reads[Name(KeyCallNames.Export)] = export.CopyAsync;
-        calls.Reads[Name(KeyCallNames.Held)] = _held.ReadAsync;
+        calls.Reads[Name(KeyCallNames.Held)] = export.ReadHeldAsync;
         calls.Reads[Name(KeyCallNames.Changes)] = _feed.ReadAsync;
         calls.Writes[Name(KeyCallNames.Import)] = restore.ImportAsync;
         calls.Writes[Name(KeyCallNames.Stage)] = (request, _) => Task.FromResult(restore.Stage(request));

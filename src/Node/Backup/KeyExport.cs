@@ -42,6 +42,7 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopie
         var (shard, version, slots, mustOwn) = Parse(request.Span);
         var term = new KeyTerm(server, shard, version);
         var view = server.Member.View;
+        server.Store.Moves.Exporting(server.NowMs);
         using var copy = new Copy(slots.Start, RoleIn(view, slots.Start), mustOwn, server.Store.LastLsn);
         try
         {
@@ -70,6 +71,12 @@ internal sealed class KeyExport(KeyValueServer server, KeyFiles files, HeldCopie
             files.Drop(copy.File);
             throw;
         }
+    }
+
+    public Task<ReadOnlyMemory<byte>> ReadHeldAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        server.Store.Moves.Exporting(server.NowMs);
+        return held.ReadAsync(request, cancellation);
     }
 
     private static (NodeId Shard, ulong Version, SlotRange Slots, bool MustOwn) Parse(ReadOnlySpan<byte> request)

@@ -65,7 +65,8 @@ internal static class CopyCommands
     {
         if (!context[1].SequenceEqual(context[2]))
         {
-            ValueTransfer.Move(context.Table(), context[1], context.Table(2), context[2], context.NowMs);
+            var mayHandOver = context.Member.View.MayHandOverValues;
+            ValueTransfer.Move(context.Table(), context[1], context.Table(2), context[2], context.NowMs, mayHandOver);
             context.Notify(KeyEvents.Generic, "rename_from"u8, context[1]);
             context.Notify(KeyEvents.Generic, "rename_to"u8, context[2]);
         }

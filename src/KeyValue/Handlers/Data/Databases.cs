@@ -42,7 +42,8 @@ internal static class Databases
         var moves = context.Find().Exists && !target.Contains(context[1], context.NowMs);
         if (moves)
         {
-            ValueTransfer.Move(context.Table(), context[1], target, context[1], context.NowMs);
+            var mayHandOver = context.Member.View.MayHandOverValues;
+            ValueTransfer.Move(context.Table(), context[1], target, context[1], context.NowMs, mayHandOver);
             context.Notify(KeyEvents.Generic, "move_from"u8, context[1]);
             target.Notify(KeyEvents.Generic, "move_to"u8, context[1]);
         }

@@ -25,6 +25,9 @@ internal sealed class StoredKeys : ISnapshotWriter, IRestoreSource, IDisposable
 
     public long HorizonMs { get; set; }
 
+    /// <summary>Runs before each part is copied, with its name.</summary>
+    public Action<string> Beginning { get; set; } = _ => { };
+
     public string Scratch { get; } = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
 
     public async Task ArchiveAsync(IModelBackup model)
@@ -38,7 +41,11 @@ internal sealed class StoredKeys : ISnapshotWriter, IRestoreSource, IDisposable
         }
     }
 
-    public IPartWriter Begin(string name) => _parts[name] = new Part();
+    public IPartWriter Begin(string name)
+    {
+        Beginning(name);
+        return _parts[name] = new Part();
+    }
 
     public void Remove(string part) => Assert.True(_parts.TryRemove(part, out _));
 

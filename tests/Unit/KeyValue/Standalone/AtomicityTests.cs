@@ -1,21 +1,16 @@
-using System.Text;
 using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Storage;
-using Trefoil.Unit.KeyValue.Commands;
-using Trefoil.Unit.KeyValue.Engine.Values;
 using Trefoil.Unit.KeyValue.Replication;
 using Xunit;
+using static Trefoil.Unit.KeyValue.Standalone.StandaloneCopies;
 
 namespace Trefoil.Unit.KeyValue.Standalone;
 
 /// <summary>What spans slots is whole in the log, on replicas and in snapshots.</summary>
 public sealed class AtomicityTests
 {
-    private static readonly ClusterId Cluster = new(7, 7);
-
     [Theory]
     [InlineData("MSET a 1 b 2 c 3")]
     [InlineData("DEL s l")]
@@ -95,59 +90,19 @@ public sealed class AtomicityTests
     [Fact]
     public void A_malformed_part_is_refused()
     {
-        byte[][] records = [[0xfc, 0xff], [0xfc, 0xff, 9, 1], [0xfc, 0xff, 2, 0xff, 0xff], [0xfc, 0xff, 2, 0xfc, 0xff]];
+        byte[][] records =
+        [
+            [0xfc, 0xff], [0xfc, 0xff, 9, 1], [0xfc, 0xff, 2, 0xff, 0xff], [0xfc, 0xff, 2, 0xfc, 0xff],
+            [0xfa, 0xff], [0xfa, 0xff, 2, 0xff, 0xff], Move(0xfc, to: 2), Move(0xfa, to: 1), Move(0xfa, to: -1),
+            Move(0xfa, to: Tables.Catalog), Move(0xfa, to: Tables.Count),
+        ];
         Assert.All(records, record => Assert.True(RecordParts.Spans(record) && !new Keyspace().Apply(1, record)));
-    }
 
-    private static Copy Primary(MemoryDisk disk)
-    {
-        var copy = Copy.Open(disk, cluster: StandaloneCluster.OfOne());
-        copy.Lead(Cluster, 1);
-        return copy;
-    }
-
-    private static void Snapshot(Copy source, MemoryDisk disk, bool isOfOneLsn, Action betweenSlots)
-    {
-        disk.CreateDirectory(KeyStorageOptions.SnapshotDirectory);
-        using var file = disk.Open(SnapshotFiles.Current, create: true);
-        file.Truncate(0);
-        using var writer = new SnapshotWriter(file, source.Keys) { History = source.Log.History, IsOfOneLsn = isOfOneLsn };
-        Assert.True(writer.Run(source.Log.LastLsn, 0, () =>
+        static byte[] Move(byte form, int to)
         {
-            betweenSlots();
-            return false;
-        }));
-    }
-
-    /// <summary>A write of any kind on keys without a hash tag. In a transaction, because some would block.</summary>
-    private static bool Change(Copy primary, Prng random)
-    {
-        var (one, other) = (random.Below(3), random.Below(3));
-        primary.Session.Run($"SELECT {one}; MULTI");
-        primary.Session.Call(random.Below(100) switch
-        {
-            < 3 => ["SWAPDB", $"{one}", $"{other}"],
-            < 8 => ["MOVE", $"t{"shlez"[random.Below(5)]}{random.Below(3)}", $"{other}"],
-            8 when one == 2 => ["FLUSHDB"],
-            _ => [.. WriteSamples.Draw(random, "").Select(word => word.Replace("{t}", "t", StringComparison.Ordinal))],
-        });
-        primary.Session.Call("EXEC");
-        primary.Server.Member.CommitLog();
-        return true;
-    }
-
-    private static string Contents(Copy copy)
-    {
-        var lines = new List<string>();
-        for (var database = 0; database < Tables.Databases; database++)
-        {
-            copy.Keys.VisitAll(
-                long.MinValue,
-                entry => lines.Add(
-                    $"{database} {Encoding.Latin1.GetString(entry.Key)} {entry.ExpireAtMs} {ValueText.Of(entry)}"),
-                database);
+            var part = new EffectWriter();
+            new KeyMove(1, "a"u8, to, "b"u8).Write(part);
+            return [form, 0xff, (byte)part.Length, .. part.Written];
         }
-
-        return string.Join('\n', lines.Order(StringComparer.Ordinal));
     }
 }

@@ -7,10 +7,10 @@ namespace Trefoil.Unit.KeyValue.Standalone;
 /// <summary>Scripted clusters in standalone mode.</summary>
 internal static class StandaloneCluster
 {
-    public static ScriptedCluster OfOne()
+    public static ScriptedCluster OfOne(int level = FeatureLevel.Standalone)
     {
         var cluster = RespSession.Whole();
-        cluster.Set(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.Standalone));
+        cluster.Set(FeatureLevel.Key, FeatureLevel.Text(level));
         cluster.Set(PlacementSettings.StandaloneKey, "true");
         return cluster;
     }
