@@ -78,7 +78,8 @@ internal sealed class LogCopy(IClusterLink link, TimeProvider time)
     /// for a while, does not know of the backup.</summary>
     private void RequireMovedValues(PartExport[] exports)
     {
-        foreach (var run in exports.SelectMany(export => export.Runs).Where(run => run is { Section: not null, IsServed: true }))
+        var runs = exports.SelectMany(export => export.Runs);
+        foreach (var run in runs.Where(run => run is { Section: not null, IsServed: true }))
         {
             _history.Start(run);
         }
@@ -86,7 +87,7 @@ internal sealed class LogCopy(IClusterLink link, TimeProvider time)
         if (_history.HasMissedValue)
         {
             throw new BackupFailure(
-                "A large key was renamed or moved during a failover or a pause of the backup, which missed it. Run it again.");
+                "The backup missed a large key that was renamed or moved after a failover or a stall. Run it again.");
         }
     }
 

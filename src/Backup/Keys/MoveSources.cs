@@ -21,7 +21,8 @@ internal sealed class MoveSources(IRestoreSource source, ShardHistory shard, Slo
     public async Task FindAsync(IEnumerable<PlannedPart> parts, CancellationToken cancellation)
     {
         var byTable = shard.Moves.ToLookup(move => move.From);
-        foreach (var part in parts.Where(part => Enumerable.Range(part.Tables.Start, part.Tables.Count).Any(byTable.Contains)))
+        bool HasSource(PlannedPart part) => Enumerable.Range(part.Tables.Start, part.Tables.Count).Any(byTable.Contains);
+        foreach (var part in parts.Where(HasSource))
         {
             await foreach (var (slot, run, record) in part.ReadAsync(source, cancellation))
             {

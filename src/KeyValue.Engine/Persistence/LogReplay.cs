@@ -77,7 +77,7 @@ internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLo
         }
     }
 
-    /// <summary>A move joins the tables of two workers, so its record is a barrier, unless the snapshot covers it.</summary>
+    /// <summary>A move joins the tables of two workers, so its record is a barrier.</summary>
     private void ApplyMoves(ulong lsn, ReadOnlySpan<byte> record)
     {
         if (lsn <= snapshot.Lsn)

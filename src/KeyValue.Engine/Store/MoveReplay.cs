@@ -33,9 +33,9 @@ internal static class MoveReplay
         }
 
         var (from, to) = (keys.Table(move.From), keys.Table(move.To));
-        var isNew = from.LastLsn < lsn;
-        Invariant.Check(isNew == to.LastLsn < lsn, "a snapshot has a move in both of its tables or in neither");
-        _ = isNew && from.MoveTo(move.Key, to, move.Name);
+        var (sourceLacks, targetLacks) = (from.LastLsn < lsn, to.LastLsn < lsn);
+        Invariant.Check(sourceLacks == targetLacks, "a snapshot has a move in both of its tables or in neither");
+        _ = sourceLacks && from.MoveTo(move.Key, to, move.Name);
         return true;
     }
 

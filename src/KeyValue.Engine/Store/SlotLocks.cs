@@ -21,7 +21,7 @@ internal sealed class SlotLocks(Keyspace keys)
     private readonly List<SlotTable> _moved = [];
     private long _openBytes;
 
-    /// <summary>The next record. Before it is appended, it has only moves and what came before them in their tables.</summary>
+    /// <summary>The next record. Until it is appended, it has only moves and their tables' earlier effects.</summary>
     private ByteWriter _record = new();
 
     private int _depth;

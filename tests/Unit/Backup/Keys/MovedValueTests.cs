@@ -1,6 +1,7 @@
 using Trefoil.Backup;
 using Trefoil.KeyValue.Slices;
 using Trefoil.Primitives;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Backup.Keys;
@@ -15,6 +16,7 @@ public sealed class MovedValueTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
+    [Slow]
     [InlineData(1UL)]
     [InlineData(2UL)]
     public async Task Any_moves_during_and_after_a_backup_are_restored_to_each_time(ulong seed)

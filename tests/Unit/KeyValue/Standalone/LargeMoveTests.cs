@@ -120,6 +120,33 @@ public sealed class LargeMoveTests
         AssertRestarts(saving);
     }
 
+    [Theory]
+    [InlineData("RPUSH a once")]
+    [InlineData("RPUSH {b}other once")]
+    public void A_snapshot_gets_no_table_from_the_middle_of_a_transaction(string earlier)
+    {
+        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        var step = 0;
+        Fill(primary, "RPUSH a #");
+
+        Snapshot(primary, primary.Disk, isOfOneLsn: false, () =>
+            _ = ++step == 1 ? Logged(primary, $"MULTI; {earlier}; RENAME a b; EXEC") : 0);
+
+        AssertRestarts(primary);
+    }
+
+    [Fact]
+    public void A_table_that_splits_its_record_logs_an_earlier_move_first()
+    {
+        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        Fill(primary, "RPUSH a #");
+        primary.Log.SplitBytes = Padding.Length;
+
+        Logged(primary, $"MULTI; RENAME a b; RPUSH b {Padding} {Padding} last; EXEC");
+
+        AssertRestarts(primary);
+    }
+
     [Fact]
     public void A_replica_that_gets_a_snapshot_from_across_a_move_gets_the_value()
     {
@@ -183,6 +210,7 @@ public sealed class LargeMoveTests
     }
 
     [Fact]
+    [Slow]
     public void A_saved_snapshot_has_each_value_where_it_was_at_its_instant()
     {
         var (random, disk) = (new Prng(4), new MemoryDisk());
