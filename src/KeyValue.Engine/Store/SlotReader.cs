@@ -11,6 +11,9 @@ namespace Trefoil.KeyValue.Store;
 /// ones, in no particular order.</remarks>
 internal sealed class SlotReader : IDisposable
 {
+    /// <summary>Bounds the chain of guests, and so the recursion. After more moves, the reader keeps the value.</summary>
+    private const int MostMoves = 8;
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
 
     private readonly SlotTable _table;
@@ -28,6 +31,12 @@ internal sealed class SlotReader : IDisposable
 
     /// <summary>The walks whose values are still in the slot, by their present key.</summary>
     private readonly Dictionary<byte[], ValueWalk> _following = new(ByteComparer.Instance);
+
+    /// <summary>The walks whose values have moved to other tables, and the readers that continue them there.</summary>
+    private readonly Dictionary<ValueWalk, SlotReader> _guests = [];
+
+    /// <summary>How often a guest's value has moved; 0 for the reader of a slot.</summary>
+    private readonly int _moves;
 
     private (HashIndex Keys, Retained Memory)? _flushed;
     private int _keysLeft;
@@ -49,11 +58,26 @@ internal sealed class SlotReader : IDisposable
         }
     }
 
+    /// <summary>A guest: it delivers only the rest of one value, under the lock of that value's new table.</summary>
+    private SlotReader(SlotReader owner, ValueWalk walk, SlotTable table, byte[] key)
+    {
+        (_table, _limits, _moves, _keysLeft) = (table, owner._limits, owner._moves + 1, 1);
+        _isWithinValue = owner._isWithinValue && owner._walks.Peek() == walk;
+        _walks.Enqueue(walk);
+        Follow(walk, key);
+        (table.Readers ??= new SlotReaders()).Add(this);
+    }
+
     /// <summary>LSN of the slot's newest record that this read includes.</summary>
     public ulong Lsn { get; }
 
     /// <summary>Number of keys that the reader delivers.</summary>
     public int Count { get; }
+
+    public bool MayFollowMove => _moves < MostMoves;
+
+    /// <summary>The guest that must deliver next, if the walk that is due has one.</summary>
+    private SlotReader? DueGuest => _walks.TryPeek(out var walk) ? _guests.GetValueOrDefault(walk) : null;
 
     private long Uses => _table.Hits + _table.Misses + (long)_table.LastLsn;
 
@@ -67,18 +91,29 @@ internal sealed class SlotReader : IDisposable
             return false;
         }
 
+        SlotReader? guest;
         var contentions = Monitor.LockContentionCount;
         lock (_table)
         {
             LetOthersIn(contentions);
-            for (long work = _limits.Work; work > 0 && _keysLeft > 0;)
+            for (long work = _limits.Work; work > 0 && _keysLeft > 0 && DueGuest is null;)
             {
                 work -= Step(sink, work);
             }
 
-            if (_keysLeft == 0)
+            guest = DueGuest;
+            LeaveIfDone();
+        }
+
+        // Only commands may hold two tables.
+        if (guest?.Read(sink) == false)
+        {
+            guest.Dispose();
+            lock (_table)
             {
-                _table.Readers?.Remove(this, _table);
+                _guests.Remove(_walks.Dequeue());
+                (_isWithinValue, _keysLeft) = (false, _keysLeft - 1);
+                LeaveIfDone();
             }
         }
 
@@ -102,7 +137,7 @@ internal sealed class SlotReader : IDisposable
 
         while (_walks.TryDequeue(out var walk))
         {
-            walk.Dispose();
+            (_guests.Remove(walk, out var guest) ? guest : (IDisposable)walk).Dispose();
         }
 
         _flushed?.Memory.Release();
@@ -112,7 +147,8 @@ internal sealed class SlotReader : IDisposable
     /// <summary>The key, which need not exist, is about to change. Returns its walk, if it has one.</summary>
     public ValueWalk? Changing(ReadOnlySpan<byte> key)
     {
-        if (!_cursor.HasPassed(key) && _written.Add(key) && Keys.Find(key) is { Found: true } found
+        var isGuest = _moves > 0;
+        if (!isGuest && !_cursor.HasPassed(key) && _written.Add(key) && Keys.Find(key) is { Found: true } found
             && !TryWalk(found.Entry))
         {
             var copy = KeyedValue.Copy(found.Entry, key);
@@ -134,11 +170,23 @@ internal sealed class SlotReader : IDisposable
 
     public void Follow(ValueWalk walk, byte[] key) => _following.Add(walk.Key = key, walk);
 
+    /// <summary>The walk's value is now in another table. The caller holds both locks.</summary>
+    public void FollowMove(ValueWalk walk, SlotTable table, byte[] key) =>
+        _guests.Add(walk, new SlotReader(this, walk, table, key));
+
     /// <summary>All keys have moved from the slot to <paramref name="keys"/>, where nothing changes them.</summary>
     public void Flushed(HashIndex keys, Retained memory) => _flushed = (keys, memory.Hold());
 
     private Dictionary<byte[], ValueWalk>.AlternateLookup<ReadOnlySpan<byte>> Following =>
         _following.GetAlternateLookup<ReadOnlySpan<byte>>();
+
+    private void LeaveIfDone()
+    {
+        if (_keysLeft == 0)
+        {
+            _table.Readers?.Remove(this, _table);
+        }
+    }
 
     /// <summary>Monitors are unfair: a thread that re-enters at once overtakes the thread it just woke. So the reader
     /// stays off the lock for a while if the slot is in use or any lock was contended.</summary>

@@ -124,12 +124,23 @@ internal sealed class SlotReaders
         }
     }
 
-    /// <summary>Whether a reader has yet to deliver the value that this key has now, element by element.</summary>
-    public bool Walks(ReadOnlySpan<byte> key)
+    public void Moved(ReadOnlySpan<byte> key, SlotTable table, ReadOnlySpan<byte> to)
     {
         foreach (var reader in _readers)
         {
-            if (reader.WalkOf(key) is not null)
+            if (reader.Unfollow(key) is { } walk)
+            {
+                reader.FollowMove(walk, table, to.ToArray());
+            }
+        }
+    }
+
+    /// <summary>Whether a reader needs this key's value, and cannot follow it to another table.</summary>
+    public bool MustKeep(ReadOnlySpan<byte> key)
+    {
+        foreach (var reader in _readers)
+        {
+            if (!reader.MayFollowMove && reader.WalkOf(key) is not null)
             {
                 return true;
             }

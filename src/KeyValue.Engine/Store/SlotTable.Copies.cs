@@ -42,14 +42,13 @@ public sealed partial class SlotTable
         Changed(key);
         target.Changed(name);
         var clock = found.Entry.Clock;
-
-        // A reader takes only this table's lock, so it keeps the value and the target gets a copy.
-        var entry = Readers?.Walks(key) == true
+        var entry = Readers?.MustKeep(key) == true
             ? KeyedValue.Copy(found.Entry, name)
             : Rewrap(found.Entry, name, found.Entry.ExpireAtMs);
         Take(found);
         target.Put(entry);
         entry.Clock = clock;
+        Readers?.Moved(key, target, name);
         return true;
     }
 

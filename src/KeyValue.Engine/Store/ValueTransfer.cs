@@ -75,7 +75,7 @@ internal static class ValueTransfer
             return false;
         }
 
-        if (from.Readers is not null)
+        if (from.Look(key, nowMs).IsString || from.Readers?.MustKeep(key) == true)
         {
             SlabHeap.RequireRoom(bytes);
         }

@@ -1,3 +1,5 @@
+using System.Text;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Slices;
 using Trefoil.Primitives;
@@ -223,6 +225,50 @@ public sealed class LargeMoveTests
 
         using var loaded = Copy.Open(disk, appendOnly: false, cluster: StandaloneCluster.OfOne());
         Assert.Equal(before, Contents(loaded));
+    }
+
+    /// <summary>The snapshot takes a step for each slot, and then further ones within the value.</summary>
+    [Theory]
+    [InlineData("SADD b #", "SREM @ #", 1, 3)]
+    [InlineData("SADD b #", "SREM @ #", 20, 8)]
+    [InlineData("SADD b #", "SREM @ #", 20, 12)]
+    [InlineData("HSET b # v", "HSET @ # w", 20, 12)]
+    [InlineData("ZADD b 1 #", "ZADD @ 2 #", 20, 12)]
+    [InlineData("RPUSH b #", "RPOP @", 20, 12)]
+    [InlineData("XADD b * f #", "XTRIM @ MAXLEN 50", 20, 12)]
+    [InlineData("APPEND b #", "SETRANGE @ 90000 #", 20, 12)]
+    [InlineData("SADD b #", "DEL @", 20, 1)]
+    [InlineData("SADD b #", "FLUSHALL", 20, 1)]
+    public void A_snapshot_follows_a_value_that_moves_and_changes(string add, string change, int firstSlice, int moves)
+    {
+        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        primary.Keys.SliceLimits = Tiny;
+        Fill(primary, add);
+        var (disk, before, member) = (new MemoryDisk(), Contents(primary), MemberOf("b"));
+        var move = -HashSlot.Of("b"u8) - firstSlice;
+
+        Snapshot(primary, disk, isOfOneLsn: true, () =>
+        {
+            if (++move >= 0 && move < moves)
+            {
+                var (from, to) = ($"{"bacd"[move % 4]}", $"{"bacd"[(move + 1) % 4]}");
+                Logged(primary, $"RENAME {from} {to}");
+                Assert.True(move >= 8 || MemberOf(to)?.Is(member) != false, "the value was copied");
+                Logged(primary, change.Replace("@", to, StringComparison.Ordinal)
+                    .Replace("#", Padding + (move + 1), StringComparison.Ordinal));
+            }
+        });
+
+        using var loaded = Copy.Open(disk, appendOnly: false, cluster: StandaloneCluster.OfOne());
+        Assert.Equal(before, Contents(loaded));
+        Assert.All("abcd", key => Assert.Null(primary.Keys.Table(HashSlot.Of([(byte)key])).Readers));
+
+        Entry? MemberOf(string key)
+        {
+            var name = Encoding.ASCII.GetBytes(key);
+            var set = primary.Keys.Table(HashSlot.Of(name)).Look(name, nowMs: 0).Set;
+            return set?.Members.Index.Find(Encoding.ASCII.GetBytes(Padding + 0)).Entry;
+        }
     }
 
     [Fact]
