@@ -32,5 +32,7 @@ internal static class GatewayMetrics
         metrics.Gauge(Prefix + "redis_clients", "Connected Redis clients.", () => keys.Clients);
         metrics.Counter(Prefix + "redis_connections_total", "Redis connections accepted.", () => keys.Connections);
         metrics.Counter(Prefix + "redis_redirects_total", "Redirects followed for Redis clients.", () => keys.Redirects);
+        metrics.Counter(
+            Prefix + "redis_overflows_total", "Redis clients closed at a limit of their buffers.", () => keys.Overflows);
     }
 }

@@ -37,6 +37,7 @@ public sealed class KeyProxy : IAsyncDisposable
     private readonly Task _tending;
     private volatile Task _refreshing = Task.CompletedTask;
     private long _commands;
+    private long _overflows;
     private int _connections;
     private bool _isReady;
 
@@ -45,7 +46,7 @@ public sealed class KeyProxy : IAsyncDisposable
     {
         _topology = topology;
         (_listener, _log, Time, _random, _mostClients) = (listener, log, time, random, config.MaxClients);
-        BufferLimit = Math.Min(config.QueryBufferLimit, MaxBufferLimit);
+        Output = new(Math.Min(config.QueryBufferLimit, MaxBufferLimit), time);
         var options = new ClusterClientOptions { Deadline = Patience, IsDirect = true };
         (options, _gate) = (options with { Dialer = config.Tls?.Dialer }, TlsGate.ForResp(config.Tls));
         Logins = new(config, options, time) { Revoked = CloseSessionsOf };
@@ -86,8 +87,10 @@ public sealed class KeyProxy : IAsyncDisposable
 
     internal TimeProvider Time { get; }
 
-    /// <summary>The maximum buffered bytes of one client's commands, or of its replies.</summary>
-    internal long BufferLimit { get; }
+    internal ClientOutput Output { get; }
+
+    /// <summary>The number of clients that were closed for their buffered commands or output.</summary>
+    internal long Overflows => Interlocked.Read(ref _overflows);
 
     internal RoutingPolicies Policies { get; } = new();
 
@@ -203,10 +206,10 @@ public sealed class KeyProxy : IAsyncDisposable
         finally
         {
             _sessions.TryRemove(id, out _);
-            if (session.HasOverflowed)
+            if (session.Overflow is { } reason)
             {
-                GatewayLog.Limited(_log, $"client {address} is closed: more than {BufferLimit} bytes of its "
-                    + "commands or replies are waiting. Send smaller pipelines, or raise client_query_buffer_limit");
+                Interlocked.Increment(ref _overflows);
+                GatewayLog.Limited(_log, $"client {address} is closed: {reason}");
             }
         }
     }

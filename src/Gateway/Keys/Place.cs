@@ -80,6 +80,7 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
     {
         _reply = Buffers.Rent(Math.Max(1, reply.Length));
         _length = reply.Length;
+        queue.Kept(_length);
         reply.CopyTo(_reply);
     }
 
@@ -91,6 +92,7 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
 
     public void Forget()
     {
+        queue.Kept(-_length);
         Buffers.Return(_reply!);
         _reply = null;
     }

@@ -6,13 +6,13 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.Gateway.Keys;
 
 /// <summary>Passes a client to the primary of a standalone cluster, and to each next one, as a node's relay does.</summary>
-internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client) : IDisposable
+internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action evict) : IDisposable
 {
     /// <summary>Reads in a row, after which a busy client lets the thread serve other sockets.</summary>
     private const int MaxRounds = 64;
 
     private readonly PrimaryFollower _primary = proxy.Primary;
-    private readonly RelayedReplies _replies = new(client);
+    private readonly RelayedReplies _replies = new(client, proxy.Output, evict);
     private readonly Lock _following = new();
     private readonly CancellationTokenSource _closed = new();
     private readonly SemaphoreSlim _sending = new(0, 1); // also held while there is no link
@@ -75,7 +75,11 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client) : IDisp
     }
 
     /// <summary>Neither the token source nor the semaphore has a handle, and other threads may still use them.</summary>
-    public void Dispose() => _link?.Stop();
+    public void Dispose()
+    {
+        _link?.Stop();
+        _replies.CloseAccount();
+    }
 
     /// <summary>Gives each link its first input, and decides at its end where the client goes.</summary>
     private async Task FollowAsync(byte[] input)

@@ -1,16 +1,21 @@
 using System.Net.Sockets;
 using System.Threading.Channels;
+using Trefoil.KeyValue.Output;
 using Trefoil.KeyValue.Relay;
 using Trefoil.Security;
 
 namespace Trefoil.Gateway.Keys;
 
 /// <summary>Sends the replies of a client's links to it, in order. Thread-safe.</summary>
-internal sealed class RelayedReplies(SecureSocket client) : IRelayedClient
+internal sealed class RelayedReplies : IRelayedClient, IOutputClient
 {
     /// <summary>Writes in a row, after which a busy client lets the thread serve other sockets.</summary>
     private const int MaxRounds = 64;
 
+    private readonly SecureSocket _client;
+    private readonly OutputBudget _budget;
+    private readonly OutputAccount _account;
+    private readonly Action _evict;
     private readonly Lock _lock = new();
     private readonly Channel<byte[]> _replies =
         Channel.CreateUnbounded<byte[]>(new() { SingleReader = true, AllowSynchronousContinuations = true });
@@ -18,13 +23,32 @@ internal sealed class RelayedReplies(SecureSocket client) : IRelayedClient
     private RelayLink? _link;
     private long _pending;
 
+    public RelayedReplies(SecureSocket client, ClientOutput all, Action evict)
+    {
+        (_client, _budget, _evict) = (client, all.Budget, evict);
+        _account = all.Open(this);
+    }
+
     public long Pending => Interlocked.Read(ref _pending);
 
     public void Post(byte[] replies)
     {
         Interlocked.Add(ref _pending, replies.Length);
         _replies.Writer.TryWrite(replies);
+        if (Pending > OutputAccount.FreeBytes)
+        {
+            Count(sent: 0);
+            _budget.Enforce();
+        }
     }
+
+    public void Evict()
+    {
+        CloseAccount();
+        _evict();
+    }
+
+    public void CloseAccount() => _account.Close();
 
     /// <summary>Makes the next link, which hears of every byte that is sent after it has read <see cref="Pending"/>.</summary>
     public RelayLink Attach(Func<RelayLink> make)
@@ -49,9 +73,10 @@ internal sealed class RelayedReplies(SecureSocket client) : IRelayedClient
                 {
                     for (var sent = 0; sent < bytes.Length;)
                     {
-                        sent += await client.SendAsync(bytes.AsMemory(sent));
+                        sent += await _client.SendAsync(bytes.AsMemory(sent));
                     }
 
+                    _account.Progressed();
                     Count(bytes.Length)?.Sent(bytes.Length);
                 }
 
@@ -71,7 +96,7 @@ internal sealed class RelayedReplies(SecureSocket client) : IRelayedClient
     {
         lock (_lock)
         {
-            Interlocked.Add(ref _pending, -sent);
+            _account.Report(Interlocked.Add(ref _pending, -sent));
             return _link;
         }
     }

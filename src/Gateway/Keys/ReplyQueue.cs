@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Trefoil.Client;
+using Trefoil.KeyValue.Output;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
@@ -10,7 +11,7 @@ namespace Trefoil.Gateway.Keys;
 /// What a node refused because it does not serve the slot, or not now, surely did not run. It is tried again, one by one and in order, once
 /// everything that was on its way is answered; until then nothing new is taken. So no command of a client overtakes an earlier one on the same slot.
 /// </remarks>
-internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>> tryAgain) : IDisposable
+internal sealed class ReplyQueue : IOutputClient, IDisposable
 {
     /// <summary>Commands on their way; the next one waits until all are answered.</summary>
     public const int MostPlaces = 8192;
@@ -24,6 +25,15 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
     /// <summary>Published messages that a subscriber has not taken; beyond it the client is closed, as Redis does.</summary>
     public const int MostPushedBytes = 32 * 1024 * 1024;
 
+    /// <summary>The longest send. One completes only when all of it has left, and would hide a reader's progress.</summary>
+    private const int SendBytes = 256 * 1024;
+
+    private const string TooManyMessages = "more than 32 MiB of its messages are unread. Make it read faster";
+
+    private readonly SecureSocket _socket;
+    private readonly ClientOutput _all;
+    private readonly Func<Request, Task<byte[]>> _tryAgain;
+    private readonly OutputAccount _account; // Its inbox has a backlog of messages, which leaves before _output.
     private readonly Lock _lock = new();
     private readonly Queue<Place> _places = new();
     private readonly List<Request> _refused = [];
@@ -36,15 +46,25 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
     private int _unanswered;
     private long _commandBytes;
     private long _noticeBytes;
+    private long _keptBytes; // of replies that wait for their turn
+    private int _sendingBytes;
+    private int _longestReply; // since the output was last empty
     private bool _isSending;
     private bool _flushDue; // somebody who reads replies will flush when done
     private bool _closed;
 
-    /// <summary>Bytes of unread replies at which one more reply closes the client.</summary>
-    public long MaxUnreadBytes { get; init; } = long.MaxValue;
+    public ReplyQueue(SecureSocket socket, ClientOutput all, Func<Request, Task<byte[]>> tryAgain)
+    {
+        (_socket, _all, _tryAgain) = (socket, all, tryAgain);
+        _account = all.Open(this);
+    }
 
-    /// <summary>It was closed for exceeding <see cref="MaxUnreadBytes"/>.</summary>
-    public bool HasOverflowed { get; private set; }
+    /// <summary>Why it was closed for its unread output; null if it was not.</summary>
+    public string? Overflow { get; private set; }
+
+    long IOutputClient.Pending => Queued + _sending.Length + _keptBytes + _noticeBytes;
+
+    bool IOutputClient.AwaitsMoreReplies => _places.Count > 1 && Buffered > 2L * _longestReply;
 
     public bool IsClosed => Volatile.Read(ref _closed);
 
@@ -60,10 +80,15 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
         }
     }
 
-    private bool IsEmpty => _closed || (_places.Count == 0 && _output.Length == 0 && !_isSending);
+    private bool IsEmpty => _closed || (_places.Count == 0 && Queued == 0 && !_isSending);
+
+    /// <summary>Bytes that are ready for the next send.</summary>
+    private long Queued => _account.Inbox.Bytes + _output.Length;
+
+    private long Buffered => _keptBytes + _noticeBytes + _output.Length + _sendingBytes;
 
     /// <summary>The client reads what it is sent. Looked at without the lock: a moment late does no harm.</summary>
-    public bool HasRoom => _output.Length <= PauseBytes;
+    public bool HasRoom => Queued <= PauseBytes;
 
     /// <summary>Takes a place for a command that is about to leave; false: wait for <see cref="SettledAsync"/> first.</summary>
     public bool TryAdd(Place place, ReadOnlySpan<Request> requests)
@@ -101,23 +126,37 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
             {
                 _places.Enqueue(new KnownReply(reply.ToArray()));
             }
+
+            _account.Report(Buffered);
         }
     }
 
     /// <summary>A message that answers nothing: between two replies.</summary>
     public Action? Push(ReadOnlySpan<byte> message)
     {
+        Action? flush;
         lock (_lock)
         {
-            if (_output.Length > MostPushedBytes)
+            if (Queued > MostPushedBytes)
             {
-                Close();
+                Cut(TooManyMessages);
                 return null;
             }
 
-            Write(message);
-            return FlushLater();
+            if (Queued + message.Length <= Inbox.WindowBytes)
+            {
+                Write(message);
+            }
+            else
+            {
+                AddToBacklog(message);
+            }
+
+            flush = FlushLater();
         }
+
+        _all.Budget.Enforce();
+        return flush;
     }
 
     /// <summary>
@@ -125,19 +164,23 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
     /// </summary>
     public Action? PushInTurn(int bytes, Action<RespWriter> write)
     {
+        Action? flush;
         lock (_lock)
         {
-            if (_closed || _output.Length + _noticeBytes > MostPushedBytes)
+            if (_closed || Queued + _noticeBytes > MostPushedBytes)
             {
-                Close();
+                Cut(TooManyMessages);
                 return null;
             }
 
             _noticeBytes += bytes;
             _places.Enqueue(new Notice(bytes, write));
             WriteReady();
-            return FlushLater();
+            flush = FlushLater();
         }
+
+        _all.Budget.Enforce();
+        return flush;
     }
 
     /// <summary>Takes a place for a reply that <see cref="Fill"/> gives.</summary>
@@ -164,6 +207,7 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
     /// <summary>A node's reply, or the client library's word that there is none.</summary>
     public Action? Answer(Request request, ReadOnlySpan<byte> reply)
     {
+        Action? flush;
         lock (_lock)
         {
             _unanswered--;
@@ -183,17 +227,24 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
                 _ = Task.Run(TryRefusedAgainAsync);
             }
 
-            return FlushLater();
+            flush = FlushLater();
         }
+
+        _all.Budget.Enforce();
+        return flush;
     }
+
+    /// <summary>Under the lock: a request has begun or ceased to keep a reply of this length.</summary>
+    public void Kept(int bytes) => _keptBytes += bytes;
 
     /// <summary>Sends what is ready, on the caller's thread as far as the socket takes it at once.</summary>
     public void Flush()
     {
+        _all.Budget.Enforce();
         lock (_lock)
         {
             _flushDue = false;
-            if (_isSending || _output.Length == 0)
+            if (_isSending || Queued == 0)
             {
                 return;
             }
@@ -230,11 +281,14 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
         {
             Volatile.Write(ref _closed, true);
             _output.Drain(_output.Length);
+            _account.Close();
             Signal();
         }
 
-        socket.Dispose();
+        _socket.Dispose();
     }
+
+    public void Evict() => Cut(_all.Budget.Reason);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -251,16 +305,36 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
         }
     }
 
+    private void Cut(string reason)
+    {
+        Overflow ??= IsClosed ? null : reason;
+        Close();
+    }
+
+    /// <summary>Under the lock. The output so far must leave first, so it joins the backlog too.</summary>
+    private void AddToBacklog(ReadOnlySpan<byte> message)
+    {
+        if (_output.Length > 0)
+        {
+            _account.Post(_output.Written.ToArray());
+            _output.Drain(_output.Length);
+            _account.Report(Buffered);
+        }
+
+        var shared = _all.Messages.Share(message);
+        _account.Post(shared.Bytes, shared);
+    }
+
     /// <summary>Under the lock. In its turn a reply goes straight into the output; else it is kept.</summary>
     private void Conclude(Request request, ReadOnlySpan<byte> reply)
     {
         _commandBytes -= request.Text.Length;
         request.Settle();
-        if (_output.Length > MaxUnreadBytes)
+        _longestReply = Math.Max(_longestReply, reply.Length);
+        if (Queued > _all.BufferLimit)
         {
             // Replies share a node's connection with other clients', so they cannot wait there.
-            HasOverflowed = true;
-            Close();
+            Cut(_all.BufferOverflow);
         }
 
         if (!request.IsPart && _places.TryPeek(out var first) && first == request)
@@ -270,7 +344,8 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
         }
         else
         {
-            request.Keep(reply);
+            // A closed client's memory no longer counts, so it must not grow.
+            request.Keep(_closed ? "-ERR closed\r\n"u8 : reply);
         }
 
         WriteReady();
@@ -290,6 +365,7 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
             _output.Drain(_output.Length);
         }
 
+        _account.Report(Buffered);
         Signal();
     }
 
@@ -303,7 +379,7 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
 
     private Action? FlushLater()
     {
-        if (_flushDue || _output.Length == 0)
+        if (_flushDue || Queued == 0)
         {
             return null;
         }
@@ -327,22 +403,21 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
         {
             lock (_lock)
             {
-                if (_output.Length == 0 || _closed)
+                if (!TryTakeNext())
                 {
-                    _isSending = false;
+                    (_isSending, _longestReply) = (false, 0);
                     Signal();
                     return;
                 }
-
-                (_output, _sending) = (_sending, _output);
             }
 
             try
             {
                 while (_sending.Length > 0)
                 {
-                    var sent = socket.SendAsync(_sending.WrittenMemory);
+                    var sent = _socket.SendAsync(_sending.WrittenMemory[..Math.Min(_sending.Length, SendBytes)]);
                     _sending.Drain(sent.IsCompleted ? await sent : await StallAsync(sent));
+                    _account.Progressed();
                 }
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -351,6 +426,23 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
                 Close();
             }
         }
+    }
+
+    /// <summary>Under the lock: fills the empty buffer of the next send. False if there is nothing to send.</summary>
+    private bool TryTakeNext()
+    {
+        if (_account.Inbox.Bytes > 0)
+        {
+            _account.Inbox.MoveTo(_sending, Inbox.WindowBytes);
+        }
+        else if (!_closed && _output.Length > 0)
+        {
+            (_output, _sending) = (_sending, _output);
+        }
+
+        _sendingBytes = _sending.Length;
+        _account.Report(Buffered);
+        return _sendingBytes > 0;
     }
 
     private async Task<int> StallAsync(ValueTask<int> sending)
@@ -380,7 +472,7 @@ internal sealed class ReplyQueue(SecureSocket socket, Func<Request, Task<byte[]>
         foreach (var request in refused)
         {
             var refusal = request.Reply.ToArray();
-            var reply = late.Contains(request) || IsClosed ? refusal : await tryAgain(request);
+            var reply = late.Contains(request) || IsClosed ? refusal : await _tryAgain(request);
             lock (_lock)
             {
                 _refused.Remove(request);

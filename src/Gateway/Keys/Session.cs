@@ -47,10 +47,8 @@ internal sealed partial class Session : IDisposable
         Login = proxy.Logins.Anonymous;
         _routes = new Routes(Login.Cluster(2));
         _replies = new ReplyQueue(
-            socket, request => _routes.Cluster.ForwardAsync(request.Slot, CommandOf(request), CancellationToken.None))
-        {
-            MaxUnreadBytes = proxy.BufferLimit,
-        };
+            socket, proxy.Output,
+            request => _routes.Cluster.ForwardAsync(request.Slot, CommandOf(request), CancellationToken.None));
     }
 
     private enum Step
@@ -130,8 +128,9 @@ internal sealed partial class Session : IDisposable
         }
     }
 
-    /// <summary>Whether its buffered commands or replies exceeded the gateway's buffer limit.</summary>
-    public bool HasOverflowed => _query.Length > _proxy.BufferLimit || _replies.HasOverflowed;
+    /// <summary>Why it is closed for its buffered commands or output; null if it is not.</summary>
+    public string? Overflow =>
+        _query.Length > _proxy.Output.BufferLimit ? _proxy.Output.BufferOverflow : _replies.Overflow;
 
     public void Close()
     {
@@ -410,7 +409,7 @@ internal sealed partial class Session : IDisposable
         var session = new KeyValue.Relay.Session(
             Login.Credentials, _own.Protocol, Database: 0, _name, Library: "", Version: "", NoEvict: false,
             NoTouch: false, HearsHints: false);
-        using var relayed = _relayed = new RelayedClient(_proxy, _socket);
+        using var relayed = _relayed = new RelayedClient(_proxy, _socket, Evict);
         Use(_proxy.Logins.Anonymous); // From here on the primary knows who the client is, and revokes its login.
         var first = _hello;
         var failure = await relayed.RunAsync(session.ToReplay(), async () =>
@@ -438,6 +437,12 @@ internal sealed partial class Session : IDisposable
         }
     }
 
+    private void Evict()
+    {
+        _replies.Evict();
+        Close();
+    }
+
     private Task<int> Receiving() =>
         _receiving ??= _socket.ReceiveAsync(_query.Room(_parser.Needed)).AsTask();
 
@@ -455,8 +460,8 @@ internal sealed partial class Session : IDisposable
         }
 
         _query.Added(count);
-        _inputEnded = count == 0 || HasOverflowed;
-        if (HasOverflowed)
+        _inputEnded = count == 0 || Overflow is not null;
+        if (Overflow is not null)
         {
             Close();
         }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Trefoil.KeyValue.Output;
 
 namespace Trefoil.KeyValue.Cluster;
 
@@ -17,6 +18,9 @@ internal sealed class MemberGroup
 
     /// <summary>The capacity of the query buffers of all members' clients.</summary>
     public long QueryBytes => Volatile.Read(ref _queryBytes);
+
+    /// <summary>The unsent output of all members' clients.</summary>
+    public OutputBudget Output { get; } = new();
 
     /// <summary>The bytes of all members' keys.</summary>
     public long KeyBytes

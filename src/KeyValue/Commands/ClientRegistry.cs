@@ -59,6 +59,7 @@ public sealed class ClientRegistry
         connection.Blocked?.Abandon();
         connection.Streaming?.Dispose();
         connection.QueryCapacity = 0;
+        connection.CloseAccount();
         lock (_lock)
         {
             if (_clients.Remove(connection.Id))

@@ -92,6 +92,8 @@ public sealed partial class Connection
     {
         Output.Drain(bytes);
         OutputBytes += bytes;
+        _account.Progressed();
+        ReportOutput();
         Route.Sent(bytes);
         Tracker?.Sent(bytes);
         _held.Bytes = Math.Max(0, _held.Bytes - bytes);
@@ -99,6 +101,10 @@ public sealed partial class Connection
         {
             // Later replies set their own dependencies. A log replaced by another primary's may reuse these LSNs.
             (_needed, _term) = (0, 0);
+            if (IsBehind)
+            {
+                Wake();
+            }
         }
     }
 }

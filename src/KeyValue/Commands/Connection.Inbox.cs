@@ -1,16 +1,17 @@
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Output;
 
 namespace Trefoil.KeyValue.Connections;
 
 /// <summary>Out-of-band messages: pub/sub, MONITOR output and notices of moved slots.</summary>
-public sealed partial class Connection
+public sealed partial class Connection : IOutputClient
 {
     /// <summary>Pending bytes allowed without an output limit, so a stalled monitor cannot fill memory.</summary>
     private const long MaxUnlimited = 256L << 20;
 
-    private readonly Inbox _inbox = new();
+    private readonly OutputAccount _account;
     private IBlockedCommand? _blocked;
-    private bool _isCut;
+    private int _isCut;
 
     /// <summary>Null before the first subscription. Guarded by the lock of <c>PubSubHub</c>.</summary>
     internal Subscriptions? Subscriptions { get; set; }
@@ -34,14 +35,19 @@ public sealed partial class Connection
     internal Action Wake { get; set; } = () => { };
 
     /// <summary>Unsent bytes of replies and messages.</summary>
-    internal long Pending => Output.Length + _inbox.Bytes;
+    internal long Pending => Output.Length + _account.Inbox.Bytes;
+
+    long IOutputClient.Pending => Pending;
+
+    /// <summary>Messages wait for room in the output. The flow is woken once that is empty.</summary>
+    internal bool IsBehind { get; private set; }
 
     /// <summary>The output limit of this client's class.</summary>
     internal OutputLimit LimitIn(ServerSettings settings) => IsSubscribed ? settings.PubSubOutput : settings.NormalOutput;
 
     /// <summary>Queues a message that the flow writes after its current reply. Safe from any thread and under any lock.
     /// Closes a client that reads too slowly.</summary>
-    internal void Deliver(byte[] message)
+    internal void Deliver(byte[] message, SharedMessage? shared = null)
     {
         var hard = LimitIn(_member.Settings).Hard;
         if (Pending + message.Length > (hard > 0 ? hard : MaxUnlimited))
@@ -50,16 +56,20 @@ public sealed partial class Connection
             return;
         }
 
-        Post(message);
+        Post(message, shared);
     }
 
-    /// <summary>Like <see cref="Deliver"/>, for a sender that enforces its own limit.</summary>
-    internal void Post(byte[] message)
+    internal void Deliver(SharedMessage message) => Deliver(message.Bytes, message);
+
+    /// <summary>Like <c>Deliver</c>, for a sender that enforces its own limit.</summary>
+    internal void Post(byte[] message, SharedMessage? shared = null)
     {
-        if (_inbox.Add(message))
+        if (_account.Post(message, shared))
         {
             Wake();
         }
+
+        _member.Group.Output.Enforce();
     }
 
     /// <summary>Writes a message now, regardless of CLIENT REPLY. Call only on the flow.</summary>
@@ -76,8 +86,60 @@ public sealed partial class Connection
         }
     }
 
-    /// <summary>On the flow: writes queued messages unless a reply is half written. False if it wrote none.</summary>
-    internal bool TakeMail()
+    /// <summary>On the flow: writes all queued messages, so that a reply may follow them, unless one is half written.
+    /// False if it wrote none.</summary>
+    internal bool TakeMail() => TakeMail(int.MaxValue);
+
+    /// <summary>As <see cref="TakeMail()"/> when no reply follows: it leaves a backlog in the inbox.</summary>
+    /// <remarks>A relay's bytes are not shared, and its link bounds them.</remarks>
+    internal bool TakeSomeMail() => TakeMail(Route.State == RouteState.Outgoing ? int.MaxValue : Inbox.WindowBytes);
+
+    /// <summary>On the flow, before it writes anything but a command's reply: writes the backlog, if any.</summary>
+    internal void CatchUp()
+    {
+        if (IsBehind)
+        {
+            MoveMail(int.MaxValue);
+        }
+    }
+
+    /// <summary>On the flow, after the output has changed. May close this client or others.</summary>
+    internal void ReportOutput()
+    {
+        if (_account.Report(Output.Length > 0 ? Output.Capacity : 0))
+        {
+            _member.Group.Output.Enforce();
+        }
+    }
+
+    internal void CloseAccount() => _account.Close();
+
+    /// <summary>Closes a client that has exceeded its own output limit.</summary>
+    internal void Cut()
+    {
+        if (!IsClosing)
+        {
+            Cut(_statistics.OutputLimitDisconnections, $"it has exceeded its output limit, with {Pending} bytes unread. "
+                + "Make it read faster, or raise client-output-buffer-limit");
+        }
+    }
+
+    /// <summary>Logs and counts the first call only.</summary>
+    internal void Cut(Counter disconnections, string reason)
+    {
+        if (Interlocked.Exchange(ref _isCut, 1) == 0)
+        {
+            IsClosing = true; // first, so that nothing is sent behind the messages that are dropped
+            _account.Close();
+            disconnections++;
+            _member.Warn($"client {Address} is closed: {reason}");
+            Abort();
+        }
+    }
+
+    void IOutputClient.Evict() => Cut(_statistics.EvictedClients, _member.Group.Output.Reason);
+
+    private bool TakeMail(int maxLength)
     {
         // A served blocking command gets its reply before the invalidations that it caused.
         if (Tracker is { } tracker && Running is null && !(Waiting && Work.IsCompleted))
@@ -85,33 +147,21 @@ public sealed partial class Connection
             tracker.SendOwed();
         }
 
-        if ((_inbox.Bytes == 0 && !Route.HasNews) || Running is not null || Streaming is not null)
+        var hasMail = _account.Inbox.Bytes > 0 || Route.HasNews || IsBehind;
+        if (!hasMail || Running is not null || Streaming is not null)
         {
             return false;
         }
 
-        var hasWritten = Route.HasNews && Route.WriteNews();
-        if (_inbox.Take() is not { } messages)
-        {
-            return hasWritten;
-        }
-
-        foreach (var message in messages)
-        {
-            Output.Raw(message);
-        }
-
-        return true;
+        var hasWrittenNews = Route.HasNews && !_account.Inbox.IsInsideMessage && Route.WriteNews();
+        var before = Output.Length;
+        MoveMail(maxLength);
+        return hasWrittenNews || Output.Length > before;
     }
 
-    /// <summary>Closes a client that reads too slowly. Repeated calls count as one disconnection.</summary>
-    internal void Cut()
+    private void MoveMail(int maxLength)
     {
-        if (!_isCut)
-        {
-            _isCut = true;
-            _statistics.OutputLimitDisconnections++;
-            Abort();
-        }
+        IsBehind = !_account.Inbox.MoveTo(Output, maxLength);
+        ReportOutput();
     }
 }

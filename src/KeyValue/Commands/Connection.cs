@@ -27,6 +27,7 @@ public sealed partial class Connection
         (_abort, _member, _clients, _statistics, _busy) = (abort, member, clients, statistics, busy);
         (Id, Address, LocalAddress) = (clients.NextId(), address, localAddress);
         CreatedMs = LastInteractionMs = member.NowMs;
+        _account = new(member.Group.Output, this, member.Time);
         Context = new CommandContext(this, member, statistics);
     }
 

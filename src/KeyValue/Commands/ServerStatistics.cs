@@ -16,6 +16,7 @@ public sealed class ServerStatistics(TimeProvider time)
     internal Counter InputBytes = new();
     internal Counter OutputBytes = new();
     internal Counter OutputLimitDisconnections = new();
+    internal Counter EvictedClients = new();
     internal Counter QueryBufferLimitDisconnections = new();
     internal Counter ReadsProcessed = new();
     internal Counter WritesProcessed = new();
@@ -182,7 +183,7 @@ public sealed class ServerStatistics(TimeProvider time)
         Counter[] counters =
         [
             Connections, RejectedConnections, InputBytes, OutputBytes, OutputLimitDisconnections,
-            QueryBufferLimitDisconnections, ReadsProcessed, WritesProcessed,
+            EvictedClients, QueryBufferLimitDisconnections, ReadsProcessed, WritesProcessed,
         ];
         lock (_lock)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Output;
 
 namespace Trefoil.KeyValue.Diagnostics;
 
@@ -64,13 +65,13 @@ internal sealed class Monitors
             }
         }
 
-        var bytes = Encoding.Latin1.GetBytes(line.Append("\r\n").ToString());
+        var message = new SharedMessage(Encoding.Latin1.GetBytes(line.Append("\r\n").ToString()));
         foreach (var monitor in Volatile.Read(ref _all))
         {
             // A monitor that has sent QUIT gets no more lines.
             if (!monitor.CloseAfterReply)
             {
-                monitor.Deliver(bytes);
+                monitor.Deliver(message);
             }
         }
     }

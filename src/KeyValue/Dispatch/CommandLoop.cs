@@ -55,6 +55,13 @@ internal sealed class CommandLoop(
     /// <remarks>Returns <see cref="LoopState.Full"/> after <paramref name="slice"/> bytes, for fairness.</remarks>
     public LoopState Run(byte[] buffer, ref int start, int end, int slice = int.MaxValue)
     {
+        var state = RunRouted(buffer, ref start, end, slice);
+        client.ReportOutput();
+        return state;
+    }
+
+    private LoopState RunRouted(byte[] buffer, ref int start, int end, int slice)
+    {
         var routed = route.Run(buffer, ref start, end);
         if (_moves != route.Moves)
         {
@@ -132,6 +139,7 @@ internal sealed class CommandLoop(
         context.NowMs = nowMs;
         client.LastInteractionMs = nowMs;
         client.Parking.Until = _resumed ? client.Parking.Until : 0;
+        var mayReply = start < end || _resumed;
         _resumed = false;
         _parser.Limits = member.Settings.Limits;
         _parser.Unauthenticated = !client.Authenticated && guard.NeedsLogin;
@@ -140,7 +148,7 @@ internal sealed class CommandLoop(
             return paused;
         }
 
-        client.TakeMail();
+        _ = mayReply ? client.TakeMail() : client.TakeSomeMail();
         if (client.Streaming is { } stream)
         {
             return Stream(context, stream);
@@ -197,6 +205,7 @@ internal sealed class CommandLoop(
     {
         client.Waiting = false;
         _resumed = true;
+        client.CatchUp();
         if (_parked)
         {
             _parked = false;
@@ -211,6 +220,8 @@ internal sealed class CommandLoop(
                 statistics.AnsweredLater(client.Context, mark);
                 AfterReply(mark);
             }
+
+            client.ReportOutput();
         }
     }
 
@@ -332,7 +343,7 @@ internal sealed class CommandLoop(
         catch (ReplyTooLongException)
         {
             // The command's changes so far are applied and logged, but no reply can be sent.
-            statistics.OutputLimitDisconnections++;
+            client.Cut(statistics.OutputLimitDisconnections, "its reply is too long. Ask for less at a time");
             return LoopState.Abort;
         }
 
@@ -427,7 +438,7 @@ internal sealed class CommandLoop(
             return LoopState.Hungry;
         }
 
-        statistics.OutputLimitDisconnections++;
+        client.Cut();
         return LoopState.Abort;
     }
 

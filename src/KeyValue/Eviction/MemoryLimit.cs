@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Diagnostics;
+using Trefoil.KeyValue.Output;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 
@@ -9,7 +10,8 @@ namespace Trefoil.KeyValue.Eviction;
 
 /// <summary>Enforces <c>maxmemory</c> by evicting keys according to the policy, or refusing growth.</summary>
 /// <remarks>Keys, values, indexes and tables are counted exactly, and client buffers as of the last second. Slab holes
-/// do not count; <see cref="MemoryUpkeep"/> closes them. Below the limit, a command costs one comparison.</remarks>
+/// do not count; <see cref="MemoryUpkeep"/> closes them. Nor does the output in the <see cref="OutputBudget"/>, or slow
+/// readers would cost others their keys and writes. Below the limit, a command costs one comparison.</remarks>
 internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, SlotHolds holds, LatencyMonitor latency)
 {
     /// <summary>Keys evicted between two clock reads.</summary>
@@ -30,8 +32,14 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     /// <summary>Bytes that count towards the limit.</summary>
     public long Used => member.Store.Bytes + member.Store.OverheadBytes + Volatile.Read(ref _bufferBytes);
 
+    /// <summary>Bytes of keys and all client buffers.</summary>
+    public long Total => Used + OutputBytes;
+
+    /// <summary>This member's part of the unsent output, which has a bound of its own.</summary>
+    public long OutputBytes => member.Group.Output.Bytes / Math.Max(1, member.Group.Count);
+
     /// <summary>Bytes in client buffers, as of the last sample.</summary>
-    public long BufferBytes => Volatile.Read(ref _bufferBytes);
+    public long BufferBytes => Volatile.Read(ref _bufferBytes) + OutputBytes;
 
     /// <summary>The highest usage that a tick has seen, in bytes.</summary>
     public long Peak { get; private set; }
@@ -83,10 +91,11 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
         if (nowMs - _buffersLookedMs >= BufferLookMs)
         {
             _buffersLookedMs = nowMs;
-            Volatile.Write(
-                ref _bufferBytes, clients.All.Sum(client => (long)client.QueryCapacity + client.Output.Capacity));
+            Volatile.Write(ref _bufferBytes, clients.All.Sum(CountedBuffersOf));
         }
 
+        member.Group.Output.Limit = OutputBound;
+        member.Group.Output.Enforce();
         if (IsExceeded)
         {
             _ = !member.Gate.MayRun || TryMakeRoom(TickBudget);
@@ -96,7 +105,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
             Kept();
         }
 
-        Peak = Math.Max(Peak, Used);
+        Peak = Math.Max(Peak, Total);
         Upkeep.Tick();
     }
 
@@ -138,6 +147,15 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     }
 
     public void ResetStatistics() => Volatile.Write(ref _exceededMs, 0);
+
+    /// <summary>The size of a client's buffers, except what the <see cref="OutputBudget"/> has.</summary>
+    public static long CountedBuffersOf(Connection client) =>
+        client.QueryCapacity + (client.Output.Capacity is <= OutputAccount.FreeBytes and var small ? small : 0L);
+
+    /// <summary>Half of what the keys leave free, so that the other half remains for garbage and growing buffers.</summary>
+    private long OutputBound => member.Settings.MemoryRoom is > 0 and var room
+        ? Math.Min(Math.Max((room - member.Group.KeyBytes) / 2, room / 8), OutputBudget.DefaultLimit)
+        : OutputBudget.DefaultLimit;
 
     private bool CanEvict =>
         member.Settings.MaxMemoryPolicy != EvictionPolicy.NoEviction && !member.Store.IsInImportMode;

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Output;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.PubSub;
@@ -8,13 +9,13 @@ internal ref struct PubSubMessage(string kind, ReadOnlySpan<byte> pattern, ReadO
     private readonly ReadOnlySpan<byte> _pattern = pattern;
     private readonly ReadOnlySpan<byte> _channel = channel;
     private readonly ReadOnlySpan<byte> _payload = payload;
-    private byte[]? _resp2;
-    private byte[]? _resp3;
+    private SharedMessage? _resp2;
+    private SharedMessage? _resp3;
 
     /// <summary>The bytes for a client of this protocol, shared by all of them.</summary>
-    public byte[] For(int protocol) => protocol == 3 ? _resp3 ??= Encode(3) : _resp2 ??= Encode(2);
+    public SharedMessage For(int protocol) => protocol == 3 ? _resp3 ??= Encode(3) : _resp2 ??= Encode(2);
 
-    private readonly byte[] Encode(int protocol)
+    private readonly SharedMessage Encode(int protocol)
     {
         using var writer = new RespWriter { Protocol = protocol };
         writer.Push(kind == "pmessage" ? 4 : 3);
@@ -26,6 +27,6 @@ internal ref struct PubSubMessage(string kind, ReadOnlySpan<byte> pattern, ReadO
 
         writer.Bulk(_channel);
         writer.Bulk(_payload);
-        return writer.Written.ToArray();
+        return new(writer.Written.ToArray());
     }
 }

@@ -189,6 +189,7 @@ internal sealed class RelayRoute(
 
         if (!_isReleased)
         {
+            client.CatchUp();
             var session = watch.KeepsConnections ? Session.Of(client, guard, watch.ResumesCommands) : null;
             var departure = new Departure(
                 State, MayKeep: session is not null && Arrival is not { MayLeave: false }, watch.WasHandedOver,

@@ -195,7 +195,7 @@ internal sealed unsafe class EpollConnection : IDisposable
             case Posted.Mail when !IsClosed && _admission is null && _state == LoopState.Hungry && _commands.Route.WantsTurn:
                 Continue(RunQuery());
                 break;
-            case Posted.Mail when !IsClosed && Client.TakeMail():
+            case Posted.Mail when !IsClosed && Client.TakeSomeMail():
                 _loop.MarkDirty(this);
                 break;
         }
@@ -258,7 +258,7 @@ internal sealed unsafe class EpollConnection : IDisposable
             UpdateInterest();
         }
         else if (_state == LoopState.Closing
-            || (_state == LoopState.Hungry && _inputEnded && !_commands.Route.OutlivesInput()))
+            || (_state == LoopState.Hungry && _inputEnded && !Client.IsBehind && !_commands.Route.OutlivesInput()))
         {
             Close();
         }
@@ -327,12 +327,17 @@ internal sealed unsafe class EpollConnection : IDisposable
         }
     }
 
-    /// <summary>Releases the buffers, except one that deferred work can still write to.</summary>
     public void Dispose()
     {
         _query.Dispose();
         _admission?.Abandon();
         _tls?.Dispose();
+        ReleaseOutput();
+    }
+
+    /// <summary>For a client that gets no more output. Deferred work may still write to the buffer.</summary>
+    public void ReleaseOutput()
+    {
         if (_state != LoopState.Deferred)
         {
             Client.Output.Dispose();
@@ -343,7 +348,7 @@ internal sealed unsafe class EpollConnection : IDisposable
     private void Abort()
     {
         Client.IsClosing = true;
-        _loop.Post(this, Posted.Close);
+        _loop.Abort(this);
     }
 
     private void Continue(LoopState state)

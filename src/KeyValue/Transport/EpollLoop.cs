@@ -28,6 +28,7 @@ internal sealed class EpollLoop : IDisposable
     private readonly EpollSet _epoll = new();
     private readonly byte[] _shared = GC.AllocateArray<byte>(ReceiveBytes, pinned: true);
     private readonly ConcurrentQueue<(EpollConnection Connection, Posted What)> _posted = new();
+    private readonly ConcurrentQueue<EpollConnection> _aborted = new();
     private readonly List<EpollConnection> _dirty = [];
     private readonly List<EpollConnection> _closing = [];
     private readonly HeldReplies _held;
@@ -41,6 +42,7 @@ internal sealed class EpollLoop : IDisposable
     private int _ready;
     private EpollConnection?[] _connections = new EpollConnection?[1024];
     private volatile bool _stopping;
+    private volatile bool _hasAborted;
     private int _released;
     private int _sleep;
     private bool _accepting = true;
@@ -104,6 +106,14 @@ internal sealed class EpollLoop : IDisposable
         {
             _epoll.Wake();
         }
+    }
+
+    /// <summary>Closes a connection before the round ends. From any thread, under any lock.</summary>
+    public void Abort(EpollConnection connection)
+    {
+        _aborted.Enqueue(connection);
+        _hasAborted = true;
+        Post(connection, Posted.Close);
     }
 
     /// <summary>From any thread: more replies may be sent, or a delayed commit is now possible.</summary>
@@ -391,6 +401,11 @@ internal sealed class EpollLoop : IDisposable
 
         try
         {
+            if (_hasAborted)
+            {
+                ReleaseAborted();
+            }
+
             if (connection.Client.IsClosing)
             {
                 connection.Close();
@@ -410,6 +425,19 @@ internal sealed class EpollLoop : IDisposable
         finally
         {
             held?.Exit();
+        }
+    }
+
+    /// <summary>The output of evicted clients no longer counts, so it must go before the round adds more.</summary>
+    private void ReleaseAborted()
+    {
+        _hasAborted = false;
+        while (_aborted.TryDequeue(out var connection))
+        {
+            if (connection != Loan.InUse)
+            {
+                connection.ReleaseOutput();
+            }
         }
     }
 

@@ -10,6 +10,9 @@ namespace Trefoil.KeyValue.Transport;
 internal sealed class PipePump(
     KeyValueServer server, ConnectionContext connection, CommandLoop commands, QueryBuffer query, MailBell bell)
 {
+    /// <summary>The pipe copies whatever it is given, and tells of progress only when all of it has left.</summary>
+    private const int ChunkBytes = 64 * 1024;
+
     private readonly Connection _client = commands.Client;
     private readonly PipeReader _input = connection.Transport.Input;
     private bool _inputEnded;
@@ -34,7 +37,7 @@ internal sealed class PipePump(
                 await SendAsync();
             }
 
-            var needsInput = state == LoopState.Hungry && !_hasNewInput;
+            var needsInput = state == LoopState.Hungry && !_hasNewInput && !_client.IsBehind;
             if (state == LoopState.Closing || _client.CloseAfterReply
                 || (needsInput && _inputEnded && !commands.Route.OutlivesInput()))
             {
@@ -70,7 +73,7 @@ internal sealed class PipePump(
         while (!work.IsCompleted)
         {
             bell.Reset();
-            if (_client.TakeMail())
+            while (!work.IsCompleted && _client.TakeSomeMail())
             {
                 await SendAsync();
             }
@@ -97,7 +100,20 @@ internal sealed class PipePump(
             await HoldAsync();
         }
 
-        var pending = _client.Output.WrittenMemory;
+        while (_client.Output.Length > 0)
+        {
+            await SendChunkAsync();
+        }
+    }
+
+    private async ValueTask SendChunkAsync()
+    {
+        if (_client.IsClosing)
+        {
+            throw new ConnectionAbortedException();
+        }
+
+        var pending = _client.Output.WrittenMemory[..Math.Min(_client.Output.Length, ChunkBytes)];
         server.Statistics.OutputBytes += pending.Length;
         var sending = connection.Transport.Output.WriteAsync(pending);
         if (sending.IsCompletedSuccessfully)

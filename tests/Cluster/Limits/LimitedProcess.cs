@@ -45,7 +45,10 @@ internal sealed class LimitedProcess() : TestCluster(1), IDisposable
         ]);
 
     public Task<int?> StartGatewayAsync(string limits, LimitedProcess node, params string[] options) =>
-        StartAsync(limits, ["gateway", "--seeds", $"127.0.0.1:{node.RespPort}", .. options]);
+        StartGatewayAsync(limits, node.RespPort, options);
+
+    public Task<int?> StartGatewayAsync(string limits, int seedPort, params string[] options) =>
+        StartAsync(limits, ["gateway", "--seeds", $"127.0.0.1:{seedPort}", .. options]);
 
     public Task<string> CallAsync(params string[] command) => RespCall.RunAsync(RespPort, command);
 

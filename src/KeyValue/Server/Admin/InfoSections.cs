@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Eviction;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
@@ -57,7 +58,7 @@ internal static class InfoSections
         text.Add("cluster_connections", server.Cluster.Statistics.Links.Count);
         text.Add("maxclients", server.Settings.MaxClients);
         text.Add("client_recent_max_input_buffer", clients.Count == 0 ? 0 : clients.Max(client => client.QueryCapacity));
-        text.Add("client_recent_max_output_buffer", clients.Count == 0 ? 0 : clients.Max(client => client.Output.Length));
+        text.Add("client_recent_max_output_buffer", clients.Count == 0 ? 0 : clients.Max(client => client.Pending));
         text.Add("blocked_clients", clients.Count(client => client.Waiting));
         text.Add("tracking_clients", server.Tracking.Counts.Clients);
         text.Add("clients_in_timeout_table", server.Blocked.WithTimeout);
@@ -82,7 +83,7 @@ internal static class InfoSections
     public static void Memory(InfoText text, KeyValueServer server)
     {
         var memory = GC.GetGCMemoryInfo();
-        var used = server.Memory.Used;
+        var used = server.Memory.Total;
         var peak = Math.Max(server.Memory.Peak, used);
         var dataset = server.Store.Bytes;
         text.AddSize("used_memory", used);
@@ -117,8 +118,8 @@ internal static class InfoSections
         AddExcess(text, "allocator_rss", SlabHeap.ResidentBytes, SlabHeap.ActiveBytes);
         AddExcess(text, "rss_overhead", Environment.WorkingSet, SlabHeap.ResidentBytes);
         AddExcess(text, "mem_fragmentation", Environment.WorkingSet, used);
-        text.Add("mem_not_counted_for_evict", 0);
-        text.Add("mem_clients_normal", server.Clients.All.Sum(client => (long)client.QueryCapacity + client.Output.Capacity));
+        text.Add("mem_not_counted_for_evict", server.Memory.OutputBytes);
+        text.Add("mem_clients_normal", server.Clients.All.Sum(MemoryLimit.CountedBuffersOf) + server.Memory.OutputBytes);
         text.Add("mem_replication_backlog", server.Replication.Backlog()?.Bytes ?? 0);
         text.Add("mem_aof_buffer", server.Store.Log?.WaitingBytes ?? 0);
         text.Add("mem_allocator", "trefoil-slab");
@@ -144,7 +145,7 @@ internal static class InfoSections
         text.Add("expired_keys", server.Store.ExpiredCount);
         text.Add("expired_fields", server.Store.ExpiredFields);
         text.Add("evicted_keys", server.Store.EvictedCount);
-        text.Add("evicted_clients", 0);
+        text.Add("evicted_clients", statistics.EvictedClients.Value);
         text.Add("evicted_scripts", server.Scripts.Cache.Evicted);
         text.Add("total_eviction_exceeded_time", server.Memory.ExceededMs + server.Memory.ExceededForMs);
         text.Add("current_eviction_exceeded_time", server.Memory.ExceededForMs);

@@ -63,7 +63,7 @@ internal static class MemoryCommands
     private static void Stats(CommandContext context)
     {
         var (server, reply) = (context.Server, context.Reply);
-        var (used, dataset, keys) = (server.Memory.Used, server.Store.Bytes, server.Store.TotalCount);
+        var (used, dataset, keys) = (server.Memory.Total, server.Store.Bytes, server.Store.TotalCount);
         var (peak, resident) = (Math.Max(used, server.Memory.Peak), Environment.WorkingSet);
         var (live, active, held) = (SlabHeap.AllocatedBytes, SlabHeap.ActiveBytes, SlabHeap.ResidentBytes);
         (string Name, double Value, bool IsWhole)[] fields =
@@ -121,7 +121,7 @@ internal static class MemoryCommands
 
     private static string Doctor(KeyValueServer server)
     {
-        var (used, resident) = (server.Memory.Used, Environment.WorkingSet);
+        var (used, resident) = (server.Memory.Total, Environment.WorkingSet);
         if (used < TooLittle)
         {
             return "Keys and buffers take less than 5 MB: there is nothing to say about memory yet.\n";

@@ -35,7 +35,8 @@ internal static class ReadOnlyParameters
             Always("bgsave-cpulist", "", "bgsave_cpulist"), Always("aof-rewrite-cpulist", "", "aof_rewrite_cpulist")),
         .. Because("A signal always stops the node cleanly. Use SHUTDOWN for its options",
             Always("shutdown-on-sigint", "default"), Always("shutdown-on-sigterm", "default")),
-        .. Because("Clients are not evicted. Use client-output-buffer-limit and client-query-buffer-limit",
+        .. Because("The bounds on the buffers of all clients follow the heap limit. For one client, use "
+            + "client-output-buffer-limit and client-query-buffer-limit",
             Always("maxmemory-clients", "0")),
         .. Because("HELLO always names Redis, and INFO has the fields of both servers",
             Always("extended-redis-compatibility", "yes")),

@@ -10,7 +10,8 @@ public sealed class ReplyQueueTests
     public void A_client_that_sends_faster_than_its_node_answers_waits_before_it_has_filled_the_memory()
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        using var replies = new ReplyQueue(new(socket), request => Task.FromResult(request.Reply.ToArray()));
+        using var replies = new ReplyQueue(
+            new(socket), new(long.MaxValue, TimeProvider.System), request => Task.FromResult(request.Reply.ToArray()));
         Request Command(int bytes) => new(replies, slot: 1, isRead: false, new byte[bytes], block: null);
         var (small, large) = (Command(ReplyQueue.MostCommandBytes / 2), Command(2 * ReplyQueue.MostCommandBytes));
         Assert.True(replies.TryAdd(small, [small]));

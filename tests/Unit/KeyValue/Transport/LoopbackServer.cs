@@ -29,9 +29,10 @@ internal sealed class LoopbackServer(KeyValueServer server, ScriptedCluster clus
 
     public static async Task<LoopbackServer> StartAsync(
         RespTransport transport, ScriptedCluster? cluster = null, Keyspace? keys = null, KeyStorage? storage = null,
-        ServingGate? gate = null, Tls? tls = null, int? threads = null, AccessControl? access = null)
+        ServingGate? gate = null, Tls? tls = null, int? threads = null, AccessControl? access = null,
+        long room = 0)
     {
-        var settings = new ServerSettings { IoThreads = threads ?? DefaultThreads, Access = access };
+        var settings = new ServerSettings { IoThreads = threads ?? DefaultThreads, Access = access, MemoryRoom = room };
         cluster ??= RespSession.Whole();
         var server = new KeyValueServer(keys ?? new Keyspace(), cluster, TimeProvider.System, settings, new Prng(1), storage)
         {

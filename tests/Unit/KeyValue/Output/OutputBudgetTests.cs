@@ -1,0 +1,82 @@
+using Trefoil.KeyValue.Output;
+using Trefoil.Unit.Testing;
+using Xunit;
+
+namespace Trefoil.Unit.KeyValue.Output;
+
+/// <summary>Which clients are closed at a bound of 10 MiB.</summary>
+public sealed class OutputBudgetTests
+{
+    private const int MiB = 1 << 20;
+
+    private readonly OutputBudget _budget = new() { Limit = 10 * MiB };
+    private readonly FakeClock _clock = new();
+    private readonly List<string> _evicted = [];
+
+    [Fact]
+    public void A_stalled_client_goes_before_larger_ones_that_read()
+    {
+        var (reading, _) = (Buffer("reading", 6), Buffer("stalled", 3));
+        _clock.Advance(TimeSpan.FromSeconds(5));
+        reading.Account.Progressed();
+
+        Buffer("new", 7);
+        Assert.Empty(_evicted);
+        Buffer("another", 2);
+
+        Assert.Equal(["stalled"], _evicted);
+    }
+
+    [Fact]
+    public void The_largest_reply_gives_way_to_the_next_once_it_is_not_read()
+    {
+        Buffer("stalled", 100);
+        _clock.Advance(TimeSpan.FromSeconds(5));
+        _budget.Enforce();
+        Assert.Empty(_evicted);
+
+        Buffer("new", 50);
+
+        Assert.Equal(["stalled"], _evicted);
+    }
+
+    [Fact]
+    public void A_shared_message_counts_until_its_last_holder_is_closed()
+    {
+        Client[] stalled = [new("a", this), new("b", this), new("c", this)];
+        var message = new SharedMessage(new byte[8 * MiB]);
+        Array.ForEach(stalled, client => client.Account.Post(message.Bytes, message));
+        _budget.Enforce();
+        Assert.Empty(_evicted);
+        _clock.Advance(TimeSpan.FromSeconds(5));
+
+        var prompt = new Client("prompt", this);
+        prompt.Account.Post(new byte[3 * MiB]);
+        _budget.Enforce();
+
+        Assert.Equal(["a", "b", "c"], _evicted.Order());
+        prompt.Account.Close();
+        Assert.Equal(0, _budget.Bytes);
+    }
+
+    private Client Buffer(string name, int mebibytes)
+    {
+        var client = new Client(name, this);
+        client.Account.Report(mebibytes * MiB);
+        _budget.Enforce();
+        return client;
+    }
+
+    private sealed class Client(string name, OutputBudgetTests test) : IOutputClient
+    {
+        public OutputAccount Account => field ??= new(test._budget, this, test._clock);
+
+        public long Pending => Account.Buffered + Account.Inbox.Bytes;
+
+        public void Evict()
+        {
+            test._evicted.Add(name);
+            Account.Close();
+        }
+    }
+}
