@@ -63,6 +63,25 @@ public sealed class RelayTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
+    public async Task What_a_relay_holds_for_its_clients_counts_towards_its_own_bound(RespTransport transport)
+    {
+        await using var nodes = await StandaloneNodes.StartAsync(transport);
+        using var subscriber = await nodes[1].ConnectAsync();
+        using var publisher = await nodes[0].ConnectAsync();
+        await subscriber.CallAsync("SUBSCRIBE", "c");
+        var (relay, message) = (nodes[1].Server, new string('m', 1 << 20));
+        for (var sent = 0; sent < 16; sent++)
+        {
+            await publisher.CallAsync("PUBLISH", "c", message);
+        }
+
+        await Eventually.True("counted", () => relay.Member.Group.Output.Bytes > 100_000, Deadline);
+        subscriber.Dispose();
+        await Eventually.True("released", () => relay.Member.Group.Output.Bytes == 0, Deadline);
+    }
+
+    [Theory]
+    [MemberData(nameof(Transports))]
     public async Task A_blocked_client_that_leaves_takes_nothing(RespTransport transport)
     {
         await using var nodes = await StandaloneNodes.StartAsync(transport);
