@@ -25,7 +25,7 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
     /// <summary>Published messages that a subscriber has not taken; beyond it the client is closed, as Redis does.</summary>
     public const int MostPushedBytes = 32 * 1024 * 1024;
 
-    /// <summary>The longest send. One completes only when all of it has left, and would hide a reader's progress.</summary>
+    /// <summary>A send completes only when all of it has left, so a longer one would hide progress.</summary>
     private const int SendBytes = 256 * 1024;
 
     private const string TooManyMessages = "more than 32 MiB of its messages are unread. Make it read faster";

@@ -94,7 +94,7 @@ public sealed partial class Connection : IOutputClient
     /// <remarks>A relay's bytes are not shared, and its link bounds them.</remarks>
     internal bool TakeSomeMail() => TakeMail(Route.State == RouteState.Outgoing ? int.MaxValue : Inbox.WindowBytes);
 
-    /// <summary>On the flow, before it writes anything but a command's reply: writes the backlog, if any.</summary>
+    /// <summary>On the flow: writes the backlog, so that a deferred reply or a checkpoint may follow it.</summary>
     internal void CatchUp()
     {
         if (IsBehind)

@@ -152,7 +152,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     public static long CountedBuffersOf(Connection client) =>
         client.QueryCapacity + (client.Output.Capacity is <= OutputAccount.FreeBytes and var small ? small : 0L);
 
-    /// <summary>Half of what the keys leave free, so that the other half remains for garbage and growing buffers.</summary>
+    /// <summary>Half of what the keys leave free. The rest is for garbage and growing buffers.</summary>
     private long OutputBound => member.Settings.MemoryRoom is > 0 and var room
         ? Math.Min(Math.Max((room - member.Group.KeyBytes) / 2, room / 8), OutputBudget.DefaultLimit)
         : OutputBudget.DefaultLimit;

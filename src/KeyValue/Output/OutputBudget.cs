@@ -102,7 +102,7 @@ internal sealed class OutputBudget
         return account.Client.NoEvict ? Rank.SlowButProtected : Rank.Slow;
     }
 
-    /// <summary>Size alone would pick a large reply that is being read, and time alone a client that frees nothing.</summary>
+    /// <summary>Size alone would pick a reply that is being read, and time alone a client that holds little.</summary>
     private static double ByteSeconds(OutputAccount account) =>
         account.Client.Pending * (account.Waited + LeastWait).TotalSeconds;
 

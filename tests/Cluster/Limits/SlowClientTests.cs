@@ -28,9 +28,10 @@ public sealed class SlowClientTests
         {
             using var subscribers = new StalledClients(node.Port, Subscribe);
             Publish(node.Port);
+            Assert.DoesNotContain("OutOfMemory", primary.Log);
             await Eventually.True("logged", () => primary.Log.Split(OwnLimit).Length - 1 == closed, SeededNodes.Deadline);
-            Assert.Contains(
-                $"client_output_buffer_limit_disconnections:{closed}\r", await RespCall.RunAsync(primary.Port, "INFO", "stats"));
+            var statistics = await RespCall.RunAsync(primary.Port, "INFO", "stats");
+            Assert.Contains($"client_output_buffer_limit_disconnections:{closed}\r", statistics);
             ShowPeak(primary.Pid);
         }
 
