@@ -91,7 +91,8 @@ internal sealed class HoltWinters
         for (var i = 0; i < rows.Count; i++)
         {
             var start = windows.At(rows.Times[i]).Start;
-            if (!rows[i][0].IsNumber || !double.IsFinite(rows[i][0].Number) || (series.Count > 0 && series.Times[^1] == start))
+            var isRepeated = series.Count > 0 && series.Times[^1] == start;
+            if (!rows[i][0].IsNumber || !double.IsFinite(rows[i][0].Number) || isRepeated)
             {
                 continue;
             }

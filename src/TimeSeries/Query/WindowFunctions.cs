@@ -50,7 +50,8 @@ internal static class WindowFunctions
     private static void Distinct(RowTable rows, int start, int end, long windowStart, RowTable result)
     {
         var seen = new HashSet<Cell>();
-        foreach (var row in Enumerable.Range(start, end - start).OrderBy(row => rows.Times[row]).ThenBy(row => rows[row][0], CellOrder))
+        var byTime = Enumerable.Range(start, end - start).OrderBy(row => rows.Times[row]);
+        foreach (var row in byTime.ThenBy(row => rows[row][0], CellOrder))
         {
             if (seen.Add(rows[row][0]))
             {

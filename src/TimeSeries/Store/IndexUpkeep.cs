@@ -49,8 +49,11 @@ internal sealed class IndexUpkeep
     private bool IsFull => _idle.Count >= MaxSeries || _keyBytes >= MaxKeyBytes;
 
     /// <summary>Whether this flush or the next can move many series to the cold index. New ones take two flushes.</summary>
-    public bool MayCoolMany(long nowNs) => _options.UsesGroups() && (HasManyIdle
-        || _catalog.Created.Where(series => series.Bounds.LastNs < nowNs - _options.ColdAfterNs).Skip(WorthAFlush - 1).Any());
+    public bool MayCoolMany(long nowNs)
+    {
+        var ended = _catalog.Created.Where(series => series.Bounds.LastNs < nowNs - _options.ColdAfterNs);
+        return _options.UsesGroups() && (HasManyIdle || ended.Take(WorthAFlush).Count() == WorthAFlush);
+    }
 
     /// <param name="memtable">What the flush writes.</param>
     public void Begin(Memtable memtable)

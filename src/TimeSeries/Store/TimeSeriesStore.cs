@@ -224,7 +224,8 @@ public sealed class TimeSeriesStore : IDisposable
     internal bool NeedsCooling(string database, string policy, IReadOnlyList<PointBatch> batches, HybridTime now) =>
         RoomIn(database) < batches.Sum(batch => batch.Count)
         && (_generations.Flushing is not null || _upkeep.MayCoolMany(now.PhysicalMs * 1_000_000))
-        && Admit(database, policy, batches).Any(refusals => refusals.Exists(refusal => refusal.Kind != RefusalKind.FieldLimit));
+        && Admit(database, policy, batches).SelectMany(refusals => refusals)
+            .Any(refusal => refusal.Kind != RefusalKind.FieldLimit);
 
     /// <summary>Stages a <see cref="Blocks.GroupBatch"/> of another node, by the rules of <see cref="Merge"/>. Its
     /// version is the highest in it. Null if it is malformed, or if this store keeps no versions.</summary>

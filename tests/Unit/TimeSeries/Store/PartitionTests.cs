@@ -158,7 +158,15 @@ public sealed class PartitionTests : IDisposable
         _store.EndSeal(task, default);
     }
 
-    private void Compact() => _garbage.TakeDue().ForEach(range => _rocks.Compact(range.From, range.To));
+    /// <summary>Includes what RocksDB then compacts by itself.</summary>
+    private void Compact()
+    {
+        _garbage.TakeDue().ForEach(range => _rocks.Compact(range.From, range.To));
+        Assert.True(SpinWait.SpinUntil(IsQuiet, TimeSpan.FromMinutes(1)), "RocksDB is still compacting");
+
+        bool IsQuiet() =>
+            _rocks.Property("rocksdb.compaction-pending") + _rocks.Property("rocksdb.num-running-compactions") == 0;
+    }
 
     private int Count()
     {
