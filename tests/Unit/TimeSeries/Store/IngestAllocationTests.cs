@@ -1,5 +1,4 @@
 using Trefoil.Sharding;
-using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Store;
 using Xunit;
 
