@@ -39,6 +39,9 @@ internal static class KeyMetrics
             Prefix + "_rejected_connections_total", "Connections refused by the RESP port.",
             Sum(keys => keys.Statistics.RejectedConnections.Value));
         metrics.Counter(
+            Prefix + "_output_overflows_total", "Clients closed for their unread output.",
+            Sum(keys => keys.Statistics.EvictedClients.Value + keys.Statistics.OutputLimitDisconnections.Value));
+        metrics.Counter(
             "trefoil_commands_total", "Commands run. Except for get and set, a command is absent until its first call.",
             ["command"],
             () => from keys in node.Probes.AllKeys
