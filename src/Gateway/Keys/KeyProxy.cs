@@ -224,6 +224,7 @@ public sealed class KeyProxy : IAsyncDisposable
             do
             {
                 Logins.Tend();
+                Output.Budget.Tend();
                 var (before, now) = (seen, seen = Seen);
                 var haveSlotsMoved = now.HasMovedSlotsOf(before);
                 foreach (var (_, session) in _sessions)

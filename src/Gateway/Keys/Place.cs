@@ -9,6 +9,9 @@ internal abstract class Place
 {
     public abstract bool IsReady { get; }
 
+    /// <summary>The commands whose replies it needs.</summary>
+    public virtual Request[] Requests => [];
+
     /// <summary>Writes this entry's reply and releases it.</summary>
     public abstract void WriteTo(RespWriter output);
 }
@@ -64,7 +67,15 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
     /// <summary>The stored reply is a refusal, so the command will be resent.</summary>
     public bool IsRefused { get; set; }
 
+    /// <summary>Its reply was dropped for lack of room. It counts as refused.</summary>
+    public bool IsPostponed { get; private set; }
+
+    /// <summary>How many of its client's commands before it may have changed something.</summary>
+    public long WritesBefore { get; set; }
+
     public override bool IsReady => _reply is not null && !IsRefused;
+
+    public override Request[] Requests => [this];
 
     public ReadOnlySpan<byte> Reply => _reply.AsSpan(0, _length);
 
@@ -84,10 +95,23 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
         reply.CopyTo(_reply);
     }
 
+    /// <summary>Drops the reply that it keeps, if any, so that it is asked for again.</summary>
+    public void Postpone()
+    {
+        if (_reply is not null)
+        {
+            Forget();
+        }
+
+        Keep([]);
+        IsRefused = IsPostponed = true;
+    }
+
     public override void WriteTo(RespWriter output)
     {
         output.Raw(Reply);
         Forget();
+        Settle();
     }
 
     public void Forget()
@@ -98,7 +122,11 @@ internal sealed class Request(ReplyQueue queue, int slot, bool isRead, ReadOnlyM
     }
 
     /// <summary>Releases the command text once no resend is needed.</summary>
-    public void Settle() => block?.Release();
+    public void Settle()
+    {
+        block?.Release();
+        block = null;
+    }
 }
 
 /// <summary>How the replies to a command's parts are merged: the command table's response_policy.</summary>
@@ -120,7 +148,7 @@ internal sealed class JoinedReply(ResponsePolicy joining, Request[] parts) : Pla
     private const int HeadOfOne = 4; // "*1\r\n"
     private int _ready;
 
-    public Request[] Parts => parts;
+    public override Request[] Requests => parts;
 
     public override bool IsReady
     {
@@ -134,6 +162,9 @@ internal sealed class JoinedReply(ResponsePolicy joining, Request[] parts) : Pla
             return _ready == parts.Length;
         }
     }
+
+    /// <summary>Call it when parts that were ready are postponed.</summary>
+    public void Rewind() => _ready = 0;
 
     public override void WriteTo(RespWriter output)
     {

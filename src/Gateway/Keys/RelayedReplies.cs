@@ -31,6 +31,8 @@ internal sealed class RelayedReplies : IRelayedClient, IOutputClient
 
     public long Pending => Interlocked.Read(ref _pending);
 
+    public bool LacksRoom => _account.LacksRoom;
+
     public void Post(byte[] replies)
     {
         Interlocked.Add(ref _pending, replies.Length);
@@ -96,7 +98,7 @@ internal sealed class RelayedReplies : IRelayedClient, IOutputClient
     {
         lock (_lock)
         {
-            _account.Report(Interlocked.Add(ref _pending, -sent));
+            _account.Report(Interlocked.Add(ref _pending, -sent), wasAdmitted: true);
             return _link;
         }
     }

@@ -10,6 +10,7 @@ namespace Trefoil.Gateway.Keys;
 /// <remarks>
 /// What a node refused because it does not serve the slot, or not now, surely did not run. It is tried again, one by one and in order, once
 /// everything that was on its way is answered; until then nothing new is taken. So no command of a client overtakes an earlier one on the same slot.
+/// A read whose reply finds no room in the <see cref="OutputBudget"/> is tried again in the same way.
 /// </remarks>
 internal sealed class ReplyQueue : IOutputClient, IDisposable
 {
@@ -28,6 +29,9 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
     /// <summary>A send completes only when all of it has left, so a longer one would hide progress.</summary>
     private const int SendBytes = 256 * 1024;
 
+    /// <summary>The end of a large buffer, which is sent from a copy.</summary>
+    private const int TailBytes = 1024;
+
     private const string TooManyMessages = "more than 32 MiB of its messages are unread. Make it read faster";
 
     private readonly SecureSocket _socket;
@@ -44,6 +48,7 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
     private bool _isStalled;
     private Action? _flush;
     private int _unanswered;
+    private long _writes; // commands so far that may have changed something
     private long _commandBytes;
     private long _noticeBytes;
     private long _keptBytes; // of replies that wait for their turn
@@ -66,6 +71,8 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
 
     bool IOutputClient.AwaitsMoreReplies => _places.Count > 1 && Buffered > 2L * _longestReply;
 
+    bool IOutputClient.AwaitsServer => !Volatile.Read(ref _isStalled);
+
     public bool IsClosed => Volatile.Read(ref _closed);
 
     /// <summary>Every command is answered and every reply has left.</summary>
@@ -87,6 +94,9 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
 
     private long Buffered => _keptBytes + _noticeBytes + _output.Length + _sendingBytes;
 
+    /// <summary>While reads are tried again: it holds parts of a reply, which only the other parts can release.</summary>
+    private bool IsJoining => Volatile.Read(ref _keptBytes) > OutputAccount.FreeBytes;
+
     /// <summary>The client reads what it is sent. Looked at without the lock: a moment late does no harm.</summary>
     public bool HasRoom => Queued <= PauseBytes;
 
@@ -104,6 +114,11 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
             if (_refused.Count > 0 || _places.Count >= MostPlaces || (_commandBytes > 0 && _commandBytes + bytes > MostCommandBytes) || !HasRoom)
             {
                 return false;
+            }
+
+            foreach (var request in requests)
+            {
+                request.WritesBefore = request.IsRead ? _writes : _writes++;
             }
 
             _places.Enqueue(place);
@@ -217,6 +232,11 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
                 request.IsRefused = true;
                 _refused.Add(request);
             }
+            else if (LacksRoomFor(reply.Length) && MayPostpone(request))
+            {
+                request.Postpone();
+                _refused.Add(request);
+            }
             else
             {
                 Conclude(request, reply);
@@ -325,11 +345,20 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
         _account.Post(shared.Bytes, shared);
     }
 
+    private bool LacksRoomFor(int bytes) => Buffered + bytes > OutputAccount.FreeBytes && _all.Budget.Pressure switch
+    {
+        OutputPressure.None => false,
+        OutputPressure.High => Buffered + bytes > OutputBudget.LargeBytes,
+        _ => true,
+    };
+
+    /// <summary>A read that ran again after a later write of its client would see that write.</summary>
+    private bool MayPostpone(Request request) => request.IsRead && request.WritesBefore == _writes;
+
     /// <summary>Under the lock. In its turn a reply goes straight into the output; else it is kept.</summary>
     private void Conclude(Request request, ReadOnlySpan<byte> reply)
     {
         _commandBytes -= request.Text.Length;
-        request.Settle();
         _longestReply = Math.Max(_longestReply, reply.Length);
         if (Queued > _all.BufferLimit)
         {
@@ -340,12 +369,17 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
         if (!request.IsPart && _places.TryPeek(out var first) && first == request)
         {
             _places.Dequeue();
+            request.Settle();
             Write(reply);
         }
         else
         {
             // A closed client's memory no longer counts, so it must not grow.
             request.Keep(_closed ? "-ERR closed\r\n"u8 : reply);
+            if (!request.IsRead)
+            {
+                request.Settle(); // A read may yet be postponed.
+            }
         }
 
         WriteReady();
@@ -415,7 +449,7 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
             {
                 while (_sending.Length > 0)
                 {
-                    var sent = _socket.SendAsync(_sending.WrittenMemory[..Math.Min(_sending.Length, SendBytes)]);
+                    var sent = _socket.SendAsync(NextPiece());
                     _sending.Drain(sent.IsCompleted ? await sent : await StallAsync(sent));
                     _account.Progressed();
                 }
@@ -426,6 +460,15 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
                 Close();
             }
         }
+    }
+
+    /// <summary>A socket refers to the memory of its last send until the next, which must not keep a large buffer.</summary>
+    private ReadOnlyMemory<byte> NextPiece()
+    {
+        var rest = _sending.WrittenMemory;
+        return _sending.Capacity <= RespWriter.KeepBytes ? rest
+            : rest.Length > TailBytes ? rest[..Math.Min(rest.Length - TailBytes, SendBytes)]
+            : rest.ToArray();
     }
 
     /// <summary>Under the lock: fills the empty buffer of the next send. False if there is nothing to send.</summary>
@@ -441,6 +484,7 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
         }
 
         _sendingBytes = _sending.Length;
+        _account.Progressed();
         _account.Report(Buffered);
         return _sendingBytes > 0;
     }
@@ -461,16 +505,35 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
 
     private async Task TryRefusedAgainAsync()
     {
+        try
+        {
+            await RepeatRefusedAsync();
+        }
+        catch (OutOfMemoryException)
+        {
+            // It would wait for ever, and keep its room from the others.
+            Cut("the gateway has no memory for its reply. Ask for less at a time, or raise the memory limit");
+        }
+    }
+
+    private async Task RepeatRefusedAsync()
+    {
         List<Request> refused;
         HashSet<Request> late;
         lock (_lock)
         {
+            PostponeLaterReads();
             refused = [.. _refused];
             late = Overtaken();
         }
 
         foreach (var request in refused)
         {
+            if (request.IsPostponed && !IsJoining)
+            {
+                await _account.RoomAsync(OutputPressure.High, TaskCreationOptions.RunContinuationsAsynchronously);
+            }
+
             var refusal = request.Reply.ToArray();
             var reply = late.Contains(request) || IsClosed ? refusal : await _tryAgain(request);
             lock (_lock)
@@ -481,8 +544,31 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
                 Conclude(request, reply);
             }
 
+            if (request.IsPostponed && !IsJoining)
+            {
+                _account.EndTurn();
+            }
+
             Flush();
         }
+    }
+
+    /// <summary>Under the lock. Replies that wait behind a postponed one would hold the room that it waits for.</summary>
+    private void PostponeLaterReads()
+    {
+        foreach (var place in _places.SkipWhile(place => !Array.Exists(place.Requests, each => each.IsPostponed)))
+        {
+            (place as JoinedReply)?.Rewind();
+            foreach (var request in place.Requests)
+            {
+                _commandBytes += request.IsRefused ? 0 : request.Text.Length;
+                request.Postpone();
+            }
+        }
+
+        _refused.Clear();
+        _refused.AddRange(_places.SelectMany(place => place.Requests).Where(request => request.IsRefused));
+        _account.Report(Buffered);
     }
 
     /// <summary>
@@ -493,7 +579,7 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
     {
         var late = new HashSet<Request>();
         var (read, written) = (new HashSet<int>(), new HashSet<int>());
-        foreach (var request in _places.SelectMany(place => place is JoinedReply joined ? joined.Parts : place is Request one ? [one] : []).Reverse())
+        foreach (var request in _places.SelectMany(place => place.Requests).Reverse())
         {
             if (!request.IsRefused)
             {

@@ -39,6 +39,8 @@ public sealed partial class Connection : IOutputClient
 
     long IOutputClient.Pending => Pending;
 
+    internal OutputAccount Account => _account;
+
     /// <summary>Messages wait for room in the output. The flow is woken once that is empty.</summary>
     internal bool IsBehind { get; private set; }
 
@@ -104,9 +106,9 @@ public sealed partial class Connection : IOutputClient
     }
 
     /// <summary>On the flow, after the output has changed. May close this client or others.</summary>
-    internal void ReportOutput()
+    internal void ReportOutput(bool wasAdmitted = false)
     {
-        if (_account.Report(Output.Length > 0 ? Output.Capacity : 0))
+        if (_account.Report(Output.Length > 0 ? Output.Capacity : 0, wasAdmitted))
         {
             _member.Group.Output.Enforce();
         }
@@ -162,6 +164,6 @@ public sealed partial class Connection : IOutputClient
     private void MoveMail(int maxLength)
     {
         IsBehind = !_account.Inbox.MoveTo(Output, maxLength);
-        ReportOutput();
+        ReportOutput(wasAdmitted: Route.State == RouteState.Outgoing);
     }
 }

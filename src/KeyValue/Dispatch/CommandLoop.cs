@@ -4,6 +4,7 @@ using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Eviction;
+using Trefoil.KeyValue.Output;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Tracking;
@@ -23,11 +24,13 @@ internal sealed class CommandLoop(
     /// <summary>The most that fits in one array, leaving room for another read.</summary>
     public const int MaxHeldBytes = 2000 << 20;
 
+    private readonly OutputBudget _budget = member.Group.Output;
     private CommandParser _parser = new();
     private int _moves;
     private bool _parked;
     private bool _resumed;
     private int _batchStart;
+    private OutputPressure _pressure; // when the latest command began
 
     /// <summary>Bytes needed to continue parsing, from the start of the incomplete command; 0 if unknown.</summary>
     public long Needed => _parser.Needed;
@@ -55,10 +58,18 @@ internal sealed class CommandLoop(
     /// <remarks>Returns <see cref="LoopState.Full"/> after <paramref name="slice"/> bytes, for fairness.</remarks>
     public LoopState Run(byte[] buffer, ref int start, int end, int slice = int.MaxValue)
     {
+        var hasTurn = client.Account.HasTurn;
         var state = RunRouted(buffer, ref start, end, slice);
-        client.ReportOutput();
+        ReportReplies();
+        if (hasTurn)
+        {
+            client.Account.EndTurn();
+        }
+
         return state;
     }
+
+    private void ReportReplies() => client.ReportOutput(wasAdmitted: _pressure != OutputPressure.Exceeded);
 
     private LoopState RunRouted(byte[] buffer, ref int start, int end, int slice)
     {
@@ -338,7 +349,20 @@ internal sealed class CommandLoop(
         var mark = output.Length;
         try
         {
-            dispatcher.Run(context, named, sharesClock);
+            _pressure = _budget.Pressure;
+            if (_pressure == OutputPressure.None || named is null || client.Account.HasTurn)
+            {
+                dispatcher.Run(context, named, sharesClock);
+            }
+            else if (!TryRunPaced(context, named, sharesClock))
+            {
+                if (client.Account.IsClosed)
+                {
+                    return LoopState.Abort;
+                }
+
+                context.Parked = client.Account.RoomAsync(_pressure, client.Parking.Completions);
+            }
         }
         catch (ReplyTooLongException)
         {
@@ -375,7 +399,40 @@ internal sealed class CommandLoop(
             return LoopState.Full;
         }
 
+        if (_pressure == OutputPressure.Exceeded && output.Length > ReplyPacing.PauseBytes)
+        {
+            return LoopState.Full;
+        }
+
         return output.Length > PauseBytes ? Overfull(output.Length) : LoopState.Hungry;
+    }
+
+    /// <summary>False if the command must wait for room in the output budget, as if it had not been sent.</summary>
+    private bool TryRunPaced(CommandContext context, CommandSpec spec, bool sharesClock)
+    {
+        if (ReplyPacing.MustWait(client, spec, _pressure))
+        {
+            return false;
+        }
+
+        var (output, allowance) = (client.Output, ReplyPacing.AllowanceOf(client, spec, _pressure));
+        var (mark, maxBytes) = (output.Length, output.MaxBytes);
+        output.MaxBytes = (int)Math.Min(maxBytes, (long)mark + (allowance ?? maxBytes));
+        try
+        {
+            dispatcher.Run(context, spec, sharesClock);
+            return true;
+        }
+        catch (ReplyTooLongException) when (allowance is not null)
+        {
+            output.Truncate(mark);
+            output.Trim();
+            return false;
+        }
+        finally
+        {
+            output.MaxBytes = maxBytes;
+        }
     }
 
     /// <summary>Evicts early, so that the invalidations of evicted keys precede the reply, as in Valkey.</summary>
@@ -428,13 +485,14 @@ internal sealed class CommandLoop(
     private LoopState Overfull(int pending)
     {
         var limit = member.Settings.NormalOutput;
-        if (limit.Hard == 0)
+        if (limit.Hard == 0 || (pending <= limit.Hard && client.Account.HasTurn))
         {
             return LoopState.Full;
         }
 
         if (pending <= limit.Hard)
         {
+            ReportReplies();
             return LoopState.Hungry;
         }
 

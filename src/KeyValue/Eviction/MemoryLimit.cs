@@ -95,7 +95,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
         }
 
         member.Group.Output.Limit = OutputBound;
-        member.Group.Output.Enforce();
+        member.Group.Output.Tend();
         if (IsExceeded)
         {
             _ = !member.Gate.MayRun || TryMakeRoom(TickBudget);

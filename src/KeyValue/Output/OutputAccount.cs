@@ -14,6 +14,9 @@ internal interface IOutputClient
     /// <summary>More replies will be buffered for it even if it does not read.</summary>
     bool AwaitsMoreReplies => false;
 
+    /// <summary>Its output waits for something other than its socket.</summary>
+    bool AwaitsServer => false;
+
     /// <summary>Closes the client and its account.</summary>
     void Evict();
 }
@@ -26,17 +29,30 @@ internal sealed class OutputAccount(OutputBudget budget, IOutputClient client, T
 
     private readonly Lock _lock = new();
     private long _buffered;
+    private long _unpaced;
     private long _waitingSince;
     private volatile bool _isListed;
-    private bool _isClosed;
+    private volatile bool _isClosed;
 
     public IOutputClient Client => client;
+
+    public TimeProvider Time => time;
+
+    public bool IsClosed => _isClosed;
+
+    public bool LacksRoom => budget.Pressure == OutputPressure.Exceeded;
+
+    /// <summary>It has waited, and may now write one reply of any size.</summary>
+    public bool HasTurn => budget.Waiters.HasTurn(this);
 
     /// <summary>Add to it with <see cref="Post"/>.</summary>
     public Inbox Inbox { get; } = new(budget);
 
     /// <summary>The bytes of its buffers that count.</summary>
     public long Buffered => Volatile.Read(ref _buffered);
+
+    /// <summary>The part of <see cref="Buffered"/> that was added beyond the limit without waiting.</summary>
+    public long Unpaced => Volatile.Read(ref _unpaced);
 
     /// <summary>As <see cref="Buffered"/> if that is most of its output and will not grow; otherwise 0.</summary>
     public long LargeReply => Buffered is var bytes && bytes > Inbox.Bytes && !client.AwaitsMoreReplies ? bytes : 0;
@@ -57,10 +73,37 @@ internal sealed class OutputAccount(OutputBudget budget, IOutputClient client, T
     }
 
     /// <summary>Reports the size of its buffers. If true, call <see cref="OutputBudget.Enforce"/>.</summary>
-    public bool Report(long bytes)
+    /// <remarks><paramref name="wasAdmitted"/>: the budget had room when the work that added output began.</remarks>
+    public bool Report(long bytes, bool wasAdmitted = false)
     {
         var counted = bytes > FreeBytes ? bytes : 0;
-        return counted != Buffered && Change(counted);
+        if (counted == Buffered)
+        {
+            return false;
+        }
+
+        var hasGrown = Change(counted, wasAdmitted);
+        if (!hasGrown)
+        {
+            budget.Shrunk(this);
+        }
+
+        return hasGrown;
+    }
+
+    /// <summary>Waits until the pressure is below this one. After <c>High</c> it has the turn, and must end it.</summary>
+    public Task RoomAsync(OutputPressure obstacle, TaskCreationOptions completions)
+    {
+        var room = budget.Waiters.Add(this, obstacle, completions);
+        budget.ReleaseWaiters();
+        return room;
+    }
+
+    /// <summary>Call it after the reply is reported.</summary>
+    public void EndTurn()
+    {
+        budget.Waiters.Remove(this);
+        budget.ReleaseWaiters();
     }
 
     /// <summary>The socket has taken some of its output.</summary>
@@ -78,17 +121,20 @@ internal sealed class OutputAccount(OutputBudget budget, IOutputClient client, T
         Inbox.Close();
         lock (_lock)
         {
-            Change(0);
+            Change(0, wasAdmitted: true);
             _isClosed = true;
             if (_isListed)
             {
                 budget.Unlist(this);
             }
         }
+
+        budget.Waiters.Remove(this);
+        budget.Shrunk(this);
     }
 
     /// <summary>True if it has grown.</summary>
-    private bool Change(long bytes)
+    private bool Change(long bytes, bool wasAdmitted)
     {
         lock (_lock)
         {
@@ -96,7 +142,9 @@ internal sealed class OutputAccount(OutputBudget budget, IOutputClient client, T
             if (growth <= 0)
             {
                 // In both directions, the total never has bytes that the account does not show.
-                budget.Add(growth);
+                var unpacedLoss = Math.Max(0, _unpaced - (_buffered + growth));
+                budget.Add(growth, paced: growth + unpacedLoss);
+                Volatile.Write(ref _unpaced, _unpaced - unpacedLoss);
                 Volatile.Write(ref _buffered, _buffered + growth);
                 return false;
             }
@@ -106,9 +154,11 @@ internal sealed class OutputAccount(OutputBudget budget, IOutputClient client, T
                 BeginWait();
             }
 
+            var isPaced = wasAdmitted || HasTurn || !LacksRoom;
+            Volatile.Write(ref _unpaced, _unpaced + (isPaced ? 0 : growth));
             Volatile.Write(ref _buffered, bytes);
             budget.SpareIfLargest(this);
-            budget.Add(growth);
+            budget.Add(growth, paced: isPaced ? growth : 0);
             return true;
         }
     }

@@ -9,6 +9,9 @@ internal interface IRelayedClient
     /// <summary>The number of reply bytes that are not sent yet.</summary>
     long Pending { get; }
 
+    /// <summary>The output of all clients is beyond its bound.</summary>
+    bool LacksRoom { get; }
+
     /// <summary>Queues replies. Sending them is reported to <see cref="RelayLink.Sent"/>.</summary>
     void Post(byte[] replies);
 }
@@ -22,6 +25,9 @@ internal sealed class RelayLink
     public const int ChunkBytes = 64 * 1024;
 
     private const int WindowBytes = 256 * 1024;
+
+    /// <summary>The window while the output of all clients is beyond its bound.</summary>
+    private const int NarrowWindowBytes = 16 * 1024;
 
     /// <summary>The buffer size of an idle connection.</summary>
     private const int SmallBytes = 4096;
@@ -66,6 +72,9 @@ internal sealed class RelayLink
             }
         }
     }
+
+    private bool HasRoom => Volatile.Read(ref _unsent) is var unsent
+        && (unsent < NarrowWindowBytes || (unsent < WindowBytes && !_client.LacksRoom));
 
     /// <summary>What becomes of the client. Call it on the client's loop, after <see cref="Ended"/>.</summary>
     public LinkEnd Decide() => _ledger.Decide(wasStopped: _closed.IsCancellationRequested);
@@ -140,7 +149,7 @@ internal sealed class RelayLink
                     ArrayPool<byte>.Shared.Return(large);
                 }
 
-                while (!hasEnded && Volatile.Read(ref _unsent) >= WindowBytes)
+                while (!hasEnded && !HasRoom)
                 {
                     await RoomAsync();
                 }
@@ -180,6 +189,6 @@ internal sealed class RelayLink
     {
         var room = _room = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Interlocked.MemoryBarrier();
-        return Volatile.Read(ref _unsent) < WindowBytes ? Task.CompletedTask : room.Task.WaitAsync(_closed.Token);
+        return HasRoom ? Task.CompletedTask : room.Task.WaitAsync(_closed.Token);
     }
 }

@@ -44,6 +44,8 @@ internal sealed class RelayRoute(
 
     long IRelayedClient.Pending => client.Pending;
 
+    bool IRelayedClient.LacksRoom => client.Account.LacksRoom;
+
     /// <summary>This node is the third node of another node's detour.</summary>
     private bool IsDetour => _detourBytes > 0;
 

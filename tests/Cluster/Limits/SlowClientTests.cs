@@ -13,7 +13,7 @@ public sealed class SlowClientTests
     private const int Stalled = 40;
     private const int Messages = 600;
     private const string OwnLimit = "is closed: it has exceeded its output limit";
-    private const string TotalBound = "is closed: the unread output of all clients exceeds";
+    private const string TotalBound = "is closed: the unread output of all clients has reached its bound";
 
     [Fact]
     public async Task Stalled_clients_of_a_primary_or_a_relay_cost_no_other_client_an_error()
@@ -98,6 +98,11 @@ public sealed class SlowClientTests
             Assert.Equal($":{i}\r\n", Text(client.Call("INCR", "served")));
             Assert.StartsWith("$1000000\r\n", Text(client.Call("GET", "large")));
         }
+
+        // A read that waits for room must not see the write behind it.
+        Ask(client, [["GET", "large"], ["GET", "large"], ["GET", "served"], ["INCR", "served"]]);
+        Assert.Equal((1_000_012, 1_000_012), (client.ReadReply().Length, client.ReadReply().Length));
+        Assert.Equal("$2\r\n20\r\n:21\r\n", Text(client.ReadReply()) + Text(client.ReadReply()));
     }
 
     private static void ShowPeak(int pid) => TestContext.Current.TestOutputHelper?.WriteLine(

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Output;
 
-/// <summary>Which clients are closed at a bound of 10 MiB.</summary>
+/// <summary>Which clients wait and which are closed at a bound of 10 MiB.</summary>
 public sealed class OutputBudgetTests
 {
     private const int MiB = 1 << 20;
@@ -32,7 +32,7 @@ public sealed class OutputBudgetTests
     {
         Buffer("stalled", 100);
         _clock.Advance(TimeSpan.FromSeconds(5));
-        _budget.Enforce();
+        _budget.Tend();
         Assert.Empty(_evicted);
 
         Buffer("new", 50);
@@ -59,11 +59,72 @@ public sealed class OutputBudgetTests
         Assert.Equal(0, _budget.Bytes);
     }
 
+    [Fact]
+    public void Large_replies_take_turns_and_clients_that_read_stay()
+    {
+        var (first, _) = (Buffer("first", 20), Buffer("second", 20));
+        Client[] waiting = [new("a", this), new("b", this)];
+        var turns = Array.ConvertAll(waiting, AwaitTurn);
+        _budget.Tend();
+        Assert.Equal([false, false], turns.Select(turn => turn.IsCompleted));
+
+        first.Account.Report(0);
+        Assert.Equal([true, false], turns.Select(turn => turn.IsCompleted));
+        waiting[0].Account.EndTurn();
+
+        Assert.True(waiting[1].Account.HasTurn);
+        Assert.Empty(_evicted);
+    }
+
+    [Fact]
+    public void Stalled_clients_below_the_limit_are_closed_only_for_a_client_that_waits()
+    {
+        _ = (Buffer("a", 8), Buffer("b", 7));
+        _clock.Advance(TimeSpan.FromSeconds(5));
+        _budget.Tend();
+        Assert.Empty(_evicted);
+
+        var turn = AwaitTurn(new("waiting", this));
+        _budget.Tend();
+
+        Assert.Equal(["a", "b"], _evicted);
+        Assert.True(turn.IsCompleted);
+    }
+
+    [Fact]
+    public void A_turn_passes_on_when_its_client_is_closed_or_stuck()
+    {
+        Client[] waiting = [new("closed", this), new("stuck", this), new("last", this)];
+        var turns = Array.ConvertAll(waiting, AwaitTurn);
+        waiting[0].Account.Close();
+        Assert.Equal([true, true, false], turns.Select(turn => turn.IsCompleted));
+
+        _clock.Advance(TimeSpan.FromSeconds(5));
+        _budget.Tend();
+
+        Assert.Equal([false, false, true], waiting.Select(client => client.Account.HasTurn));
+    }
+
+    [Fact]
+    public void Output_that_did_not_wait_costs_only_its_own_clients()
+    {
+        _ = (Buffer("first", 20), Buffer("second", 20));
+        Buffer("within the margin", 2);
+        Assert.Empty(_evicted);
+
+        Buffer("beyond it", 4);
+
+        Assert.Equal(["beyond it"], _evicted);
+    }
+
+    private static Task AwaitTurn(Client client) =>
+        client.Account.RoomAsync(OutputPressure.High, TaskCreationOptions.None);
+
     private Client Buffer(string name, int mebibytes)
     {
         var client = new Client(name, this);
         client.Account.Report(mebibytes * MiB);
-        _budget.Enforce();
+        _budget.Tend();
         return client;
     }
 

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Server;
 using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;
@@ -131,6 +133,36 @@ public sealed class SlowClientTests : IDisposable
 
         Assert.InRange(reader.Client.Output.Length, 10 * MiB, 11 * MiB);
         Assert.Equal(":1\r\n", writer.Call("INCR n"));
+    }
+
+    [Theory]
+    [InlineData("GET k")]
+    [InlineData("GETDEL k")]
+    [InlineData("EVAL \"return redis.call('GETDEL', KEYS[1])\" 1 k")]
+    public void Beyond_the_bound_a_large_reply_waits_and_short_ones_do_not(string command)
+    {
+        using var writer = new RespSession();
+        using RespSession first = writer.Another(), second = writer.Another(), waiting = writer.Another();
+        writer.Call("SET", "k", new string('v', 2 * MiB));
+        Run(first, "GET k");
+        Run(second, "GET k");
+        writer.Server.Member.Group.Output.Limit = MiB;
+
+        Assert.Equal((LoopState.Deferred, 0), (Run(waiting, command), waiting.Client.Output.Length));
+        Assert.Equal(":1\r\n$1\r\n1\r\n", writer.Call("INCR n") + writer.Call("GET n"));
+        Assert.False(waiting.Loop.IsWorkDone);
+        first.Client.Sent(first.Client.Output.Length);
+
+        Assert.True(waiting.Loop.IsWorkDone);
+        waiting.Loop.Resume();
+        Run(waiting, command);
+        Assert.Equal(second.Client.Output.Length, waiting.Client.Output.Length);
+
+        static LoopState Run(RespSession session, string line)
+        {
+            var (request, start) = (Encoding.ASCII.GetBytes($"{line}\r\n"), 0);
+            return session.Loop.Run(request, ref start, request.Length);
+        }
     }
 
     /// <summary>Assert.Equal takes seconds for megabytes.</summary>

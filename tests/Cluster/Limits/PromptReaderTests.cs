@@ -1,0 +1,90 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Trefoil.Cluster.Harness;
+using Xunit;
+
+namespace Trefoil.Cluster.Limits;
+
+/// <summary>Clients that keep reading, and whose replies together are far beyond the bound on output.</summary>
+public sealed class PromptReaderTests
+{
+    private const string SmallHeap = "export DOTNET_GCHeapHardLimit=0x10000000"; // 256 MiB
+    private const int Readers = 20;
+    private const int BytesPerRead = 1 << 20;
+
+    private static readonly string[] Keys = [.. "abcdefghijkl".Select(letter => $"{letter}")];
+    private static readonly string Gets = string.Concat(Keys.Select(key => $"GET {key}\r\n"));
+    private static readonly string MultiGet = $"MGET {string.Join(' ', Keys)}\r\n";
+    private static readonly string Values = string.Concat(Keys.Select(key => $"$1000000\r\n{ValueOf(key)}\r\n"));
+
+    [Fact]
+    public async Task A_node_closes_none_of_them()
+    {
+        using var node = new LimitedProcess();
+        Assert.Null(await node.StartNodeAsync(SmallHeap, LimitedProcess.KeysOnly));
+        await FillAsync(node);
+
+        await ReadTogetherAsync(node.RespPort, MultiGet, $"*12\r\n{Values}");
+        await ReadTogetherAsync(node.RespPort, $"MULTI\r\n{MultiGet}EXEC\r\n", $"+OK\r\n+QUEUED\r\n*1\r\n*12\r\n{Values}");
+
+        Assert.DoesNotContain("is closed", node.Log);
+    }
+
+    [Fact]
+    public async Task A_gateway_to_shards_closes_none_of_them()
+    {
+        await using var cluster = await LocalCluster.UpAsync(2);
+        using var gateway = new LimitedProcess();
+        Assert.Null(await gateway.StartGatewayAsync(SmallHeap, cluster.Resp(1)));
+        await FillAsync(gateway);
+
+        await ReadTogetherAsync(gateway.RespPort, $"SET n 1\r\n{Gets}GET n\r\n", $"+OK\r\n{Values}$1\r\n1\r\n");
+        await ReadTogetherAsync(gateway.RespPort, MultiGet, $"*12\r\n{Values}");
+
+        Assert.DoesNotContain("is closed", gateway.Log);
+    }
+
+    private static string ValueOf(string key) => new(key[0], 1_000_000);
+
+    private static async Task FillAsync(LimitedProcess server)
+    {
+        foreach (var key in Keys)
+        {
+            Assert.Equal("OK", await server.CallAsync("SET", key, ValueOf(key)));
+        }
+    }
+
+    /// <summary>All clients ask at once. They read in turns, more slowly than a server produces the replies.</summary>
+    private static async Task ReadTogetherAsync(int port, string request, string reply)
+    {
+        var (expected, buffer) = (Encoding.ASCII.GetBytes(reply), new byte[BytesPerRead]);
+        var received = Enumerable.Range(0, Readers).ToDictionary(_ => new Socket(SocketType.Stream, ProtocolType.Tcp), _ => 0);
+        try
+        {
+            foreach (var client in received.Keys)
+            {
+                client.Connect(IPAddress.Loopback, port);
+                client.Send(Encoding.ASCII.GetBytes(request));
+            }
+
+            while (received.Keys.Where(client => received[client] < expected.Length).ToList() is [_, ..] ready)
+            {
+                Socket.Select(ready, null, null, LimitedProcess.Deadline);
+                Assert.NotEmpty(ready);
+                foreach (var client in ready)
+                {
+                    var count = client.Receive(buffer);
+                    Assert.True(count > 0, $"a client was closed after {received[client]} bytes");
+                    Assert.True(expected.AsSpan(received[client]).StartsWith(buffer.AsSpan(0, count)), "wrong reply");
+                    received[client] += count;
+                    await Task.Delay(TimeSpan.FromMilliseconds(10 * count / BytesPerRead), TimeProvider.System);
+                }
+            }
+        }
+        finally
+        {
+            received.Keys.ToList().ForEach(client => client.Dispose());
+        }
+    }
+}
