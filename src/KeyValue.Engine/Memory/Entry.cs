@@ -7,7 +7,7 @@ namespace Trefoil.KeyValue.Memory;
 /// <remarks>
 /// <code>
 /// [type and flags 1][key length 1][value length 1][clock 3]
-/// [if wide: key length 4, value length 4, room for the value 4][if it expires: time 8][key][value]
+/// [if wide: key length 4, value length 4, room for the value 4][if it expires or is large: time 8][key][value]
 /// </code>
 /// The value of a string is its bytes or a 64-bit integer. The value of a collection is its header struct.
 /// </remarks>
@@ -28,6 +28,9 @@ internal readonly unsafe struct Entry(byte* address)
 
     /// <summary>A large one grows by this fraction. Fixed steps would copy it in quadratic time.</summary>
     private const int SlackShare = 8;
+
+    /// <summary>A value with this much room always has an expiry field, so that it need not move to gain one.</summary>
+    private const int LargeBytes = 16 << 10;
 
     public byte* Address => address;
 
@@ -152,13 +155,13 @@ internal readonly unsafe struct Entry(byte* address)
     /// <summary>False if the entry would have to gain or lose its expiry field.</summary>
     public bool TrySetExpiry(long expireAtMs)
     {
-        var expires = (Flags & ExpiresFlag) != 0;
-        if (expires != (expireAtMs != NoExpiry))
+        var hasField = (Flags & ExpiresFlag) != 0;
+        if (hasField != NeedsExpiryField(Room, expireAtMs))
         {
             return false;
         }
 
-        if (expires)
+        if (hasField)
         {
             ((long*)KeyStart)[-1] = expireAtMs;
         }
@@ -203,10 +206,12 @@ internal readonly unsafe struct Entry(byte* address)
 
     private static int KeyOffset(byte flags) => HeadSize + ((flags >> 7) * WideSize) + ((flags & ExpiresFlag) >> 2);
 
+    private static bool NeedsExpiryField(int room, long expireAtMs) => expireAtMs != NoExpiry || room >= LargeBytes;
+
     private static Entry Allocate(byte flags, ReadOnlySpan<byte> key, int length, int room, long expireAtMs)
     {
         var isWide = (key.Length | room) > byte.MaxValue || room != length;
-        flags |= (byte)((isWide ? WideFlag : 0) | (expireAtMs == NoExpiry ? 0 : ExpiresFlag));
+        flags |= (byte)((isWide ? WideFlag : 0) | (NeedsExpiryField(room, expireAtMs) ? ExpiresFlag : 0));
         var block = SlabHeap.Allocate((long)KeyOffset(flags) + key.Length + room);
         (block[0], block[1], *(uint*)(block + 2)) = (flags, (byte)key.Length, (byte)length);
         var entry = new Entry(block);

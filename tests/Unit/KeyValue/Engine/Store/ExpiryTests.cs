@@ -22,6 +22,26 @@ public sealed class ExpiryTests
     }
 
     [Fact]
+    public unsafe void A_large_string_gains_and_loses_its_expiry_in_place()
+    {
+        var space = new Keyspace();
+        var table = space.Table(0);
+        table.SetString("key"u8, new byte[1 << 20], Entry.NoExpiry);
+        var (address, bytes) = ((nint)table.Find("key"u8, 0).Entry.Address, space.Bytes);
+
+        foreach (var expireAtMs in new[] { 1000, Entry.NoExpiry, 2000, Entry.NoExpiry })
+        {
+            Assert.True(table.SetExpiry("key"u8, expireAtMs, 0));
+            var entry = table.Find("key"u8, 0).Entry;
+            Assert.Equal((address, expireAtMs), ((nint)entry.Address, entry.ExpireAtMs));
+        }
+
+        Assert.Equal((0, bytes), (space.ExpireCycle(3000, Unlimited), space.Bytes));
+        table.SetExpiry("key"u8, 4000, 0);
+        Assert.Equal((1, 0), (space.ExpireCycle(4000, Unlimited), space.Bytes));
+    }
+
+    [Fact]
     public void The_cycle_removes_exactly_what_is_due_without_anyone_asking()
     {
         var space = new Keyspace();
