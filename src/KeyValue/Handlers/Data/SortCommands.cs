@@ -35,17 +35,20 @@ internal sealed class SortCommands(Guard guard)
             (options.KeepsOrder, options.IsAlphabetic, options.By) = (false, true, 0);
         }
 
-        var elements = Elements(entry, options);
+        var length = entry.List?.Count ?? entry.Set?.Count ?? entry.SortedSet?.Count ?? 0;
+        var from = (int)Math.Min(options.Skip, length);
+        var count = options.Limit < 0 ? length - from : (int)Math.Min(options.Limit, length - from);
+        var elements = options.KeepsOrder
+            ? Elements(entry, from, count, options.Descends)
+            : Elements(entry, 0, length, reverse: false);
         if (!options.KeepsOrder && !TryOrder(context, elements, options))
         {
             context.Reply.Error("ERR One or more scores can't be converted into double"u8);
             return;
         }
 
-        var from = (int)Math.Min(options.Skip, elements.Length);
-        var count = elements.Length - from;
-        count = options.Limit < 0 ? count : (int)Math.Min(options.Limit, count);
-        var result = options.Gets is { } patterns ? Get(context, elements.AsSpan(from, count), patterns) : elements.AsSpan(from, count);
+        var chosen = elements.AsSpan(options.KeepsOrder ? 0 : from, count);
+        var result = options.Gets is { } patterns ? Get(context, chosen, patterns) : chosen;
         if (options.Store > 0)
         {
             Store(context, options.Store, result);
@@ -82,28 +85,36 @@ internal sealed class SortCommands(Guard guard)
         return System.Runtime.InteropServices.CollectionsMarshal.AsSpan(found);
     }
 
-    private static Element[] Elements(KeyEntry entry, in SortOptions options)
+    /// <summary>A range of the value's own order. A set has no reverse order.</summary>
+    private static Element[] Elements(KeyEntry entry, int skip, int count, bool reverse)
     {
-        var found = new ElementList(entry.List?.Count ?? entry.Set?.Count ?? entry.SortedSet?.Count ?? 0);
-        if (entry.List is { } list && list.Count > 0)
+        if (count == 0)
         {
-            var backwards = options is { KeepsOrder: true, Descends: true };
-            for (var elements = list.From(backwards ? list.Count - 1 : 0, !backwards); elements.MoveNext();)
+            return [];
+        }
+
+        var found = new ElementList(count);
+        if (entry.List is { } list)
+        {
+            var elements = list.From(reverse ? list.Count - 1 - skip : skip, !reverse);
+            while (!found.IsFull && elements.MoveNext())
             {
                 found.Add(elements.Current);
             }
         }
         else if (entry.Set is { } set)
         {
-            foreach (var member in set)
+            for (var members = set.GetEnumerator(); !found.IsFull && members.MoveNext();)
             {
-                found.Add(member);
+                if (skip-- <= 0)
+                {
+                    found.Add(members.Current);
+                }
             }
         }
         else if (entry.SortedSet is { } sorted)
         {
-            var reverse = options is { KeepsOrder: true, Descends: true };
-            for (var members = sorted.Range(reverse ? sorted.Count - 1 : 0, sorted.Count, reverse); members.MoveNext();)
+            for (var members = sorted.Range(reverse ? sorted.Count - 1 - skip : skip, count, reverse); members.MoveNext();)
             {
                 found.Add(members.Current.Member);
             }
@@ -172,6 +183,8 @@ internal sealed class SortCommands(Guard guard)
         private byte[] _bytes = new byte[Math.Max(256, count * 8)];
         private int _count;
         private int _end;
+
+        public bool IsFull => _count == _places.Length;
 
         public void Add(ReadOnlySpan<byte> element)
         {
