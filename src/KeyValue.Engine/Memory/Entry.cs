@@ -10,6 +10,7 @@ namespace Trefoil.KeyValue.Memory;
 /// [if wide: key length 4, value length 4, room for the value 4][if it expires or is large: time 8][key][value]
 /// </code>
 /// The value of a string is its bytes or a 64-bit integer. The value of a collection is its header struct.
+/// A large entry has spare bytes before it, so that its key can change while its value stays in place.
 /// </remarks>
 internal readonly unsafe struct Entry(byte* address)
 {
@@ -30,7 +31,10 @@ internal readonly unsafe struct Entry(byte* address)
     private const int SlackShare = 8;
 
     /// <summary>A value with this much room always has an expiry field, so that it need not move to gain one.</summary>
-    private const int LargeBytes = 16 << 10;
+    private const int LargeBytes = 64 << 10;
+
+    /// <summary>The key of a large entry and the spare bytes before the entry take at least this much together.</summary>
+    private const int KeyRoom = 256;
 
     public byte* Address => address;
 
@@ -90,7 +94,9 @@ internal readonly unsafe struct Entry(byte* address)
 
     private byte* KeyStart => address + KeyOffset(Flags);
 
-    private long Size => (long)KeyOffset(Flags) + KeyLength + Room;
+    private int Lead => LeadOf(KeyLength, Room);
+
+    private long Size => (long)Lead + KeyOffset(Flags) + KeyLength + Room;
 
     public static Entry Create(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs = NoExpiry)
     {
@@ -195,16 +201,34 @@ internal readonly unsafe struct Entry(byte* address)
         return copy;
     }
 
+    public bool CanRename(ReadOnlySpan<byte> key) => Room >= LargeBytes && Math.Max(KeyLength, key.Length) <= KeyRoom;
+
+    /// <summary>The same allocation with another key, if <see cref="CanRename"/>. This pointer is invalid afterwards.</summary>
+    public Entry Rename(ReadOnlySpan<byte> key)
+    {
+        var (renamed, head) = (new Entry(address + KeyLength - key.Length), KeyOffset(Flags));
+        Buffer.MemoryCopy(address, renamed.Address, head, head);
+        renamed.Lengths[0] = key.Length;
+        key.CopyTo(new Span<byte>(renamed.KeyStart, key.Length));
+        return renamed;
+    }
+
     /// <summary>Gives up ownership of a collection's contents, after <see cref="With"/>.</summary>
     public void Disown() => *address = (byte)((Flags & ~TypeMask) | (byte)EntryType.String);
 
     /// <summary>Frees only this allocation. <c>KeyedValue.Free</c> also frees collection contents.</summary>
-    public void Free() => SlabHeap.Free(address, Size);
+    public void Free() => SlabHeap.Free(address - Lead, Size);
 
     /// <summary>The same entry, perhaps at a new address. This pointer is invalid afterwards.</summary>
-    public Entry Defragment() => new(SlabHeap.Defragment(address, Size));
+    public Entry Defragment()
+    {
+        var lead = Lead;
+        return new(SlabHeap.Defragment(address - lead, Size) + lead);
+    }
 
     private static int KeyOffset(byte flags) => HeadSize + ((flags >> 7) * WideSize) + ((flags & ExpiresFlag) >> 2);
+
+    private static int LeadOf(int keyLength, int room) => room >= LargeBytes ? Math.Max(0, KeyRoom - keyLength) : 0;
 
     private static bool NeedsExpiryField(int room, long expireAtMs) => expireAtMs != NoExpiry || room >= LargeBytes;
 
@@ -212,7 +236,8 @@ internal readonly unsafe struct Entry(byte* address)
     {
         var isWide = (key.Length | room) > byte.MaxValue || room != length;
         flags |= (byte)((isWide ? WideFlag : 0) | (NeedsExpiryField(room, expireAtMs) ? ExpiresFlag : 0));
-        var block = SlabHeap.Allocate((long)KeyOffset(flags) + key.Length + room);
+        var lead = LeadOf(key.Length, room);
+        var block = SlabHeap.Allocate((long)lead + KeyOffset(flags) + key.Length + room) + lead;
         (block[0], block[1], *(uint*)(block + 2)) = (flags, (byte)key.Length, (byte)length);
         var entry = new Entry(block);
         if (isWide)

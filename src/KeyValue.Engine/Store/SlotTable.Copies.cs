@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Store;
@@ -8,7 +9,7 @@ namespace Trefoil.KeyValue.Store;
 public sealed partial class SlotTable
 {
     /// <summary>Renames a key, overwriting the destination; false if the source does not exist.</summary>
-    /// <remarks>A collection's contents are not copied, so its size is irrelevant. The keys must differ.</remarks>
+    /// <remarks>A large value is not copied, so its size is irrelevant. The keys must differ.</remarks>
     internal bool Rename(ReadOnlySpan<byte> key, ReadOnlySpan<byte> to, long nowMs)
     {
         var found = Locate(KeyHash.Of(key), key, nowMs);
@@ -20,8 +21,7 @@ public sealed partial class SlotTable
         Record(EffectKind.Rename, key, to);
         Changed(to);
         var clock = found.Entry.Clock;
-        var entry = Rewrap(found.Entry, to, found.Entry.ExpireAtMs);
-        Take(found);
+        var entry = TakeAs(found, to);
         var hash = KeyHash.Of(to);
         Put(hash, _index.Find(hash, to), entry);
         entry.Clock = clock;
@@ -42,10 +42,7 @@ public sealed partial class SlotTable
         Changed(key);
         target.Changed(name);
         var clock = found.Entry.Clock;
-        var entry = Readers?.MustKeep(key) == true
-            ? KeyedValue.Copy(found.Entry, name)
-            : Rewrap(found.Entry, name, found.Entry.ExpireAtMs);
-        Take(found);
+        var entry = Readers?.MustKeep(key) == true ? TakeCopyAs(found, name) : TakeAs(found, name);
         target.Put(entry);
         entry.Clock = clock;
         Readers?.Moved(key, target, name);
@@ -66,5 +63,25 @@ public sealed partial class SlotTable
         var hash = KeyHash.Of(to);
         Put(hash, _index.Find(hash, to), copy);
         return true;
+    }
+
+    /// <summary>Removes a key, and returns its value under another name. The caller owns that entry.</summary>
+    private Entry TakeAs(HashIndex.Location found, ReadOnlySpan<byte> name)
+    {
+        if (found.Entry.CanRename(name))
+        {
+            return Detach(found).Rename(name);
+        }
+
+        var entry = Rewrap(found.Entry, name, found.Entry.ExpireAtMs);
+        Take(found);
+        return entry;
+    }
+
+    private Entry TakeCopyAs(HashIndex.Location found, ReadOnlySpan<byte> name)
+    {
+        var copy = KeyedValue.Copy(found.Entry, name);
+        Take(found);
+        return copy;
     }
 }

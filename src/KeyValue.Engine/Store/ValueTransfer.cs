@@ -75,7 +75,9 @@ internal static class ValueTransfer
             return false;
         }
 
-        if (from.Look(key, nowMs).IsString || from.Readers?.MustKeep(key) == true)
+        var value = from.Look(key, nowMs);
+        var isCopied = (value.IsString && !value.Entry.CanRename(name)) || from.Readers?.MustKeep(key) == true;
+        if (isCopied)
         {
             SlabHeap.RequireRoom(bytes);
         }

@@ -129,6 +129,47 @@ public sealed class SlotReaderTests
         Assert.InRange(slices.Sum(slice => slice.Bytes), 50_000 * 20, 50_000 * 70);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(256, false)]
+    [InlineData(257, true)]
+    public void A_large_string_is_renamed_and_moved_in_place_while_it_is_read(int nameLength, bool isCopied)
+    {
+        var keys = new Keyspace { SliceLimits = BusySlot.Tiny };
+        var (table, other, name) = (keys.Table(0), keys.Table(1), Encoding.ASCII.GetBytes(new string('n', nameLength)));
+        var value = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Range(0, 30_000)));
+        table.SetString("key"u8, value, 5000);
+        table.SetString(name, value.AsSpan(1), 6000);
+        var before = AddressOf(table.Find("key"u8, 0));
+        using var reading = new Reading(table);
+        Assert.True(reading.Step());
+
+        table.Rename("key"u8, name, 0);
+        Assert.Equal(isCopied, AddressOf(table.Find(name, 0)) != before);
+        table.WriteRange(name, 100_000, "renamed"u8, 0);
+        Assert.True(reading.Step());
+        table.MoveTo(name, other, "moved"u8);
+        other.WriteRange("moved"u8, 120_000, "moved"u8, 0);
+        while (reading.Step())
+        {
+        }
+
+        "renamed"u8.CopyTo(value.AsSpan(100_000));
+        "moved"u8.CopyTo(value.AsSpan(120_000));
+        var moved = other.Find("moved"u8, 0);
+        Assert.True(moved.Text(default).SequenceEqual(value));
+        Assert.True(isCopied || AddressOf(moved) == before);
+        Assert.Equal((1, 0, 0), (keys.ExpireCycle(5000, TimeSpan.MaxValue), keys.Count, keys.Bytes));
+
+        static unsafe nint AddressOf(KeyEntry entry)
+        {
+            fixed (byte* first = entry.Text(default))
+            {
+                return (nint)first;
+            }
+        }
+    }
+
     [Fact]
     public void A_reader_outlasts_the_slot_being_replaced_by_a_full_copy()
     {
