@@ -12,6 +12,9 @@ internal sealed class SpanningWorkload(Simulation world, AtomicityOracle oracle)
         "redis.call('select', ARGV[2]) redis.call('decrby', KEYS[1], ARGV[1]) redis.call('select', ARGV[3]) "
         + "redis.call('incrby', KEYS[2], ARGV[1]) return redis.call('set', KEYS[3], 1)";
 
+    /// <summary>It makes a list large for a simulated node, so that RENAME and MOVE log only its names.</summary>
+    private static readonly string LongElement = new('x', 100);
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     /// <summary>Follow-up steps for the next client to run.</summary>
@@ -120,7 +123,8 @@ internal sealed class SpanningWorkload(Simulation world, AtomicityOracle oracle)
             _ => (["MOVE", source, Database(Area.Fixed)], (Area.Fixed, source)),
         };
         var item = oracle.Add(new([(Area.Swapped, source)], [end]));
-        Write(client, Area.Swapped, [["RPUSH", source, "x"]], _ =>
+        var isLarge = command[0] != "LMOVE" && _names % 3 != 0;
+        Write(client, Area.Swapped, [["RPUSH", source, isLarge ? LongElement : "x"]], _ =>
         {
             item.Acknowledge(1);
             _next.Enqueue((mover, moved) => Move(mover, item, command, moved));

@@ -214,7 +214,7 @@ public static class PlantedBugs
         },
         new("reads-unacknowledged", "a primary without a second copy serves records that were never acknowledged",
             "messages of replication, in scenario `standalone`",
-            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 23)
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 12)
         {
             Plant = _ => new RecoveryBugs.AllIsAcknowledged(),
             Scenario = "standalone",
