@@ -91,7 +91,7 @@ internal sealed class OutputAccount(OutputBudget budget, IOutputClient client, T
         return hasGrown;
     }
 
-    /// <summary>Waits until the pressure is below this one. After <c>High</c> it has the turn, and must end it.</summary>
+    /// <summary>Waits until the pressure is below this one. After <c>High</c> it must end its turn.</summary>
     public Task RoomAsync(OutputPressure obstacle, TaskCreationOptions completions)
     {
         var room = budget.Waiters.Add(this, obstacle, completions);

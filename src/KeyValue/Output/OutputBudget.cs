@@ -178,7 +178,7 @@ internal sealed class OutputBudget
         CloseEach(account => IsStalled(account) && !IsProtected(account)
             && (IsInTheWay(account) || (isRoomAwaited && account.Buffered > LargeBytes)));
         CloseEach(account => IsOverrun && HasUnpacedOutput(account));
-        if (!holders.Exists(account => HoldsMemory(account) && RankOf(account) == Rank.Slow))
+        if (!holders.Exists(account => account.Buffered > LargeBytes && !IsProtected(account)))
         {
             CloseEach(account => IsStalled(account) && IsInTheWay(account));
         }
