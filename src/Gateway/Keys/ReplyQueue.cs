@@ -94,7 +94,7 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
 
     private long Buffered => _keptBytes + _noticeBytes + _output.Length + _sendingBytes;
 
-    /// <summary>While reads are tried again: it holds parts of a reply, which only the other parts can release.</summary>
+    /// <summary>During retries: it holds parts of a reply, which only the other parts can release.</summary>
     private bool IsJoining => Volatile.Read(ref _keptBytes) > OutputAccount.FreeBytes;
 
     /// <summary>The client reads what it is sent. Looked at without the lock: a moment late does no harm.</summary>
@@ -462,7 +462,7 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
         }
     }
 
-    /// <summary>A socket refers to the memory of its last send until the next, which must not keep a large buffer.</summary>
+    /// <summary>A socket refers to the memory of its last send, and must not keep a large buffer alive.</summary>
     private ReadOnlyMemory<byte> NextPiece()
     {
         var rest = _sending.WrittenMemory;
@@ -553,7 +553,7 @@ internal sealed class ReplyQueue : IOutputClient, IDisposable
         }
     }
 
-    /// <summary>Under the lock. Replies that wait behind a postponed one would hold the room that it waits for.</summary>
+    /// <summary>Under the lock. Replies behind a postponed one would hold the room that it waits for.</summary>
     private void PostponeLaterReads()
     {
         foreach (var place in _places.SkipWhile(place => !Array.Exists(place.Requests, each => each.IsPostponed)))

@@ -33,7 +33,7 @@ internal readonly unsafe struct Entry(byte* address)
     /// <summary>A value with this much room always has an expiry field, so that it need not move to gain one.</summary>
     private const int LargeBytes = 64 << 10;
 
-    /// <summary>The key of a large entry and the spare bytes before the entry take at least this much together.</summary>
+    /// <summary>The least that the key of a large entry and the spare bytes before it take together.</summary>
     private const int KeyRoom = 256;
 
     public byte* Address => address;
@@ -203,7 +203,7 @@ internal readonly unsafe struct Entry(byte* address)
 
     public bool CanRename(ReadOnlySpan<byte> key) => Room >= LargeBytes && Math.Max(KeyLength, key.Length) <= KeyRoom;
 
-    /// <summary>The same allocation with another key, if <see cref="CanRename"/>. This pointer is invalid afterwards.</summary>
+    /// <summary>Changes the key in place, if <see cref="CanRename"/>. This pointer is invalid afterwards.</summary>
     public Entry Rename(ReadOnlySpan<byte> key)
     {
         var (renamed, head) = (new Entry(address + KeyLength - key.Length), KeyOffset(Flags));

@@ -26,7 +26,8 @@ public sealed class PromptReaderTests
         await FillAsync(node);
 
         await ReadTogetherAsync(node.RespPort, MultiGet, $"*12\r\n{Values}");
-        await ReadTogetherAsync(node.RespPort, $"MULTI\r\n{MultiGet}EXEC\r\n", $"+OK\r\n+QUEUED\r\n*1\r\n*12\r\n{Values}");
+        await ReadTogetherAsync(
+            node.RespPort, $"MULTI\r\n{MultiGet}EXEC\r\n", $"+OK\r\n+QUEUED\r\n*1\r\n*12\r\n{Values}");
 
         Assert.DoesNotContain("is closed", node.Log);
     }
@@ -59,7 +60,8 @@ public sealed class PromptReaderTests
     private static async Task ReadTogetherAsync(int port, string request, string reply)
     {
         var (expected, buffer) = (Encoding.ASCII.GetBytes(reply), new byte[BytesPerRead]);
-        var received = Enumerable.Range(0, Readers).ToDictionary(_ => new Socket(SocketType.Stream, ProtocolType.Tcp), _ => 0);
+        var received = Enumerable.Range(0, Readers)
+            .ToDictionary(_ => new Socket(SocketType.Stream, ProtocolType.Tcp), _ => 0);
         try
         {
             foreach (var client in received.Keys)

@@ -114,7 +114,8 @@ internal sealed class SortCommands(Guard guard)
         }
         else if (entry.SortedSet is { } sorted)
         {
-            for (var members = sorted.Range(reverse ? sorted.Count - 1 - skip : skip, count, reverse); members.MoveNext();)
+            var first = reverse ? sorted.Count - 1 - skip : skip;
+            for (var members = sorted.Range(first, count, reverse); members.MoveNext();)
             {
                 found.Add(members.Current.Member);
             }
