@@ -31,6 +31,7 @@ internal sealed class OutputAccount(OutputBudget budget, IOutputClient client, T
     private long _buffered;
     private long _unpaced;
     private long _waitingSince;
+    private long _stalledWait = -1; // the start of the wait that was found too long
     private volatile bool _isListed;
     private volatile bool _isClosed;
 
@@ -59,6 +60,18 @@ internal sealed class OutputAccount(OutputBudget budget, IOutputClient client, T
 
     /// <summary>How long its output has waited since the socket last took some.</summary>
     public TimeSpan Waited => time.GetElapsedTime(Volatile.Read(ref _waitingSince));
+
+    /// <summary>The socket has taken nothing since <see cref="MarkIfStalled"/> found its wait too long.</summary>
+    public bool IsStalled => Volatile.Read(ref _stalledWait) == Volatile.Read(ref _waitingSince) && !client.AwaitsServer;
+
+    public void MarkIfStalled(TimeSpan longestWait)
+    {
+        var since = Volatile.Read(ref _waitingSince);
+        if (time.GetElapsedTime(since) > longestWait)
+        {
+            Volatile.Write(ref _stalledWait, since);
+        }
+    }
 
     /// <summary>As <see cref="Inbox.Add"/>. Call <see cref="OutputBudget.Enforce"/> afterwards.</summary>
     public bool Post(byte[] bytes, SharedMessage? shared = null)

@@ -73,6 +73,12 @@ internal sealed class OutputBudget
         if (Pressure != OutputPressure.None)
         {
             Evict();
+
+            // The next call closes them. If the server itself has paused, they get their output before that.
+            foreach (var (account, _) in _accounts)
+            {
+                account.MarkIfStalled(StallWait);
+            }
         }
 
         Waiters.EndTurnOlderThan(StallWait);
@@ -127,14 +133,12 @@ internal sealed class OutputBudget
         ReleaseWaiters();
     }
 
-    private static bool IsStalled(OutputAccount account) => account.Waited > StallWait && !account.Client.AwaitsServer;
-
     private static bool IsLarge(OutputAccount account) => account.Client.Pending > LargeBytes;
 
     private static bool IsProtected(OutputAccount account) => account.Client.NoEvict;
 
     private static Rank RankOf(OutputAccount account) =>
-        !IsLarge(account) && !IsStalled(account) ? Rank.Prompt
+        !IsLarge(account) && account.Waited <= StallWait ? Rank.Prompt
         : IsProtected(account) ? Rank.SlowButProtected
         : Rank.Slow;
 
@@ -175,12 +179,12 @@ internal sealed class OutputBudget
     {
         holders.ForEach(SpareIfLargest);
         var isRoomAwaited = Waiters.Any && Pressure != OutputPressure.None;
-        CloseEach(account => IsStalled(account) && !IsProtected(account)
+        CloseEach(account => account.IsStalled && !IsProtected(account)
             && (IsInTheWay(account) || (isRoomAwaited && account.Buffered > LargeBytes)));
         CloseEach(account => IsOverrun && HasUnpacedOutput(account));
         if (!holders.Exists(account => account.Buffered > LargeBytes && !IsProtected(account)))
         {
-            CloseEach(account => IsStalled(account) && IsInTheWay(account));
+            CloseEach(account => account.IsStalled && IsInTheWay(account));
         }
 
         void CloseEach(Func<OutputAccount, bool> mustGo)

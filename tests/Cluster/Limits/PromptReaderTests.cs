@@ -11,7 +11,7 @@ public sealed class PromptReaderTests
 {
     private const string SmallHeap = "export DOTNET_GCHeapHardLimit=0x10000000"; // 256 MiB
     private const int Readers = 20;
-    private const int BytesPerRead = 1 << 20;
+    private const int BytesPerRead = 2048;
 
     private static readonly string[] Keys = [.. "abcdefghijkl".Select(letter => $"{letter}")];
     private static readonly string Gets = string.Concat(Keys.Select(key => $"GET {key}\r\n"));
@@ -25,9 +25,8 @@ public sealed class PromptReaderTests
         Assert.Null(await node.StartNodeAsync(SmallHeap, LimitedProcess.KeysOnly));
         await FillAsync(node);
 
-        await ReadTogetherAsync(node.RespPort, MultiGet, $"*12\r\n{Values}");
-        await ReadTogetherAsync(
-            node.RespPort, $"MULTI\r\n{MultiGet}EXEC\r\n", $"+OK\r\n+QUEUED\r\n*1\r\n*12\r\n{Values}");
+        ReadTogether(node.RespPort, MultiGet, $"*12\r\n{Values}");
+        ReadTogether(node.RespPort, $"MULTI\r\n{MultiGet}EXEC\r\n", $"+OK\r\n+QUEUED\r\n*1\r\n*12\r\n{Values}");
 
         Assert.DoesNotContain("is closed", node.Log);
     }
@@ -40,8 +39,8 @@ public sealed class PromptReaderTests
         Assert.Null(await gateway.StartGatewayAsync(SmallHeap, cluster.Resp(1)));
         await FillAsync(gateway);
 
-        await ReadTogetherAsync(gateway.RespPort, $"SET n 1\r\n{Gets}GET n\r\n", $"+OK\r\n{Values}$1\r\n1\r\n");
-        await ReadTogetherAsync(gateway.RespPort, MultiGet, $"*12\r\n{Values}");
+        ReadTogether(gateway.RespPort, $"SET n 1\r\n{Gets}GET n\r\n", $"+OK\r\n{Values}$1\r\n1\r\n");
+        ReadTogether(gateway.RespPort, MultiGet, $"*12\r\n{Values}");
 
         Assert.DoesNotContain("is closed", gateway.Log);
     }
@@ -56,8 +55,8 @@ public sealed class PromptReaderTests
         }
     }
 
-    /// <summary>All clients ask at once. They read in turns, more slowly than a server produces the replies.</summary>
-    private static async Task ReadTogetherAsync(int port, string request, string reply)
+    /// <summary>All clients ask at once. They read in turns, and in small pieces, which is slower than a server.</summary>
+    private static void ReadTogether(int port, string request, string reply)
     {
         var (expected, buffer) = (Encoding.ASCII.GetBytes(reply), new byte[BytesPerRead]);
         var received = Enumerable.Range(0, Readers)
@@ -80,7 +79,6 @@ public sealed class PromptReaderTests
                     Assert.True(count > 0, $"a client was closed after {received[client]} bytes");
                     Assert.True(expected.AsSpan(received[client]).StartsWith(buffer.AsSpan(0, count)), "wrong reply");
                     received[client] += count;
-                    await Task.Delay(TimeSpan.FromMilliseconds(10 * count / BytesPerRead), TimeProvider.System);
                 }
             }
         }

@@ -32,7 +32,7 @@ public sealed class OutputBudgetTests
     {
         Buffer("stalled", 100);
         _clock.Advance(TimeSpan.FromSeconds(5));
-        _budget.Tend();
+        TickTwice();
         Assert.Empty(_evicted);
 
         Buffer("new", 50);
@@ -65,7 +65,7 @@ public sealed class OutputBudgetTests
         var (first, _) = (Buffer("first", 20), Buffer("second", 20));
         Client[] waiting = [new("a", this), new("b", this)];
         var turns = Array.ConvertAll(waiting, AwaitTurn);
-        _budget.Tend();
+        TickTwice();
         Assert.Equal([false, false], turns.Select(turn => turn.IsCompleted));
 
         first.Account.Report(0);
@@ -81,11 +81,11 @@ public sealed class OutputBudgetTests
     {
         _ = (Buffer("a", 8), Buffer("b", 7));
         _clock.Advance(TimeSpan.FromSeconds(5));
-        _budget.Tend();
+        TickTwice();
         Assert.Empty(_evicted);
 
         var turn = AwaitTurn(new("waiting", this));
-        _budget.Tend();
+        TickTwice();
 
         Assert.Equal(["a", "b"], _evicted);
         Assert.True(turn.IsCompleted);
@@ -100,7 +100,7 @@ public sealed class OutputBudgetTests
         Assert.Equal([true, true, false], turns.Select(turn => turn.IsCompleted));
 
         _clock.Advance(TimeSpan.FromSeconds(5));
-        _budget.Tend();
+        TickTwice();
 
         Assert.Equal([false, false, true], waiting.Select(client => client.Account.HasTurn));
     }
@@ -117,14 +117,34 @@ public sealed class OutputBudgetTests
         Assert.Equal(["beyond it"], _evicted);
     }
 
+    [Fact]
+    public void A_pause_of_the_server_makes_no_reader_stalled()
+    {
+        Client[] readers = [Buffer("a", 20), Buffer("b", 20)];
+        _clock.Advance(TimeSpan.FromSeconds(5));
+
+        _budget.Tend();
+        Array.ForEach(readers, reader => reader.Account.Progressed());
+        _budget.Tend();
+
+        Assert.Empty(_evicted);
+    }
+
     private static Task AwaitTurn(Client client) =>
         client.Account.RoomAsync(OutputPressure.High, TaskCreationOptions.None);
+
+    /// <summary>One tick finds the stalled clients, and the next closes them.</summary>
+    private void TickTwice()
+    {
+        _budget.Tend();
+        _budget.Tend();
+    }
 
     private Client Buffer(string name, int mebibytes)
     {
         var client = new Client(name, this);
         client.Account.Report(mebibytes * MiB);
-        _budget.Tend();
+        TickTwice();
         return client;
     }
 
