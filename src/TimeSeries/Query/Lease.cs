@@ -4,6 +4,7 @@ namespace Trefoil.TimeSeries.Query;
 internal sealed class Lease(Budget budget) : IDisposable
 {
     private readonly List<RowTable> _tables = [];
+    private readonly List<ResultSeries> _series = [];
 
     public long Bytes { get; private set; }
 
@@ -16,6 +17,8 @@ internal sealed class Lease(Budget budget) : IDisposable
 
     public void Own(RowTable table) => _tables.Add(table);
 
+    public void Own(ResultSeries series) => _series.Add(series);
+
     public void Clear()
     {
         foreach (var table in _tables)
@@ -24,6 +27,8 @@ internal sealed class Lease(Budget budget) : IDisposable
         }
 
         _tables.Clear();
+        _series.ForEach(static series => series.Release());
+        _series.Clear();
         Take(-Bytes);
     }
 

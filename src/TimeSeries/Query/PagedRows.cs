@@ -21,8 +21,9 @@ internal struct PagedRows<T>(int width)
 
     public readonly Span<T> this[int row] => _pages[row >> _pageBits].AsSpan((row & (PageRows - 1)) * width, width);
 
-    /// <param name="memory">Counts the bytes first. Without it the pool is not used, since nobody would return the pages.</param>
-    public void Grow(Lease? memory)
+    /// <param name="memory">Counts the bytes first.</param>
+    /// <param name="usesPool">Somebody will call <see cref="Release"/>.</param>
+    public void Grow(Lease? memory, bool usesPool)
     {
         if (Capacity > Array.MaxLength - PageRows)
         {
@@ -30,7 +31,7 @@ internal struct PagedRows<T>(int width)
         }
 
         var rows = Math.Clamp(2L * Capacity, 1, PageRows);
-        var isPooled = memory is not null && rows == PageRows && width <= PageItems;
+        var isPooled = usesPool && rows == PageRows && width <= PageItems;
         var (place, items) = (Capacity >> _pageBits, isPooled ? PageItems : rows * width);
         if (place == _pages.Length)
         {

@@ -15,6 +15,7 @@ public sealed record QueryRequest
     public int ChunkRows { get; init; }
 
     /// <summary>Without <see cref="ChunkRows"/>: a long answer comes in pieces, which the caller joins.</summary>
+    /// <remarks>With or without chunks, the rows of a piece can be read only until the next is asked for.</remarks>
     internal bool IsStreamed { get; init; }
 
     /// <summary>Only the points of this node's store are looked at, also where others have the rest.</summary>

@@ -19,11 +19,7 @@ public sealed record QueryResult(
 /// <param name="columns">What each row has.</param>
 public sealed class ResultSeries(string name, IReadOnlyList<string> columns)
 {
-    /// <summary>Below the large object heap, where the pieces of a long answer would pile up as garbage.</summary>
-    private const int PageCells = 2048;
-
-    private readonly int _pageRows = Math.Max(1, PageCells / Math.Max(1, columns.Count));
-    private readonly List<Cell[]> _pages = [];
+    private PagedRows<Cell> _cells = new(columns.Count);
 
     /// <summary>Of the measurement; empty if there is none to show.</summary>
     public string Name { get; } = name;
@@ -43,9 +39,11 @@ public sealed class ResultSeries(string name, IReadOnlyList<string> columns)
     /// <summary>How many rows.</summary>
     public int Count { get; private set; }
 
+    /// <summary>Its rows are in pooled pages, so it must be released.</summary>
+    internal bool IsPooled { get; init; }
+
     /// <summary>The cells of a row, as many as there are columns.</summary>
-    public ReadOnlySpan<Cell> this[int row] =>
-        _pages[row / _pageRows].AsSpan(row % _pageRows * Columns.Count, Columns.Count);
+    public ReadOnlySpan<Cell> this[int row] => _cells[row];
 
     /// <summary>About what a row adds to a series, with the room that its page keeps.</summary>
     internal static long BytesOf(ReadOnlySpan<Cell> row)
@@ -63,22 +61,18 @@ public sealed class ResultSeries(string name, IReadOnlyList<string> columns)
     public void Add(params ReadOnlySpan<Cell> row)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(row.Length, Columns.Count);
-        var at = Count++ % _pageRows * row.Length;
-        if (at == 0)
+        if (Count == _cells.Capacity)
         {
-            _pages.Add(new Cell[_pages.Count == 0 ? row.Length : _pageRows * row.Length]);
-        }
-        else if (at == _pages[^1].Length)
-        {
-            var larger = new Cell[Math.Min(2 * at, _pageRows * row.Length)];
-            _pages[^1].CopyTo(larger, 0);
-            _pages[^1] = larger;
+            _cells.Grow(memory: null, IsPooled);
         }
 
-        var cells = _pages[^1];
-        foreach (var cell in row)
+        var cells = _cells[Count++];
+        for (var i = 0; i < row.Length; i++)
         {
-            cells[at++] = cell.Kind == CellKind.Float && !double.IsFinite(cell.Float) ? default : cell;
+            cells[i] = row[i].Kind == CellKind.Float && !double.IsFinite(row[i].Float) ? default : row[i];
         }
     }
+
+    /// <summary>Ends a series that <see cref="IsPooled"/>. Reading a row then throws.</summary>
+    internal void Release() => _cells.Release();
 }

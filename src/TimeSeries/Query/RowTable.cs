@@ -41,12 +41,12 @@ internal sealed class RowTable
     {
         if (Count == _times.Capacity)
         {
-            _times.Grow(_memory);
+            _times.Grow(_memory, usesPool: _memory is not null);
         }
 
         if (Count == _cells.Capacity)
         {
-            _cells.Grow(_memory);
+            _cells.Grow(_memory, usesPool: _memory is not null);
         }
 
         _times[Count][0] = time;

@@ -181,7 +181,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         using var memory = new Lease(budget);
         IReadOnlyList<string> columns = [plan.TimeColumn, .. plan.Columns];
         var (piece, row, last) = (new List<ResultSeries>(), new Cell[columns.Count], default(Group));
-        var pieceBytes = FirstPieceBytes;
+        var (pieceBytes, isPooled) = (FirstPieceBytes, request.IsStreamed);
         foreach (var (group, rows) in new SelectRunner(plan, points, budget).Run())
         {
             for (var i = 0; i < rows.Count; i++, last = group)
@@ -201,7 +201,11 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 if (!continues || piece.Count == 0)
                 {
                     memory.Take(BytesPerSeries);
-                    piece.Add(new ResultSeries(group.Name, columns) { Tags = group.Tags, Zone = plan.Zone });
+                    piece.Add(new(group.Name, columns) { Tags = group.Tags, Zone = plan.Zone, IsPooled = isPooled });
+                    if (isPooled)
+                    {
+                        memory.Own(piece[^1]);
+                    }
                 }
 
                 row[0] = Cell.At(rows.Times[i]);

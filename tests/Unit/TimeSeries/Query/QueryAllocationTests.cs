@@ -30,6 +30,28 @@ public sealed class QueryAllocationTests
         Assert.InRange(bytes / (double)(Hosts * PointsEach), 0.01, most);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(700)]
+    public void A_streamed_answer_allocates_less_than_its_rows_take(int chunkRows)
+    {
+        using var store = new AskedStore();
+        store.Write(Enumerable.Range(0, Hosts * PointsEach).Select(i => $"m,h={i % Hosts} v={i % 97} {i / Hosts}"));
+        var query = AskedStore.Parse("SELECT median(v) FROM m WHERE time >= 0 AND time < 12000 GROUP BY time(1ns), h");
+        var request = new QueryRequest { Database = "g", IsStreamed = true, ChunkRows = chunkRows };
+        Sum();
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var sum = Sum();
+        var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
+
+        Assert.Equal(Enumerable.Range(0, Hosts * PointsEach).Sum(i => i % 97), sum);
+        Assert.InRange(bytes / (double)(Hosts * PointsEach), 0.01, 2 * RowTable.CellBytes);
+
+        double Sum() => store.Engine.RunAsync(query, request).ToBlockingEnumerable().SelectMany(piece => piece.Series)
+            .Sum(series => Enumerable.Range(0, series.Count).Sum(row => series[row][1].Float));
+    }
+
     [Fact]
     public void A_table_ends_with_its_lease_unless_it_has_moved()
     {
