@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
@@ -16,8 +17,15 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
     /// <summary>Default of the longest batch, in bytes.</summary>
     public const int MaxBytes = HttpLimits.DefaultBatchBytes;
 
+    private const int ResultBytes = 320; // of one line with three copies
+    private const int MaxSpares = 4, MaxSpareBytes = 1 << 20;
+
+    /// <summary>These buffers are large objects, and allocating those causes full collections.</summary>
+    private readonly ConcurrentStack<ArrayBufferWriter<byte>> _spareResults = new();
+
     private readonly ContentRouting _content = new(cluster);
     private readonly BatchParts _parts = new(cluster);
+    private readonly WriteAdmission _admission = new(TimeProvider.System);
 
     public async Task PostAsync(Exchange exchange)
     {
@@ -27,11 +35,32 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             return;
         }
 
+        if (!exchange.IsPassedOn && _admission.IsOverloaded)
+        {
+            await exchange.RefuseAsync(ProblemCodes.Busy, WriteAdmission.Overloaded);
+            return;
+        }
+
         if (await exchange.BodyAsync(exchange.Limits.MaxBatchBytes, ProblemCodes.BatchTooLong) is not { } body)
         {
             return;
         }
 
+        // The forwarding node has admitted it. Two nodes could otherwise wait for each other.
+        if (exchange.IsPassedOn)
+        {
+            await StoreAsync(exchange, level, body);
+            return;
+        }
+
+        using var turn = await _admission.EnterAsync(body.Length, exchange.TimeLeft / 2, exchange.Aborted);
+        await (turn is null
+            ? exchange.RefuseAsync(ProblemCodes.Busy, WriteAdmission.Overloaded)
+            : StoreAsync(exchange, level, body));
+    }
+
+    private async Task StoreAsync(Exchange exchange, AckLevel level, ReadOnlyMemory<byte> body)
+    {
         var count = CountLines(body.Span);
         if (count > exchange.Limits.MaxBatchLines)
         {
@@ -77,7 +106,14 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             outcomes = ((PostResult.Stored)outcome!.Result).Outcomes;
         }
 
-        await exchange.AnswerAsync(200, "application/x-ndjson", Results(level, lines, outcomes));
+        var results = _spareResults.TryPop(out var spare) ? spare : new(lines.Count * ResultBytes + 1);
+        WriteResults(results, level, lines, outcomes);
+        await exchange.AnswerAsync(200, "application/x-ndjson", results.WrittenMemory);
+        if (results.Capacity <= MaxSpareBytes && _spareResults.Count < MaxSpares)
+        {
+            results.ResetWrittenCount();
+            _spareResults.Push(results);
+        }
     }
 
     private static int CountLines(ReadOnlySpan<byte> body) =>
@@ -124,9 +160,9 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         return writes;
     }
 
-    private ReadOnlyMemory<byte> Results(AckLevel level, List<BatchLine> lines, IReadOnlyList<RecordOutcome> outcomes)
+    private void WriteResults(
+        ArrayBufferWriter<byte> buffer, AckLevel level, List<BatchLine> lines, IReadOnlyList<RecordOutcome> outcomes)
     {
-        var buffer = new ArrayBufferWriter<byte>(lines.Count * 240 + 16);
         using var json = Exchange.Json(buffer);
         using var reader = service.Read();
         foreach (var line in lines)
@@ -144,8 +180,6 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
 
             buffer.Write("\n"u8);
         }
-
-        return buffer.WrittenMemory;
     }
 
     private static void Write(System.Text.Json.Utf8JsonWriter json, AssertionReader reader, AckLevel level, BatchLine line, IReadOnlyList<RecordOutcome> outcomes)

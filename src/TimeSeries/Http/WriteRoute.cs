@@ -36,7 +36,11 @@ internal sealed class WriteRoute(
     private const int ClockPolls = 40;
 
     private static readonly TimeSpan ClockPoll = TimeSpan.FromMilliseconds(50);
+    private static readonly Refusal Overloaded =
+        new(StatusCodes.Status503ServiceUnavailable, WriteAdmission.Overloaded);
+
     private readonly BodyBudget _memory = new(limits.BodyMemory);
+    private readonly WriteAdmission _admission = new(service.Time);
     private readonly Stack<PointLoader> _idle = [];
 
     /// <summary>Loaders that are kept for later writes.</summary>
@@ -86,14 +90,42 @@ internal sealed class WriteRoute(
     }
 
     /// <summary>Stores what can be; null if that was everything.</summary>
-    public async Task<Refusal?> WriteAsync(HttpContext context, WriteTarget target)
+    public Task<Refusal?> WriteAsync(HttpContext context, WriteTarget target) => AdmitAsync(
+        context,
+        body => body.ReadAsync(context.Request, context.RequestAborted),
+        body => WriteLinesAsync(context, target, body));
+
+    /// <summary>The same for Prometheus' remote write 1.0.</summary>
+    public async Task<Refusal?> WriteSamplesAsync(HttpContext context, WriteTarget target)
+    {
+        if (MediaTypeHeaderValue.TryParse(context.Request.ContentType, out var type)
+            && NameValueHeaderValue.Find(type.Parameters, "proto")?.GetUnescapedValue().Value is not (null or Version1))
+        {
+            return new(StatusCodes.Status415UnsupportedMediaType, $"only remote write 1.0 is served: send {Version1}");
+        }
+
+        return await AdmitAsync(
+            context,
+            body => body.ReadSnappyAsync(context.Request, context.RequestAborted),
+            body => WriteSamplesAsync(context, target, body));
+    }
+
+    /// <summary>Reads the body before it waits for its turn, so that a slow upload holds up no other write.</summary>
+    private async Task<Refusal?> AdmitAsync(
+        HttpContext context, Func<WriteBody, Task<Refusal?>> read, Func<WriteBody, Task<Refusal?>> write)
     {
         using var body = new WriteBody(_memory, limits.MaxWriteBytes);
-        if (await body.ReadAsync(context.Request, context.RequestAborted) is { } unread)
+        if ((_admission.IsOverloaded ? Overloaded : await read(body)) is { } unread)
         {
             return unread;
         }
 
+        using var turn = await _admission.EnterAsync(body.Text.Length, Deadline, context.RequestAborted);
+        return turn is null ? Overloaded : await write(body);
+    }
+
+    private async Task<Refusal?> WriteLinesAsync(HttpContext context, WriteTarget target, WriteBody body)
+    {
         var loader = Take();
         loader.FirstLine = long.TryParse(context.Request.Query["first_line"], out var line) ? line : 1;
         if (!loader.TryRead(body.Text, target.GuessesPrecision ? null : target.Precision, service.NowNs))
@@ -127,21 +159,8 @@ internal sealed class WriteRoute(
         });
     }
 
-    /// <summary>The same for Prometheus' remote write 1.0.</summary>
-    public async Task<Refusal?> WriteSamplesAsync(HttpContext context, WriteTarget target)
+    private async Task<Refusal?> WriteSamplesAsync(HttpContext context, WriteTarget target, WriteBody body)
     {
-        if (MediaTypeHeaderValue.TryParse(context.Request.ContentType, out var type)
-            && NameValueHeaderValue.Find(type.Parameters, "proto")?.GetUnescapedValue().Value is not (null or Version1))
-        {
-            return new(StatusCodes.Status415UnsupportedMediaType, $"only remote write 1.0 is served: send {Version1}");
-        }
-
-        using var body = new WriteBody(_memory, limits.MaxWriteBytes);
-        if (await body.ReadSnappyAsync(context.Request, context.RequestAborted) is { } unread)
-        {
-            return unread;
-        }
-
         var loader = Take();
         var samples = new SampleLoader(loader.Batch, limits.MaxWriteBytes);
         try

@@ -1,0 +1,104 @@
+namespace Trefoil.Http;
+
+/// <summary>Admission control: begins only as many writes as the node has recently completed. Thread-safe.</summary>
+/// <remarks>
+/// Further writes wait in order, which absorbs a burst. Under lasting overload they are refused before they cost
+/// anything, and those that have begun still end well within their deadline.
+/// </remarks>
+internal sealed class WriteAdmission(TimeProvider time)
+{
+    public const string Overloaded =
+        "writes arrive faster than the node completes them: nothing was stored, retry in a second";
+
+    /// <summary>So many writes, or so many bytes, may always be in progress.</summary>
+    internal const int MinWrites = 4, MinBytes = 2 << 20;
+
+    internal static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+
+    /// <summary>Once a write has waited so long, new ones are refused at once.</summary>
+    internal static readonly TimeSpan OverloadWait = TimeSpan.FromSeconds(2);
+
+    /// <summary>The time constant of the completed bytes, and so about the time that an admitted write takes.</summary>
+    private static readonly TimeSpan Window = TimeSpan.FromSeconds(1);
+
+    private readonly LinkedList<Ticket> _waiting = []; // also the lock
+    private int _writes;
+    private long _bytes;
+    private double _completedBytes;
+    private long _completedAt = time.GetTimestamp();
+
+    /// <summary>A new write should be refused before its body is read.</summary>
+    public bool IsOverloaded
+    {
+        get
+        {
+            lock (_waiting)
+            {
+                return _waiting.First is { } oldest && time.GetElapsedTime(oldest.Value.ArrivedAt) >= OverloadWait;
+            }
+        }
+    }
+
+    private double RecentBytes => _completedBytes * Math.Exp(-time.GetElapsedTime(_completedAt) / Window);
+
+    private bool HasRoom => _writes < MinWrites || _bytes < Math.Max(MinBytes, RecentBytes);
+
+    /// <summary>Waits until a write may begin. Dispose the result when it ends; null if it must be refused.</summary>
+    /// <param name="bytes">The size of its body.</param>
+    /// <param name="patience">How long the client waits at most.</param>
+    /// <param name="aborted">The client has gone.</param>
+    public async ValueTask<IDisposable?> EnterAsync(long bytes, TimeSpan patience, CancellationToken aborted)
+    {
+        var ticket = new Ticket(this, bytes, time.GetTimestamp());
+        LinkedListNode<Ticket> place;
+        lock (_waiting)
+        {
+            place = _waiting.AddLast(ticket);
+            AdmitWaiting();
+        }
+
+        await ticket.Admitted.Task.WaitAsync(patience < LongestWait ? patience : LongestWait, time, aborted)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_waiting)
+        {
+            if (ticket.Admitted.Task.IsCompleted)
+            {
+                return ticket;
+            }
+
+            _waiting.Remove(place);
+            return null;
+        }
+    }
+
+    private void Leave(long bytes)
+    {
+        lock (_waiting)
+        {
+            (_writes, _bytes) = (_writes - 1, _bytes - bytes);
+            (_completedBytes, _completedAt) = (RecentBytes + bytes, time.GetTimestamp());
+            AdmitWaiting();
+        }
+    }
+
+    private void AdmitWaiting()
+    {
+        while (_waiting.First is { Value: var next } && HasRoom)
+        {
+            _waiting.RemoveFirst();
+            (_writes, _bytes) = (_writes + 1, _bytes + next.Bytes);
+            next.Admitted.SetResult();
+        }
+    }
+
+    private sealed class Ticket(WriteAdmission admission, long bytes, long arrivedAt) : IDisposable
+    {
+        public long Bytes => bytes;
+
+        public long ArrivedAt => arrivedAt;
+
+        public TaskCompletionSource Admitted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Dispose() => admission.Leave(bytes);
+    }
+}
