@@ -1,3 +1,5 @@
+using Trefoil.Storage;
+
 namespace Trefoil.Rpc;
 
 /// <summary>Runs the anti-entropy sessions that a plan schedules. The plan bounds how many run at once.</summary>
@@ -137,7 +139,7 @@ internal sealed class AntiEntropyDriver(TimeProvider time, Action<Exception> fau
         _sessions.RemoveAll(session => session.IsCompleted);
         while (next(now) is { } session)
         {
-            _sessions.Add(Task.Run(() => GuardAsync(() => RunAsync(session, next))));
+            _sessions.Add(GuardAsync(() => DedicatedThreads.Background.RunAsync(() => RunAsync(session, next))));
         }
     }
 

@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Http;
 using Trefoil.Security;
+using Trefoil.Storage;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Rpc;
@@ -154,6 +155,7 @@ public sealed class RpcServer : IAsyncDisposable
 
     private async Task HandleAsync(HttpContext context)
     {
+        Priorities.LowerPoolThread();
         if (!HttpMethods.IsPost(context.Request.Method) || context.Request.ContentType?.StartsWith(ContentType, StringComparison.Ordinal) != true)
         {
             context.Response.StatusCode = StatusCodes.Status415UnsupportedMediaType;

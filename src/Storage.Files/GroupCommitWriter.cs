@@ -54,7 +54,7 @@ internal sealed class GroupCommitWriter<TWrite>(
     public void Start(string threadName)
     {
         _thread = new Thread(Run) { IsBackground = true, Name = threadName };
-        _thread.Start();
+        _thread.StartAs(WorkPriority.Request);
     }
 
     /// <summary>Queues a write and completes when it is durable. A write of zero bytes never finds the queue full.</summary>

@@ -6,6 +6,7 @@ using Trefoil.Rpc;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
+using Trefoil.Storage;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -107,7 +108,7 @@ public sealed class RangeSyncer : IAsyncDisposable
         if (_trees.IsWaiting)
         {
             // A walk over the store: what is compared before it is over is refused, and tried again.
-            _counting = _counting.IsCompleted ? _driver.GuardAsync(() => Task.Run(_trees.Build)) : _counting;
+            _counting = _counting.IsCompleted ? _driver.GuardAsync(BuildTreesAsync) : _counting;
         }
 
         if (now - _sized >= SizingInterval - (AntiEntropyDriver.Tick / 2) && _resizing.IsCompleted)
@@ -202,6 +203,12 @@ public sealed class RangeSyncer : IAsyncDisposable
             before = after;
         }
     }
+
+    private Task BuildTreesAsync() => DedicatedThreads.Background.RunAsync(() =>
+    {
+        _trees.Build();
+        return Task.CompletedTask;
+    });
 
     /// <summary>
     /// Splits what has grown and merges what has become small, of the ranges for which this node has the word.

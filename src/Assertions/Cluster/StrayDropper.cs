@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Store;
 using Trefoil.Rpc;
+using Trefoil.Storage;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -38,7 +39,7 @@ internal sealed class StrayDropper(AssertionCluster cluster, AntiEntropyDriver d
         else if (now - _chosenAt >= Grace && !MayBeRead(map))
         {
             (_version, _chosenAt) = (map.RangesVersion, now);
-            Running = driver.GuardAsync(() => Task.Run(() => DropAsync(map)));
+            Running = driver.GuardAsync(() => DedicatedThreads.Background.RunAsync(() => DropAsync(map)));
         }
     }
 

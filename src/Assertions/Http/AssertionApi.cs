@@ -5,6 +5,7 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Http;
+using Trefoil.Storage;
 
 namespace Trefoil.Assertions.Http;
 
@@ -130,6 +131,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
 
     async Task IHttpApi.HandleAsync(HttpContext context, RequestIdentity identity)
     {
+        Priorities.LowerPoolThread();
         var (exchange, route, refusal, service) = context.Features.GetRequiredFeature<Routed>();
         exchange.Admit(identity);
         if (route is null && OperationRoutes.LeadsToDashboard(exchange))

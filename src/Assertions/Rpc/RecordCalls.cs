@@ -8,6 +8,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
+using Trefoil.Storage;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Assertions.Rpc;
@@ -102,7 +103,7 @@ internal sealed class RecordCalls(
             isCopying = turns.TakesAllOf(pair.Set);
         }
 
-        return service.Answers.Answer(question) switch
+        return await AnswerAsync(question, ended) switch
         {
             // A half-finished copy counts as none, so that no other owner lists the rest and sends it too.
             SyncAnswer.Subtree answer when isCopying => SyncMessages.Write(answer with { Count = 0 }),
@@ -126,8 +127,7 @@ internal sealed class RecordCalls(
 
         for (var pages = 0u; question.Records.Count > 0 && (pages < request.MaxPages || request.MaxPages == 0); pages++)
         {
-            ended.ThrowIfCancellationRequested();
-            var answer = service.Answers.Answer(question);
+            var answer = await AnswerAsync(question, ended);
             if (answer is not SyncAnswer.Fetched fetched)
             {
                 return Refused(answer, request.RangeId);
@@ -142,7 +142,7 @@ internal sealed class RecordCalls(
 
     /// <summary>Returns one page of a range's records.</summary>
     public async Task<RpcAnswer<ScanRecordsResponse>> ScanAsync(ScanRecordsRequest request, CancellationToken ended) =>
-        await Task.Run(() => service.Answers.Answer(SyncMessages.Read(request)), ended) switch
+        await AnswerAsync(SyncMessages.Read(request), ended) switch
         {
             SyncAnswer.Scanned page => SyncMessages.Write(page),
             var refused => Refused(refused, request.RangeId),
@@ -155,6 +155,12 @@ internal sealed class RecordCalls(
     internal static GrpcStatus NotTaken(PostResult result) => result is PostResult.Full
         ? new GrpcStatus(GrpcCode.ResourceExhausted, "the write queue or the disk is full: nothing was stored, retry in a second")
         : new GrpcStatus(GrpcCode.Unavailable, "the server is shutting down: nothing was stored");
+
+    private Task<SyncAnswer> AnswerAsync(SyncRequest question, CancellationToken ended)
+    {
+        ended.ThrowIfCancellationRequested();
+        return DedicatedThreads.Background.ComputeAsync(() => service.Answers.Answer(question));
+    }
 
     private GrpcStatus Refused(SyncAnswer answer, ulong range) => AssertionCalls.Find(range, service, out _)
         ?? new GrpcStatus(GrpcCode.FailedPrecondition, answer is SyncAnswer.Refused refused ? refused.Reason : $"there is no answer to this: {answer.GetType().Name}");

@@ -1,3 +1,5 @@
+using Trefoil.Storage;
+
 namespace Trefoil.Cli.Serve;
 
 /// <summary>Returns the buffers of large requests to the system, once the server has stopped allocating.</summary>
@@ -35,12 +37,16 @@ internal sealed class HeapTrimmer : IDisposable
             return;
         }
 
+        Priorities.Run(WorkPriority.Critical, Collect); // Keys wait for it.
+        _trimmedSize = Size;
+    }
+
+    private static void Collect()
+    {
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true, compacting: false);
         if (GC.GetTotalMemory(false) < MaxCompacted)
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }
-
-        _trimmedSize = Size;
     }
 }

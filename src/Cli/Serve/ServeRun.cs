@@ -6,6 +6,7 @@ using Trefoil.Cli.Processes;
 using Trefoil.Node;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Lifetime;
+using Trefoil.Storage;
 
 namespace Trefoil.Cli.Serve;
 
@@ -30,6 +31,7 @@ internal static class ServeRun
     public static async Task<CliFailure?> RunAsync(NodeConfig config, bool stopWithStdin, TimeProvider time, CancellationToken cancellation)
     {
         NativeHeap.Confine(isLimited: HeapLimit.Given > 0);
+        Priorities.Enable();
         using var logs = Logs(config);
         var systemd = new SystemdStatus(time);
         systemd.Starting();

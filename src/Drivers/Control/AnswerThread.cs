@@ -1,4 +1,5 @@
 using Trefoil.Sharding;
+using Trefoil.Storage;
 
 namespace Trefoil.Drivers.Control;
 
@@ -17,7 +18,7 @@ internal sealed class AnswerThread : IDisposable
 
     public AnswerThread() => _thread = new Thread(Run) { IsBackground = true, Name = "answers" };
 
-    public void Start() => _thread.Start();
+    public void Start() => _thread.StartAs(WorkPriority.Critical);
 
     /// <summary>Any thread. Answers at once where there is no thread to do it: before the start and after the end.</summary>
     public void Answer(TaskCompletionSource<CommandResult> to, CommandResult result)

@@ -6,6 +6,7 @@ using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
+using Trefoil.Storage;
 
 namespace Trefoil.Drivers.Migrations;
 
@@ -60,7 +61,7 @@ public sealed class MigrationDriver : IDisposable, IMigrationPort
     long IMigrationPort.WallMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Starts the loop.</summary>
-    public void Start() => _thread.Start();
+    public void Start() => _thread.StartAs(WorkPriority.Critical);
 
     /// <summary>
     /// This is the topology now, and this node's id in it. From any thread, and only once commands find it, too (<see cref="MigrationInput.TopologyChanged"/>).

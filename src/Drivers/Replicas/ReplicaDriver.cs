@@ -5,6 +5,7 @@ using Trefoil.Hosting.Threads;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
+using Trefoil.Storage;
 
 namespace Trefoil.Drivers.Replicas;
 
@@ -67,7 +68,7 @@ public sealed class ReplicaDriver : IDisposable, IReplicaPort
     public TimeSpan Now => _time.GetElapsedTime(_start);
 
     /// <summary>Starts the loop.</summary>
-    public void Start() => _thread.Start();
+    public void Start() => _thread.StartAs(WorkPriority.Critical);
 
     /// <summary>This is the topology now, and this node's id in it. From any thread; only the newest is looked at.</summary>
     public void Follow(Topology topology, NodeId self)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Trefoil.Primitives;
+using Trefoil.Storage;
 
 namespace Trefoil.Hosting.Gossip;
 
@@ -28,7 +29,7 @@ internal sealed class SwimAddressBook : IDisposable
     {
         _family = family;
         _time = time;
-        new Thread(AnswerQuestions) { IsBackground = true, Name = "swim-dns" }.Start();
+        new Thread(AnswerQuestions) { IsBackground = true, Name = "swim-dns" }.StartAs(WorkPriority.Critical);
     }
 
     /// <summary>The address, or null when it is not known (yet).</summary>

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Trefoil.Hosting.Gossip;
 using Trefoil.Membership;
 using Trefoil.Primitives;
+using Trefoil.Storage;
 
 namespace Trefoil.Drivers;
 
@@ -62,8 +63,8 @@ public sealed class SwimDriver : IDisposable
         ArgumentNullException.ThrowIfNull(onEvent);
         ArgumentNullException.ThrowIfNull(time);
         var driver = new SwimDriver(core, sockets, config, onEvent, time);
-        driver._owner.Start();
-        driver._receiver.Start();
+        driver._owner.StartAs(WorkPriority.Critical);
+        driver._receiver.StartAs(WorkPriority.Critical);
         return driver;
     }
 

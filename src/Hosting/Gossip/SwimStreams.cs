@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Trefoil.Drivers;
 using Trefoil.Membership;
+using Trefoil.Storage;
 
 namespace Trefoil.Hosting.Gossip;
 
@@ -29,12 +30,13 @@ internal sealed class SwimStreams : IDisposable
         _seal = new SwimSeal(config.Security ?? new(config.Secret), "swim stream", time);
         _served = new SemaphoreSlim(config.MaxServedStreams);
         _acceptor = new Thread(Accept) { IsBackground = true, Name = "swim-accept" };
-        _acceptor.Start();
+        _acceptor.StartAs(WorkPriority.Critical);
     }
 
     /// <summary>Begins an exchange of our own; the core bounds how many there are (<see cref="SwimLimits.MaxExchanges"/>).</summary>
     public void Open(SwimEffect.OpenStream open) =>
-        new Thread(() => _inbox.TryPostStream(Exchange(open))) { IsBackground = true, Name = "swim-stream" }.Start();
+        new Thread(() => _inbox.TryPostStream(Exchange(open))) { IsBackground = true, Name = "swim-stream" }
+            .StartAs(WorkPriority.Critical);
 
     /// <summary>Lets the thread that serves <paramref name="stream"/> send the answer; null closes it. Unknown ones are late.</summary>
     public void Answer(ulong stream, ReadOnlyMemory<byte>? answer)
@@ -97,7 +99,8 @@ internal sealed class SwimStreams : IDisposable
                 continue;
             }
 
-            new Thread(() => Serve(connection)) { IsBackground = true, Name = "swim-serve" }.Start();
+            new Thread(() => Serve(connection)) { IsBackground = true, Name = "swim-serve" }
+                .StartAs(WorkPriority.Critical);
         }
     }
 

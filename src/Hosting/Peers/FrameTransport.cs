@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Trefoil.Drivers.Peers;
 using Trefoil.Primitives;
 using Trefoil.Security;
+using Trefoil.Storage;
 using Trefoil.Wire.Peer;
 
 namespace Trefoil.Hosting.Peers;
@@ -80,7 +81,7 @@ internal sealed class FrameTransport : IDisposable
     public void Start(Func<IFrameReader> readers)
     {
         _readers = readers;
-        new Thread(Accept) { IsBackground = true, Name = "peer-accept" }.Start();
+        new Thread(Accept) { IsBackground = true, Name = "peer-accept" }.StartAs(WorkPriority.Critical);
     }
 
     /// <summary>Begins a frame. Append the payload, and pass the writer to <see cref="Send"/>.</summary>
@@ -163,7 +164,8 @@ internal sealed class FrameTransport : IDisposable
             }
 
             _inbound[socket] = true;
-            new Thread(() => Read(socket), 256 << 10) { IsBackground = true, Name = "peer-read" }.Start();
+            new Thread(() => Read(socket), 256 << 10) { IsBackground = true, Name = "peer-read" }
+                .StartAs(WorkPriority.Critical);
         }
     }
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Trefoil.Drivers.Peers;
 using Trefoil.Primitives;
 using Trefoil.Security;
+using Trefoil.Storage;
 
 namespace Trefoil.Hosting.Peers;
 
@@ -162,7 +163,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
         if (!_working)
         {
             _working = true;
-            new Thread(Work, 256 << 10) { IsBackground = true, Name = "peer-send" }.Start();
+            new Thread(Work, 256 << 10) { IsBackground = true, Name = "peer-send" }.StartAs(WorkPriority.Critical);
         }
     }
 

@@ -1,5 +1,6 @@
 using Trefoil.Consensus;
 using Trefoil.Primitives;
+using Trefoil.Storage;
 
 namespace Trefoil.Hosting.Threads;
 
@@ -43,7 +44,8 @@ internal sealed class RaftThread<TInput>(string name, TimeProvider time)
     public long TimestampOf(TimeSpan instant) => _start + (long)(instant.TotalSeconds * time.TimestampFrequency);
 
     public void Start() =>
-        (_thread = new Thread(Run) { IsBackground = true, Name = name, Priority = ThreadPriority.AboveNormal }).Start();
+        (_thread = new Thread(Run) { IsBackground = true, Name = name, Priority = ThreadPriority.AboveNormal })
+            .StartAs(WorkPriority.Critical);
 
     /// <summary>Any thread. False once stopped, or if the input may be dropped and too many are waiting.</summary>
     public bool Post(TInput input, bool mayDrop = true) => _inbox.Post(input, mayDrop);

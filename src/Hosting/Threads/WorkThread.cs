@@ -1,3 +1,5 @@
+using Trefoil.Storage;
+
 namespace Trefoil.Hosting.Threads;
 
 /// <summary>A thread for jobs that may block for any time, which it runs in order.</summary>
@@ -11,7 +13,8 @@ internal sealed class WorkThread(string name, Action<Exception> failed)
     private Thread? _thread;
     private volatile bool _isStopped;
 
-    public void Start() => (_thread = new Thread(Run) { IsBackground = true, Name = name }).Start();
+    public void Start() =>
+        (_thread = new Thread(Run) { IsBackground = true, Name = name }).StartAs(WorkPriority.Critical);
 
     public void Post(Action job) => _inbox.Post(job);
 

@@ -21,7 +21,7 @@ internal sealed class KeyLogThread : IDisposable
         (_log, _time, _fatal) = (log, time, fatal);
         log.Wanted = () => _wanted.Set();
         _thread = new Thread(Run) { IsBackground = true, Name = "kv-log" };
-        _thread.Start();
+        _thread.StartAs(WorkPriority.Critical);
     }
 
     /// <summary>Syncs that took longer than the second between them (INFO's aof_delayed_fsync).</summary>

@@ -226,7 +226,7 @@ public sealed class KeyStorage : IDisposable
     private static Action OnThread(string name, Action work)
     {
         var thread = new Thread(() => work()) { IsBackground = true, Name = name };
-        thread.Start();
+        thread.StartAs(WorkPriority.Critical);
         return thread.Join;
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Persistence;
 
@@ -41,7 +42,7 @@ internal sealed class ReplayWorkers : IDisposable
         if (_threads[worker] is null)
         {
             _threads[worker] = new Thread(() => Run(_queues[worker])) { IsBackground = true, Name = "kv-replay" };
-            _threads[worker]!.Start();
+            _threads[worker]!.StartAs(WorkPriority.Critical);
         }
 
         _queues[worker].Add(batch);

@@ -30,7 +30,7 @@ internal sealed class SnapshotStream : IDiskFile
     public static SnapshotStream Start(Keyspace keys, long nowMs)
     {
         var stream = new SnapshotStream();
-        new Thread(() => stream.Run(keys, nowMs)) { IsBackground = true, Name = "sync" }.Start();
+        new Thread(() => stream.Run(keys, nowMs)) { IsBackground = true, Name = "sync" }.StartAs(WorkPriority.Critical);
         return stream;
     }
 

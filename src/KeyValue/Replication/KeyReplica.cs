@@ -5,6 +5,7 @@ using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication;
+using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Replication;
 
@@ -276,5 +277,6 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
         }
     }
 
-    private static void OnThread(string name, Action action) => new Thread(() => action()) { IsBackground = true, Name = name }.Start();
+    private static void OnThread(string name, Action action) =>
+        new Thread(() => action()) { IsBackground = true, Name = name }.StartAs(WorkPriority.Critical);
 }

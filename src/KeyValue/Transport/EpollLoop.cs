@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Server;
+using Trefoil.Storage;
 
 namespace Trefoil.KeyValue.Transport;
 
@@ -74,7 +75,7 @@ internal sealed class EpollLoop : IDisposable
         {
             _threads.RemoveAll(static thread => !thread.IsAlive);
             _threads.Add(new Thread(Run) { IsBackground = true, Name = _index == 0 ? "resp" : $"resp-{_index}" });
-            _threads[^1].Start();
+            _threads[^1].StartAs(WorkPriority.Critical);
         }
     }
 

@@ -6,6 +6,7 @@ using Trefoil.Drivers;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Storage;
 
 namespace Trefoil.Node.Cluster;
 
@@ -32,8 +33,8 @@ internal sealed class LinkWatch(
     public void Doubt(NodeId member) => _doubted.TryAdd(member, true);
 
     /// <summary>On a thread of its own: each tick of a timer would wake several threads of an idle node.</summary>
-    public void Start() => _running = Task.Factory.StartNew(
-        Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public void Start() => Priorities.Run(WorkPriority.Critical, () => _running = Task.Factory.StartNew(
+        Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
 
     public async ValueTask DisposeAsync()
     {

@@ -8,6 +8,7 @@ using Trefoil.KeyValue.Server;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
+using Trefoil.Storage;
 
 namespace Trefoil.Node.Context;
 
@@ -94,7 +95,11 @@ internal sealed class BackupCalls
 
         try
         {
-            var answer = await call(request, exchange.Aborted);
+            // Reading keys takes slot locks, and commands would wait for a background thread that holds one.
+            var isBackground = calls == Reads && !exchange.Variable.StartsWith("keys/", StringComparison.Ordinal);
+            var answer = await (isBackground
+                ? DedicatedThreads.Background.RunAsync(() => call(request, exchange.Aborted))
+                : call(request, exchange.Aborted));
             exchange.Context.Response.Headers.CacheControl = "no-store";
             await exchange.AnswerAsync(200, "application/octet-stream", answer);
         }

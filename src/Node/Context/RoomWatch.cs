@@ -63,7 +63,7 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config)
         var stopped = new TaskCompletionSource();
         Measure(log);
         var thread = new Thread(Run) { IsBackground = true, Name = "disk-room" };
-        thread.Start();
+        thread.StartAs(WorkPriority.Critical);
         return () =>
         {
             stopped.SetResult();

@@ -22,7 +22,7 @@ internal sealed class DiskWatch : IDisposable
     public void Start(FileDisk disk, string dataDir, TimeSpan limit, ILogger log)
     {
         _thread = new Thread(Run) { IsBackground = true, Name = "disk-watch" };
-        _thread.Start();
+        _thread.StartAs(WorkPriority.Critical);
 
         void Run()
         {

@@ -34,7 +34,7 @@ internal sealed class Scrubber(NodeContext node) : IDisposable
     {
         var scrubber = new Scrubber(node);
         scrubber._thread = new(scrubber.Run) { IsBackground = true, Name = "scrub" };
-        scrubber._thread.Start();
+        scrubber._thread.StartAs(WorkPriority.Background);
         return scrubber;
     }
 

@@ -7,10 +7,10 @@ namespace Trefoil.Storage.Ordered;
 /// A store that purges rests less if it must, to meet its deadline.</remarks>
 internal sealed class Reclaimer : IDisposable
 {
-    /// <summary>No compaction writes more than this before it frees its input.</summary>
-    private const long LargestCompaction = 1L << 30;
-
     private const int RestPerWork = 19;
+
+    /// <summary>The compactions that run at a time write no more than this before they free their input.</summary>
+    private static readonly long LargestCompaction = (RocksOptions.Compactions + 1L) * (512 << 20);
 
     /// <summary>Deletions that come together share a compaction.</summary>
     private static readonly TimeSpan Gathering = TimeSpan.FromSeconds(1);
@@ -47,7 +47,7 @@ internal sealed class Reclaimer : IDisposable
         room.CompactionNeeds += Need;
         room.Measured += FollowRoom;
         _thread = new Thread(Run) { IsBackground = true, Name = "reclaim" };
-        _thread.Start();
+        _thread.StartAs(WorkPriority.Background);
         if (store.ReclaimMark.IsSet)
         {
             Request();

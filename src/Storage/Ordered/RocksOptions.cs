@@ -36,8 +36,8 @@ public sealed record RocksOptions
     private const long TablesInFirstLevel = 32;
     private const int WriteBuffers = 3;
 
-    /// <summary>One flush and one compaction at a time: more would take the cores from requests.</summary>
-    private const int BackgroundJobs = 2;
+    /// <summary>Compactions at a time, beside one flush. Each needs free disk space, hence the bound.</summary>
+    internal static int Compactions { get; } = Math.Clamp(Environment.ProcessorCount / 2, 1, 4);
 
     /// <summary>4 KiB is the default and the page of the disk; larger blocks compress better and make a point lookup read more of what it does not want.</summary>
     private const int BlockBytes = 8 << 10;
@@ -84,11 +84,12 @@ public sealed record RocksOptions
     /// <summary>A native options object; the caller destroys it once the store is open.</summary>
     internal nint Create()
     {
+        StartThreads();
         var options = CreateHinting();
         Native.SetCreateIfMissing(options, 1);
         Native.SetWriteBufferSize(options, (nuint)WriteBufferBytes);
         Native.SetMaxWriteBufferNumber(options, WriteBuffers);
-        Native.SetMaxBackgroundJobs(options, BackgroundJobs);
+        Native.SetMaxBackgroundJobs(options, Compactions + 1);
         Native.SetMaxOpenFiles(options, MaxOpenFiles);
         Native.SetBytesPerSync(options, BytesPerSync);
         Native.SetLevel0Trigger(options, FilesBeforeCompaction);
@@ -111,6 +112,17 @@ public sealed record RocksOptions
         Native.SetStatisticsPeriod(options, 0);
         SetTables(options);
         return options;
+    }
+
+    /// <summary>All stores share these threads. Those that a program has started itself are left alone.</summary>
+    private static void StartThreads()
+    {
+        var environment = Native.DefaultEnvironment();
+        var compactions = Math.Max(Compactions, Native.CompactionThreads(environment));
+        var flushes = Math.Max(1, Native.FlushThreads(environment));
+        Priorities.Run(WorkPriority.Background, () => Native.SetCompactionThreads(environment, compactions));
+        Priorities.Run(WorkPriority.Request, () => Native.SetFlushThreads(environment, flushes)); // Writes wait for it.
+        Native.DestroyEnvironment(environment); // only our reference to it
     }
 
     /// <summary>Options with <see cref="Texts"/>, for which the C interface has no function.</summary>

@@ -7,6 +7,24 @@ internal static partial class RocksOptionsNative
 {
     private const string Library = RocksLibrary.Import;
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_create_default_env")]
+    public static partial nint DefaultEnvironment();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_env_destroy")]
+    public static partial void DestroyEnvironment(nint environment);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_env_get_background_threads")]
+    public static partial int CompactionThreads(nint environment);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_env_set_background_threads")]
+    public static partial void SetCompactionThreads(nint environment, int count);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_env_get_high_priority_background_threads")]
+    public static partial int FlushThreads(nint environment);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_env_set_high_priority_background_threads")]
+    public static partial void SetFlushThreads(nint environment, int count);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_options_create")]
     public static partial nint Create();
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
-using Trefoil.TimeSeries.Query;
+using Trefoil.Storage;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Wire.Grpc;
 
@@ -29,7 +29,7 @@ internal sealed class QuestionService(PartAnswers answers, Func<ShardRouter> rou
     private const int MaxMessageBytes = 1 << 20;
 
     private readonly SemaphoreSlim _places = new(MaxAtOnce);
-    private readonly QueryThreads _threads = new();
+    private readonly DedicatedThreads _threads = new("query", WorkPriority.Request);
 
     /// <inheritdoc/>
     public void Dispose() => _places.Dispose();

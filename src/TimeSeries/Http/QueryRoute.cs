@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Http;
 using Trefoil.Security;
+using Trefoil.Storage;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Prometheus;
 using Trefoil.TimeSeries.Query;
@@ -27,7 +28,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
 
     private readonly SemaphoreSlim _places = new(maxAtOnce);
     private readonly SemaphoreSlim _controlPlaces = new(2);
-    private readonly QueryThreads _threads = new();
+    private readonly DedicatedThreads _threads = new("query", WorkPriority.Request);
     private readonly BodyBudget _texts = new();
 
     public void Dispose()
@@ -127,10 +128,8 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         await places.WaitAsync(ended.Token);
         try
         {
-            // // Use a dedicated thread: a few long queries would exhaust the thread pool and stall writes.
-            Refusal? refusal = null;
-            await _threads.RunAsync(async () => refusal = await run(ended.Token));
-            return refusal;
+            // Use a dedicated thread: a few long queries would exhaust the thread pool and stall writes.
+            return await _threads.RunAsync(() => run(ended.Token));
         }
         finally
         {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Http;
+using Trefoil.Storage;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Service;
 
@@ -155,6 +156,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     async Task IHttpApi.HandleAsync(HttpContext context, RequestIdentity identity)
     {
+        Priorities.LowerPoolThread();
         if (await DispatchAsync(context, identity, PatternOf(context.Request.Path.Value)) is { } refusal)
         {
             await RefuseAsync(context, refusal);

@@ -1,5 +1,6 @@
 using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
+using Trefoil.Storage;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Downsampling;
 using Trefoil.TimeSeries.Query;
@@ -18,7 +19,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
     private readonly TimeSeriesService _service;
     private readonly TimeProvider _time;
     private readonly ContinuousScheduler _scheduler;
-    private readonly QueryThreads _threads = new();
+    private readonly DedicatedThreads _threads = new("query", WorkPriority.Request);
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
     private long _runs;

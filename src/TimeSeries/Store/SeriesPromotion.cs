@@ -1,3 +1,5 @@
+using Trefoil.Storage;
+
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Moves new series into the garbage collector's old generation, a few thousand at a time.</summary>
@@ -16,7 +18,7 @@ internal sealed class SeriesPromotion
         if (++_young == MostYoungSeries)
         {
             _young = 0;
-            GC.Collect(1);
+            Priorities.Run(WorkPriority.Critical, static () => GC.Collect(1)); // Keys wait for it.
         }
     }
 }

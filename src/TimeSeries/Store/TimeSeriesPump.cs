@@ -126,7 +126,10 @@ public sealed class TimeSeriesPump : IDisposable
     public Task<bool> LetGoAsync(int shard, ulong digest) => LetGoAsync(shard, digest, static () => true);
 
     /// <summary>The same in bounded steps, each of which first asks whether the shard is still not this node's.</summary>
-    internal Task<bool> LetGoAsync(int shard, ulong digest, Func<bool> isStray) => Task.Run(async () =>
+    internal Task<bool> LetGoAsync(int shard, ulong digest, Func<bool> isStray) =>
+        DedicatedThreads.Background.RunAsync(() => LetGoInStepsAsync(shard, digest, isStray));
+
+    private async Task<bool> LetGoInStepsAsync(int shard, ulong digest, Func<bool> isStray)
     {
         // Stale sums may take long to rebuild, and cold series to find, which must not hold up writes.
         RebuildSums(shard);
@@ -146,7 +149,7 @@ public sealed class TimeSeriesPump : IDisposable
                 return isStray() && step(at);
             }),
             whenFull: false, whenClosed: false);
-    });
+    }
 
     /// <summary>Has the points put into the shards of a cluster: see <see cref="TimeSeriesStore.Place"/>. Why not; null if they are.</summary>
     /// <exception cref="IOException">The disk failed: whether they are is unknown.</exception>
@@ -205,7 +208,7 @@ public sealed class TimeSeriesPump : IDisposable
         if (isWanted && _rebuilder?.IsAlive != true && !_hasRebuildFailed && _store.Rebuild.IsDue())
         {
             _rebuilder = new Thread(() => RebuildSums(shard: null)) { IsBackground = true, Name = "time-series-sums" };
-            _rebuilder.Start();
+            _rebuilder.StartAs(WorkPriority.Background);
         }
     }
 
@@ -276,7 +279,7 @@ public sealed class TimeSeriesPump : IDisposable
     {
         _flushing = task;
         _flusher = new Thread(RunFlush) { IsBackground = true, Name = "time-series-seal" };
-        _flusher.Start();
+        _flusher.StartAs(WorkPriority.Request);
     }
 
     private void RunFlush()

@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
+using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Store;
@@ -15,12 +16,15 @@ public sealed class ShardAnswers(TimeSeriesService service, ShardPlacement place
     private readonly ShardContents _contents = new(service.Store, placement);
     private readonly string _placement = PlacementCodec.Describe(placement);
 
-    /// <summary>Reads on the thread pool and stores through the pump. Damaged data is reported, not compared.</summary>
+    /// <summary>Reads in the background and stores through the pump. Damaged data is reported, not compared.</summary>
     public async Task<ShardAnswer> AnswerAsync(ShardRequest request, CancellationToken ended)
     {
         try
         {
-            return request is ShardRequest.StorePoints points ? await StoreAsync(points, ended) : await Task.Run(() => _contents.Answer(request, ended), ended);
+            ended.ThrowIfCancellationRequested();
+            return request is ShardRequest.StorePoints points
+                ? await StoreAsync(points, ended)
+                : await DedicatedThreads.Background.ComputeAsync(() => _contents.Answer(request, ended));
         }
         catch (OrderedStoreFailure failure)
         {

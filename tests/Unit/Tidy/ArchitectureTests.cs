@@ -22,13 +22,13 @@ public sealed class ArchitectureTests
         ["Aspire.Hosting"] = [],
         ["Claims"] = [],
         ["Http"] = ["Security"],
-        ["Rpc"] = ["Http", "Primitives", "Replication", "Security", "Sharding", "Wire"],
+        ["Rpc"] = ["Http", "Primitives", "Replication", "Security", "Sharding", "Storage.Files", "Wire"],
         ["Storage.Files"] = ["Primitives"],
         ["Storage"] = ["Primitives", "Storage.Files"],
         ["Hosting"] = ["Consensus", "Membership", "Primitives", "Security", "Storage.Files", "Wire"],
         ["Hosting.Testing"] = ["Consensus", "Hosting", "Primitives", "Storage.Files"],
         ["ControlPlane"] = ["Consensus", "Primitives", "Replication", "Sharding", "Storage"],
-        ["Drivers"] = ["ControlPlane", "Hosting", "Migration", "Primitives", "Replication", "Security", "Sharding", "Wire"],
+        ["Drivers"] = ["ControlPlane", "Hosting", "Migration", "Primitives", "Replication", "Security", "Sharding", "Storage.Files", "Wire"],
         ["Client"] = ["Primitives", "Security", "Sharding", "Wire"],
         ["Admin"] = ["Client", "ControlPlane", "Primitives", "Sharding", "Wire"],
         ["KeyValue.Engine"] = ["Primitives", "Replication", "Sharding", "Storage", "Wire"],
@@ -72,8 +72,8 @@ public sealed class ArchitectureTests
             + "Replication Rpc Sentinel Simulator TimeSeries",
         "Storage: Assertions KeyValue.Engine Node TimeSeries",
         "TimeSeries: Backup Cli Gateway Node Simulator",
-        "Storage.Files: Assertions Backup Cli Consensus Hosting Hosting.Testing KeyValue KeyValue.Engine Node Replication Storage "
-            + "TimeSeries",
+        "Storage.Files: Assertions Backup Cli Consensus Drivers Hosting Hosting.Testing KeyValue KeyValue.Engine Node "
+            + "Replication Rpc Storage TimeSeries",
         "Wire: Cli Drivers Gateway Hosting KeyValue KeyValue.Engine",
     ];
 

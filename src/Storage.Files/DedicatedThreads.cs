@@ -1,10 +1,14 @@
-namespace Trefoil.TimeSeries.Query;
+namespace Trefoil.Storage;
 
-/// <summary>Threads for what computes long or waits for other nodes, so that no thread of the pool does. As many as its callers let run at once; those that have nothing to do stay for a while, for a thread costs more than a short query.</summary>
-internal sealed class QueryThreads
+/// <summary>Threads of one priority, for work too long for the thread pool. Callers limit their number.</summary>
+/// <remarks>An idle thread stays for a while, because starting one costs more than a short query.</remarks>
+internal sealed class DedicatedThreads(string name, WorkPriority priority)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private readonly List<Worker> _idle = []; // also the lock; the one that was busy last is taken first, so that the others may end
+
+    /// <summary>For repair, copies and backups.</summary>
+    public static DedicatedThreads Background { get; } = new("background", WorkPriority.Background);
 
     /// <summary>Runs a method on a thread that is its own until it completes, also what follows its waits.</summary>
     public async Task RunAsync(Func<Task> method)
@@ -23,6 +27,17 @@ internal sealed class QueryThreads
         }
     }
 
+    /// <inheritdoc cref="RunAsync(Func{Task})"/>
+    public async Task<T> RunAsync<T>(Func<Task<T>> method)
+    {
+        T result = default!;
+        await RunAsync(async () => { result = await method(); }).ConfigureAwait(false);
+        return result;
+    }
+
+    /// <summary>Computes a value on one of the threads.</summary>
+    public Task<T> ComputeAsync<T>(Func<T> compute) => RunAsync(() => Task.FromResult(compute()));
+
     private Worker Take()
     {
         lock (_idle)
@@ -34,7 +49,9 @@ internal sealed class QueryThreads
             }
         }
 
-        return new Worker(this);
+        var created = new Worker(this);
+        new Thread(created.Run) { IsBackground = true, Name = name }.StartAs(priority);
+        return created;
     }
 
     /// <summary>Whether a thread that got nothing to do for long may end: not if it has just been taken.</summary>
@@ -46,22 +63,23 @@ internal sealed class QueryThreads
         }
     }
 
-    private sealed class Worker : SynchronizationContext
+    private sealed class Worker(DedicatedThreads threads) : SynchronizationContext
     {
         // Also the lock. A BlockingCollection would spin after each query, while the reply needs the core.
         private readonly Queue<(SendOrPostCallback Callback, object? State)> _work = [];
-        private readonly QueryThreads _threads;
-
-        public Worker(QueryThreads threads)
-        {
-            _threads = threads;
-            new Thread(Run) { IsBackground = true, Name = "query" }.Start();
-        }
+        private bool _hasEnded;
 
         public override void Post(SendOrPostCallback d, object? state)
         {
             lock (_work)
             {
+                if (_hasEnded)
+                {
+                    // A method has left a task behind, which would otherwise never continue.
+                    base.Post(d, state);
+                    return;
+                }
+
                 _work.Enqueue((d, state));
                 Monitor.Pulse(_work);
             }
@@ -80,7 +98,7 @@ internal sealed class QueryThreads
             async Task CallAsync() => await method();
         }
 
-        private void Run()
+        public void Run()
         {
             SetSynchronizationContext(this);
             while (true)
@@ -89,10 +107,18 @@ internal sealed class QueryThreads
                 {
                     item.Callback(item.State);
                 }
-                else if (_threads.Release(this))
+                else if (TryEnd())
                 {
                     return;
                 }
+            }
+        }
+
+        private bool TryEnd()
+        {
+            lock (_work)
+            {
+                return _hasEnded = _work.Count == 0 && threads.Release(this);
             }
         }
 
