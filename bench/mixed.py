@@ -11,19 +11,20 @@ from kv_programs import peer
 from kv_report import Row, beside_valkey, show
 from mixed_loads import Loads
 from mixed_probe import Probe, probing
-from servers import Setup, serve
+from servers import Setup, info, serve
 from sizing import LAUNCHED
 from ts_servers import running
 
 LOADS = ["idle", "memory", "queries", "claims", "backup", "refill", "series", "million", "overload"]
 COMMANDS = {"GET": (("GET", "read"), 0.004), "SET": (("SET", "written", "value"), 0.05)}  # With their periods.
+OUTCOMES = {"succeeded": "succeeded", "refused": "were refused", "failed": "failed"}
 QUERY_MIB, PAUSE_PERIOD = 512, 0.01
 
 
 def arguments() -> Namespace:
     parser = ArgumentParser(prog="./build.sh bench mixed")
     parser.add_argument("--loads", choices=LOADS, nargs="+", default=LOADS, help="what runs beside the keys (all)")
-    parser.add_argument("--seconds", type=positive, default=25, help="of each steady load (25)")
+    parser.add_argument("--seconds", type=positive, default=25, help="of each steady load, and 1/12 of overload (25)")
     parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
     parser.add_argument("--valkey", help="a valkey-server, instead of installing one in artifacts/peers")
     return parser.parse_args()
@@ -34,6 +35,10 @@ def own(what: str, value: float, most: float | None = None) -> Row:
     return Row(what, figures) if most is None else Row(what, figures, target=f"<= {most:g}", met=value <= most)
 
 
+def topology_version(loads: Loads) -> int:
+    return int(info(loads.primary.base, "raft", local=True)["topology_version"])
+
+
 def measure(loads: Loads, name: str, valkeys: dict[str, int]) -> list[Row]:
     primary, load = loads.primary, loads.prepare(name)
     probes = {"pauses": Probe(primary.base, ("MEMORY", "MALLOC-STATS"), PAUSE_PERIOD)}
@@ -41,6 +46,8 @@ def measure(loads: Loads, name: str, valkeys: dict[str, int]) -> list[Row]:
         probes[f"{verb} trefoil"] = Probe(primary.base, words, period)
         probes[f"{verb} valkey"] = Probe(valkeys[verb], words, period)
     first_term, first_mib = term(loads.store.nodes), primary.reset_peak()
+    first_version = topology_version(loads)
+    loads.outcomes.clear()
     with probing(probes) as seen:
         began = time.monotonic()
         done = load()
@@ -54,6 +61,8 @@ def measure(loads: Loads, name: str, valkeys: dict[str, int]) -> list[Row]:
         own("all its pauses, % of the time", 100 * (pauses.pauses[-1] - pauses.pauses[0]) / seconds),
         own("failed key commands", seen["GET trefoil"].errors + seen["SET trefoil"].errors, 0),
         own("elections", term(loads.store.nodes) - first_term, 0),
+        own("changes of the topology", topology_version(loads) - first_version, 0 if name == "overload" else None),
+        *(own(f"requests that {label}", loads.outcomes[outcome]) for outcome, label in OUTCOMES.items()),
         own("growth of the primary, MiB", primary.peak() - first_mib, 1.5 * QUERY_MIB if name == "memory" else None),
         own("queries, points or claims a second", done / seconds),
         own("seconds", seconds),

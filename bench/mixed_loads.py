@@ -3,6 +3,7 @@ import http.client
 import itertools
 import time
 import urllib.parse
+from collections import Counter
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
@@ -18,6 +19,7 @@ PERIOD = f"time >= {START_NS}ns AND time < {START_NS + POINTS // HOSTS * STEP_NS
 PERCENTILES = f"SELECT percentile(usage_user, 95) FROM cpu WHERE {PERIOD} GROUP BY time(1m), host"
 LARGE_QUERIES = ["SELECT percentile(usage_user, 95), usage_system, usage_idle FROM cpu"] * 12 + [
     f"SELECT max(m) FROM (SELECT mean(usage_user) AS m FROM cpu WHERE {PERIOD} GROUP BY time(1s), host fill(0))"] * 2
+OVERLOAD, OVERLOAD_TURNS, LONGEST_WRITE_SECONDS = 3, 12, 4
 
 Request = tuple[str, bytes]
 
@@ -26,11 +28,23 @@ def query(text: str) -> Request:
     return f"/query?db=bench&q={urllib.parse.quote(text)}", b""
 
 
+def outcome_of(answer: http.client.HTTPResponse) -> str:
+    """A query's error is at the end of an answer with status 200."""
+    end = b""
+    while part := answer.read(1 << 20):
+        end = (end + part)[-1000:]
+    if answer.status < 300 and b'"error"' not in end:
+        return "succeeded"
+    is_refusal = b"nothing was stored" in end or b"max-select-memory-mb" in end or b"max_body_memory" in end
+    return "refused" if is_refusal else "failed"
+
+
 class Loads:
     """They go to the primary of the keys."""
 
     def __init__(self, store: Store, seconds: int) -> None:
         self.store, self.seconds = store, seconds
+        self.outcomes = Counter[str]()
         store.on_cluster("cluster", "check", "--wait")
         self.primary = store.nodes[0]
         ingest(self.primary, batches(POINTS, BATCH), 2)
@@ -44,42 +58,53 @@ class Loads:
     def roles(self) -> list[str]:
         return [info(node.base, "replication", local=True).get("role", "") for node in self.store.nodes]
 
-    def send(self, port: str, clients: int, requests: Iterator[Request]) -> int:
-        """Returns how many succeeded. A client that is told to come back later does so, as collectors do."""
-        until = time.monotonic() + self.seconds
+    def send(self, port: str, clients: int, requests: Iterator[Request], seconds: int = 0, rate: float = 0) -> int:
+        """Returns how many succeeded. Without a rate, a client that is told to come back later waits for that."""
+        began, turns = time.monotonic(), itertools.count()
+        until = began + (seconds or self.seconds)
 
-        def work(_: int) -> int:
-            done, address = 0, f"127.0.0.1:{self.primary.base + PORTS.index(port)}"
+        def is_due() -> bool:
+            due = max(time.monotonic(), began + next(turns) / rate if rate else 0)
+            time.sleep(max(0.0, min(due, until) - time.monotonic()))
+            return due < until
+
+        def work(_: int) -> Counter[str]:
+            outcomes, address = Counter[str](), f"127.0.0.1:{self.primary.base + PORTS.index(port)}"
             with closing(http.client.HTTPConnection(address, timeout=120)) as link:
-                while time.monotonic() < until and (request := next(requests, None)):
+                while is_due() and (request := next(requests, None)):
                     link.request("POST", *request)
                     answer = link.getresponse()
-                    while answer.read(1 << 20):
-                        pass
-                    done += answer.status < 300
-                    time.sleep(int(answer.getheader("Retry-After") or 0))
-            return done
+                    outcomes[outcome_of(answer)] += 1
+                    time.sleep(0 if rate else int(answer.getheader("Retry-After") or 0))
+            return outcomes
 
         with ThreadPoolExecutor(clients) as workers:
-            return sum(workers.map(work, range(clients)))
-
-    def write_series(self, database: str, bodies: list[bytes], clients: int) -> int:
-        def request(turn: int) -> Request:
-            step, place = divmod(turn, len(bodies))
-            return f"/write?db={database}", bodies[place].replace(b"%d" % START_NS, b"%d" % (START_NS + step * STEP_NS))
-
-        self.store.change(f'CREATE DATABASE "{database}"')
-        return BATCH * self.send("line-protocol", clients, map(request, itertools.count()))
+            total = sum(workers.map(work, range(clients)), Counter[str]())
+        self.outcomes += total
+        return total["succeeded"]
 
     def prepare(self, name: str) -> Callable[[], int]:
-        """Generating the lines is no part of a load."""
-        series = {"series": (400_000, 2), "million": (1_000_000, 2), "overload": (100_000, 64)}
+        """Generating the lines is no part of a load, nor is measuring what the nodes can take."""
+        series = {"series": 400_000, "million": 1_000_000, "overload": 10_000}
         if name not in series:
             load: Callable[[], int] = getattr(self, name)
             return load
-        count, clients = series[name]
-        bodies = wide_batches(count, 1, BATCH)
-        return lambda: self.write_series(name, bodies, clients)
+        bodies = wide_batches(series[name], 1, BATCH)
+
+        def request(turn: int) -> Request:
+            step, place = divmod(turn, len(bodies))
+            return f"/write?db={name}", bodies[place].replace(b"%d" % START_NS, b"%d" % (START_NS + step * STEP_NS))
+
+        self.store.change(f'CREATE DATABASE "{name}"')
+        if name != "overload":
+            return lambda: BATCH * self.send("line-protocol", 2, map(request, itertools.count()))
+        # Lines without a time cost the clients nothing to repeat.
+        requests = itertools.cycle([(f"/write?db={name}", body.replace(b" %d" % START_NS, b"")) for body in bodies])
+        capacity = self.send("line-protocol", 8, requests) / self.seconds
+        print(f"The nodes take {BATCH * capacity:.0f} points a second.", flush=True)
+        rate = OVERLOAD * capacity
+        return lambda: BATCH * self.send(
+            "line-protocol", round(LONGEST_WRITE_SECONDS * rate), requests, OVERLOAD_TURNS * self.seconds, rate)
 
     def idle(self) -> int:
         time.sleep(self.seconds)
