@@ -2,8 +2,8 @@ namespace Trefoil.Http;
 
 /// <summary>Admission control: begins only as many writes as the node has recently completed. Thread-safe.</summary>
 /// <remarks>
-/// Further writes wait in order, which absorbs a burst. Under lasting overload they are refused before they cost
-/// anything, and those that have begun still end well within their deadline.
+/// Further writes wait in order, which absorbs a burst. Under lasting overload they are refused before their body
+/// is read. A write is complete once it is answered, so a replica outside the quorum can still fall behind.
 /// </remarks>
 internal sealed class WriteAdmission(TimeProvider time)
 {
