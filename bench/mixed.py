@@ -3,6 +3,7 @@ import signal
 import tempfile
 import time
 from argparse import ArgumentParser, Namespace
+from collections import Counter
 
 from costs import term
 from costs_store import Store
@@ -17,7 +18,6 @@ from ts_servers import running
 
 LOADS = ["idle", "memory", "queries", "claims", "backup", "refill", "series", "million", "overload"]
 COMMANDS = {"GET": (("GET", "read"), 0.004), "SET": (("SET", "written", "value"), 0.05)}  # With their periods.
-OUTCOMES = {"succeeded": "succeeded", "refused": "were refused", "failed": "failed"}
 QUERY_MIB, PAUSE_PERIOD = 512, 0.01
 
 
@@ -33,6 +33,16 @@ def arguments() -> Namespace:
 def own(what: str, value: float, most: float | None = None) -> Row:
     figures = {"trefoil": value}
     return Row(what, figures) if most is None else Row(what, figures, target=f"<= {most:g}", met=value <= most)
+
+
+def request_rows(outcomes: Counter[str]) -> list[Row]:
+    """A load that is refused whole would meet its other targets without showing anything."""
+    succeeded = outcomes["succeeded"]
+    return [
+        Row("requests that succeeded", {"trefoil": succeeded}, target=">= 1", met=succeeded >= 1),
+        own("requests that were refused", outcomes["refused"]),
+        own("requests that failed", outcomes["failed"], 0),
+    ] if outcomes else []
 
 
 def topology_version(loads: Loads) -> int:
@@ -62,7 +72,7 @@ def measure(loads: Loads, name: str, valkeys: dict[str, int]) -> list[Row]:
         own("failed key commands", seen["GET trefoil"].errors + seen["SET trefoil"].errors, 0),
         own("elections", term(loads.store.nodes) - first_term, 0),
         own("changes of the topology", topology_version(loads) - first_version, 0 if name == "overload" else None),
-        *(own(f"requests that {label}", loads.outcomes[outcome]) for outcome, label in OUTCOMES.items()),
+        *request_rows(loads.outcomes),
         own("growth of the primary, MiB", primary.peak() - first_mib, 1.5 * QUERY_MIB if name == "memory" else None),
         own("queries, points or claims a second", done / seconds),
         own("seconds", seconds),
