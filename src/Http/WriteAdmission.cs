@@ -3,7 +3,8 @@ namespace Trefoil.Http;
 /// <summary>Admission control: begins only as many writes as the node has recently completed. Thread-safe.</summary>
 /// <remarks>
 /// Further writes wait in order, which absorbs a burst. Under lasting overload they are refused before their body
-/// is read. A write is complete once it is answered, so a replica outside the quorum can still fall behind.
+/// is read. A write is complete once it is answered and this node has stored it. Waiting for peers outside the quorum
+/// too would make the cluster as slow as its slowest machine.
 /// </remarks>
 internal sealed class WriteAdmission(TimeProvider time)
 {
@@ -47,7 +48,7 @@ internal sealed class WriteAdmission(TimeProvider time)
     /// <param name="bytes">The size of its body.</param>
     /// <param name="patience">How long the client waits at most.</param>
     /// <param name="aborted">The client has gone.</param>
-    public async ValueTask<IDisposable?> EnterAsync(long bytes, TimeSpan patience, CancellationToken aborted)
+    public async ValueTask<Ticket?> EnterAsync(long bytes, TimeSpan patience, CancellationToken aborted)
     {
         var ticket = new Ticket(this, bytes, time.GetTimestamp());
         LinkedListNode<Ticket> place;
@@ -91,7 +92,8 @@ internal sealed class WriteAdmission(TimeProvider time)
         }
     }
 
-    private sealed class Ticket(WriteAdmission admission, long bytes, long arrivedAt) : IDisposable
+    /// <summary>One write's place, first among those that wait and then among those in progress.</summary>
+    internal sealed class Ticket(WriteAdmission admission, long bytes, long arrivedAt) : IDisposable
     {
         public long Bytes => bytes;
 
@@ -99,6 +101,15 @@ internal sealed class WriteAdmission(TimeProvider time)
 
         public TaskCompletionSource Admitted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public void Dispose() => admission.Leave(bytes);
+        /// <summary>Work that may outlast the answer. The write keeps its place until that has ended too.</summary>
+        public Task Remainder { get; set; } = Task.CompletedTask;
+
+        public void Dispose() => _ = LeaveAsync();
+
+        private async Task LeaveAsync()
+        {
+            await Remainder.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            admission.Leave(bytes);
+        }
     }
 }

@@ -79,7 +79,7 @@ public sealed class OrderedBatch
     {
         if (_changes.Length < Count)
         {
-            _changes = new Change[Math.Max(Count, 2 * _changes.Length)];
+            _changes = Uncleared<Change>(Math.Max(Count, 2 * _changes.Length));
         }
 
         var at = Start;
@@ -95,7 +95,7 @@ public sealed class OrderedBatch
         changes.Sort(new ByKey(_buffer));
         if (_sorted.Length < _length)
         {
-            _sorted = new byte[_buffer.Length];
+            _sorted = Uncleared<byte>(_buffer.Length);
         }
 
         at = Start;
@@ -164,9 +164,14 @@ public sealed class OrderedBatch
         if (_buffer.Length - _length < size)
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThan(_length + size, Array.MaxLength, nameof(size));
-            Array.Resize(ref _buffer, (int)Math.Min(Math.Max(2L * _buffer.Length, _length + size), Array.MaxLength));
+            var larger = Uncleared<byte>((int)Math.Min(Math.Max(2L * _buffer.Length, _length + size), Array.MaxLength));
+            _buffer.AsSpan(0, _length).CopyTo(larger);
+            _buffer = larger;
         }
     }
+
+    /// <summary>A thread that clears a large array cannot be suspended, so a collection would stop all others that long.</summary>
+    private static T[] Uncleared<T>(int length) => GC.AllocateUninitializedArray<T>(length);
 
     private static int VarintSize(int value) => (Math.Max(1, 32 - BitOperations.LeadingZeroCount((uint)value)) + 6) / 7;
 

@@ -61,6 +61,9 @@ internal sealed class PartWrite
     /// <summary>Completes when nobody needs the points any more: every owner has them, or a hint, or has failed.</summary>
     public Task Settled => _settled.Task;
 
+    /// <summary>Completes when this node's store has answered; at once if it is no owner.</summary>
+    public Task StoredHere { get; private set; } = Task.CompletedTask;
+
     /// <summary>What was stored and refused, once it is decided.</summary>
     public WriteResult.Stored Stored
     {
@@ -115,6 +118,7 @@ internal sealed class PartWrite
     private async Task SendAsync(NodeId to)
     {
         var sending = to == _self ? _paths.Store(Part, _message) : _paths.Send(to, _message);
+        StoredHere = to == _self ? sending : StoredHere;
         if (_write.Awaited.Contains(to) && _paths.Barriers is { } barriers && !await barriers.UnlessSilentAsync(to, sending))
         {
             Step(effects => _write.StopAwaiting(to, effects));

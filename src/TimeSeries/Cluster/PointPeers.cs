@@ -4,6 +4,7 @@ using Trefoil.Replication.Quorums;
 using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster.Messages;
+using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Cluster;
@@ -63,7 +64,9 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
 
     /// <summary>Completes when the node has the points on its disk, or has said or shown that it has not.</summary>
     internal Task<PointAnswer> SendAsync(NodeId node, PointWrite write) => Backlog.TrackAsync(
-        node, PeerOf(node).Calls.SendAsync(write, write.Points.Length), answer => answer.Error is { IsTransient: true });
+        node,
+        PeerOf(node).Calls.SendAsync(write, PointBatch.QueuedSize(write.Points.Length)),
+        answer => answer.Error is { IsTransient: true });
 
     /// <summary>How many more series of a database a node had room for when it last answered; 0 if unknown.</summary>
     internal long RoomOn(NodeId node, string database) => PeerOf(node).Room.GetValueOrDefault(database);

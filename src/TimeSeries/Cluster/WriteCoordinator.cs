@@ -173,7 +173,10 @@ public sealed class WriteCoordinator
         request = request with { Version = _clock().Packed, SentAt = _paths.Time.GetTimestamp() };
         var writes = Begin(request, groups, parts);
         var done = DecideAsync(request, writes, refusals);
-        return new PendingWrite(done, Task.WhenAll(writes.Select(write => write.Settled).Append(done)));
+        return new PendingWrite(done, Task.WhenAll(writes.Select(write => write.Settled).Append(done)))
+        {
+            StoredHere = Task.WhenAll(writes.Select(write => write.StoredHere)),
+        };
     }
 
     private PartWrite[] Begin(Request request, OwnerGroups groups, IReadOnlyList<BatchPart> parts)
@@ -364,6 +367,9 @@ public sealed class WriteCoordinator
 /// fault on a disk failure.</param>
 public readonly record struct PendingWrite(Task<WriteResult> Done, Task Released)
 {
+    /// <summary>Completes when this node has stored its own copies, which a quorum of others need not wait for.</summary>
+    internal Task StoredHere { get; init; } = Task.CompletedTask;
+
     /// <summary>A write that was decided without being sent.</summary>
     internal static PendingWrite Of(WriteResult result) => new(Task.FromResult(result), Task.CompletedTask);
 
@@ -371,10 +377,11 @@ public readonly record struct PendingWrite(Task<WriteResult> Done, Task Released
     internal static PendingWrite After<T>(Task<T> first, Func<T, PendingWrite> begin)
     {
         var begun = BeginAsync();
-        return new PendingWrite(DoneAsync(), ReleasedAsync());
+        return new PendingWrite(DoneAsync(), ReleasedAsync()) { StoredHere = StoredHereAsync() };
 
         async Task<PendingWrite> BeginAsync() => begin(await first);
         async Task<WriteResult> DoneAsync() => await (await begun).Done;
         async Task ReleasedAsync() => await (await begun).Released;
+        async Task StoredHereAsync() => await (await begun).StoredHere;
     }
 }

@@ -14,6 +14,13 @@ namespace Trefoil.TimeSeries.Http;
 /// <paramref name="maxAtOnce"/> queries run at once. <paramref name="stopping"/> fires when the port closes.</summary>
 internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, CancellationToken stopping) : IDisposable
 {
+    /// <summary>For one of the places. Dashboards commonly give up after 30 seconds.</summary>
+    internal static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
+
+    internal static readonly Refusal Overloaded = new(
+        StatusCodes.Status503ServiceUnavailable,
+        "too many queries are running (max_concurrent_queries): nothing was executed, try again");
+
     private const int ChunkRows = 10_000; // InfluxDB's default
     private const int MaxBodyBytes = 4 << 20;
     private const int MaxFormBytes = 3 * MaxBodyBytes; // q, params, and the rest
@@ -125,7 +132,11 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
     {
         places ??= _places;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        await places.WaitAsync(ended.Token);
+        if (!await TryEnterAsync(places, ended.Token))
+        {
+            return Overloaded;
+        }
+
         try
         {
             // Use a dedicated thread: a few long queries would exhaust the thread pool and stall writes.
@@ -134,6 +145,21 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         finally
         {
             places.Release();
+        }
+    }
+
+    private async Task<bool> TryEnterAsync(SemaphoreSlim places, CancellationToken ended)
+    {
+        using var patience = new CancellationTokenSource(LongestWait, service.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ended, patience.Token);
+        try
+        {
+            await places.WaitAsync(either.Token);
+            return true;
+        }
+        catch (OperationCanceledException) when (!ended.IsCancellationRequested)
+        {
+            return false;
         }
     }
 

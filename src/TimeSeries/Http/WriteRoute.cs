@@ -93,7 +93,7 @@ internal sealed class WriteRoute(
     public Task<Refusal?> WriteAsync(HttpContext context, WriteTarget target) => AdmitAsync(
         context,
         body => body.ReadAsync(context.Request, context.RequestAborted),
-        body => WriteLinesAsync(context, target, body));
+        write => WriteLinesAsync(write, target));
 
     /// <summary>The same for Prometheus' remote write 1.0.</summary>
     public async Task<Refusal?> WriteSamplesAsync(HttpContext context, WriteTarget target)
@@ -107,12 +107,12 @@ internal sealed class WriteRoute(
         return await AdmitAsync(
             context,
             body => body.ReadSnappyAsync(context.Request, context.RequestAborted),
-            body => WriteSamplesAsync(context, target, body));
+            write => WriteSamplesAsync(write, target));
     }
 
     /// <summary>Reads the body before it waits for its turn, so that a slow upload holds up no other write.</summary>
     private async Task<Refusal?> AdmitAsync(
-        HttpContext context, Func<WriteBody, Task<Refusal?>> read, Func<WriteBody, Task<Refusal?>> write)
+        HttpContext context, Func<WriteBody, Task<Refusal?>> read, Func<AdmittedWrite, Task<Refusal?>> write)
     {
         using var body = new WriteBody(_memory, limits.MaxWriteBytes);
         if ((_admission.IsOverloaded ? Overloaded : await read(body)) is { } unread)
@@ -121,11 +121,12 @@ internal sealed class WriteRoute(
         }
 
         using var turn = await _admission.EnterAsync(body.Text.Length, Deadline, context.RequestAborted);
-        return turn is null ? Overloaded : await write(body);
+        return turn is null ? Overloaded : await write(new(context, body, turn));
     }
 
-    private async Task<Refusal?> WriteLinesAsync(HttpContext context, WriteTarget target, WriteBody body)
+    private async Task<Refusal?> WriteLinesAsync(AdmittedWrite write, WriteTarget target)
     {
+        var (context, body, _) = write;
         var loader = Take();
         loader.FirstLine = long.TryParse(context.Request.Query["first_line"], out var line) ? line : 1;
         if (!loader.TryRead(body.Text, target.GuessesPrecision ? null : target.Precision, service.NowNs))
@@ -140,7 +141,7 @@ internal sealed class WriteRoute(
         }
 
         var isVersion3 = context.Request.Path.Value == Version3Write.Path;
-        return await StoreAsync(context, target, loader, body.Text.Length, result =>
+        return await StoreAsync(write, target, loader, result =>
         {
             string? problem = null;
             if (result is WriteResult.Stored stored)
@@ -159,13 +160,13 @@ internal sealed class WriteRoute(
         });
     }
 
-    private async Task<Refusal?> WriteSamplesAsync(HttpContext context, WriteTarget target, WriteBody body)
+    private async Task<Refusal?> WriteSamplesAsync(AdmittedWrite write, WriteTarget target)
     {
         var loader = Take();
         var samples = new SampleLoader(loader.Batch, limits.MaxWriteBytes);
         try
         {
-            if (!samples.TryRead(body.Text))
+            if (!samples.TryRead(write.Body.Text))
             {
                 return new(
                     StatusCodes.Status413PayloadTooLarge,
@@ -178,7 +179,7 @@ internal sealed class WriteRoute(
         }
 
         metrics.CountIgnored(samples.Ignored);
-        return await StoreAsync(context, target, loader, body.Text.Length, result =>
+        return await StoreAsync(write, target, loader, result =>
         {
             var problem = result is WriteResult.Stored stored ? samples.Problem(stored) : null;
             metrics.Count(result, samples.Dropped);
@@ -202,14 +203,16 @@ internal sealed class WriteRoute(
     /// Writes a loader's batch. <c>account</c> counts the result, and says which points were refused.
     /// </summary>
     private async Task<Refusal?> StoreAsync(
-        HttpContext context, WriteTarget target, PointLoader loader, int bodyBytes, Func<WriteResult, Refusal?> account)
+        AdmittedWrite admitted, WriteTarget target, PointLoader loader, Func<WriteResult, Refusal?> account)
     {
+        var (context, body, turn) = admitted;
         if (loader.Batch.Count > 0 && !await service.Queries.Lookup.AwaitAsync(target.Database, target.RetentionPolicy))
         {
             return new Refusal(StatusCodes.Status503ServiceUnavailable, SchemaLookup.Unconfirmed);
         }
 
         var write = Write(target, loader.Batch);
+        turn.Remainder = write.StoredHere.WaitAsync(Deadline, service.Time); // The disk may hang.
         try
         {
             var result = await write.Done.WaitAsync(Deadline, CancellationToken.None);
@@ -226,7 +229,7 @@ internal sealed class WriteRoute(
         }
         finally
         {
-            _ = KeepAsync(loader, bodyBytes, write.Released);
+            _ = KeepAsync(loader, body.Text.Length, write.Released);
         }
     }
 
@@ -298,4 +301,6 @@ internal sealed class WriteRoute(
             return _idle.TryPop(out var loader) ? loader : new PointLoader();
         }
     }
+
+    private readonly record struct AdmittedWrite(HttpContext Context, WriteBody Body, WriteAdmission.Ticket Turn);
 }

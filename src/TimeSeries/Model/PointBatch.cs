@@ -27,6 +27,7 @@ public sealed class PointBatch
 
     private const int MaxBytes = 1 << 30;
     private const int KeptBytes = 16 << 20;
+    private const int EmptyBytes = 8 << 10; // about
     private readonly SpanTable _spellings = new();
     private readonly SpanTable _shapes = new();
     private byte[] _bytes = new byte[4096];
@@ -57,6 +58,9 @@ public sealed class PointBatch
 
     /// <summary>The same, for as long as no point is added and the batch is not cleared.</summary>
     internal ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, _length);
+
+    /// <summary>What a write counts as in a queue: however few its points, it holds a batch with its buffers.</summary>
+    internal static int QueuedSize(int bytes) => Math.Max(bytes, EmptyBytes);
 
     /// <summary>Forgets all points.</summary>
     public void Clear()

@@ -68,7 +68,7 @@ internal sealed class Budget(QueryLimits limits, CancellationToken stop) : IDisp
             return;
         }
 
-        if (!limits.Memory.TryTake(needed - _reserved))
+        if (!limits.Memory.TryTake(needed - _reserved, held: _reserved))
         {
             throw new QueryFailure(string.Create(
                 CultureInfo.InvariantCulture,

@@ -108,7 +108,7 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     /// <summary>Series by series, by whole blocks where nothing has to be asked of single points; null where an answer does not follow from partial ones.</summary>
     private RowTable? Partials(PointRead read, Group group)
     {
-        var ended = _partials is { IsWorthReusing: true } ? _partials : null;
+        var ended = _partials?.IsWorthReusing(budget) == true ? _partials : null;
         var partials = _partials = new PartialWindows(read.Function, read.Windows, _scratch, ended);
         if (read.Function.Length == 0 || !group.InAnyOrder.All(source => source.TryAdd(read, partials)))
         {

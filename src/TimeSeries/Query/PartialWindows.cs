@@ -12,7 +12,8 @@ namespace Trefoil.TimeSeries.Query;
 internal sealed class PartialWindows(string function, Windows windows, Lease memory, PartialWindows? ended = null)
 {
     private const int BytesPerWindow = 256;
-    private const int MostReusedWindows = 8192;
+    private const int AlwaysReusedWindows = 8192;
+    private const int UncountedShare = 128; // of the memory of all queries
 
     private readonly Dictionary<long, int> _places = Emptied(ended?._places);
     private readonly List<long> _starts = Emptied(ended?._starts);
@@ -21,8 +22,9 @@ internal sealed class PartialWindows(string function, Windows windows, Lease mem
     private FieldType _type;
     private RowTable? _page;
 
-    /// <summary>The room for more windows would be slow to clear, and too much to keep uncounted.</summary>
-    public bool IsWorthReusing => _starts.Count <= MostReusedWindows;
+    /// <summary>The room for more windows would be too much to keep uncounted.</summary>
+    public bool IsWorthReusing(Budget budget) =>
+        _starts.Count <= Math.Max(AlwaysReusedWindows, budget.MemoryLimit / UncountedShare / BytesPerWindow);
 
     /// <summary>Whether a function's answer follows from partials.</summary>
     public static bool Has(string function) => function is "count" or "sum" or "mean" or "min" or "max" or "first" or "last" or "spread";

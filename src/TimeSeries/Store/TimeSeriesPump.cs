@@ -87,7 +87,8 @@ public sealed class TimeSeriesPump : IDisposable
     {
         ArgumentNullException.ThrowIfNull(batch);
         var post = new Post<WriteResult>(
-            batch.Bytes.Length, at => _store.Stage(database, policy, batch, CoolSeries(database, policy, [batch], at)));
+            PointBatch.QueuedSize(batch.Bytes.Length),
+            at => _store.Stage(database, policy, batch, CoolSeries(database, policy, [batch], at)));
         return Room.AdmitsWrites ? _writer.PostAsync(post, Full, Closed) : Task.FromResult(NoRoom);
     }
 
@@ -100,7 +101,8 @@ public sealed class TimeSeriesPump : IDisposable
     public Task<WriteResult> MergeAsync(string database, string policy, PointBatch batch, ulong version)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        var post = new Post<WriteResult>(batch.Bytes.Length, _ => _store.Merge(database, policy, batch, version));
+        var post = new Post<WriteResult>(
+            PointBatch.QueuedSize(batch.Bytes.Length), _ => _store.Merge(database, policy, batch, version));
         return Room.TryCopy() ? _writer.PostAsync(post, Full, Closed) : Task.FromResult(NoRoom);
     }
 

@@ -84,9 +84,9 @@ public sealed class WriteAdmissionTests
         Assert.True(Enter(1, Large)[0].IsCompleted);
     }
 
-    private static void End(Task<IDisposable?> write) => write.Result!.Dispose();
+    private static void End(Task<WriteAdmission.Ticket?> write) => write.Result!.Dispose();
 
-    private List<Task<IDisposable?>> Enter(int count, int bytes) =>
+    private List<Task<WriteAdmission.Ticket?>> Enter(int count, int bytes) =>
     [
         .. Enumerable.Range(0, count)
             .Select(_ => _admission.EnterAsync(bytes, Patience, TestContext.Current.CancellationToken).AsTask()),

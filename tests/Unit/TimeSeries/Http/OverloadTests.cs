@@ -1,9 +1,15 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Http;
+using Trefoil.Replication.Quorums;
+using Trefoil.Security;
+using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.Testing;
+using Trefoil.Unit.TimeSeries.Cluster;
+using Trefoil.Unit.TimeSeries.Query;
 using Trefoil.Unit.TimeSeries.Store;
 using Trefoil.Wire.LineProtocol;
 using Xunit;
@@ -52,6 +58,105 @@ public sealed class OverloadTests
         Task<Refusal?> WriteAsync(Stream body) => route.WriteAsync(
             new DefaultHttpContext { Request = { Body = body } },
             new WriteTarget(SeriesWorld.Database, "", TimePrecision.Nanoseconds));
+    }
+
+    [Fact]
+    public async Task Writes_wait_for_the_coordinators_own_store_although_its_peers_are_a_quorum()
+    {
+        await using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3);
+        var service = cluster.Service(0);
+        var route = new WriteRoute(service, cluster.Coordinator(0), new ApiMetrics(), new PortLimits());
+        await cluster.WriteAsync(0, Consistency.All, "m v=1 1");
+        var busy = new TaskCompletionSource();
+        var held = service.Pump.RunAsync(_ => Block(busy.Task));
+        var padding = new string('x', WriteAdmission.MinBytes / WriteAdmission.MinWrites);
+        try
+        {
+            for (var i = 0; i < WriteAdmission.MinWrites; i++)
+            {
+                Assert.Null(await WriteAsync($"m v=2 {i}\n#{padding}"));
+            }
+
+            Assert.Equal(new Refusal(503, WriteAdmission.Overloaded), await WriteAsync("m v=3 9"));
+        }
+        finally
+        {
+            busy.SetResult();
+            await held;
+        }
+
+        Assert.Null(await WriteAsync("m v=3 9"));
+
+        Task<Refusal?> WriteAsync(string text) => route.WriteAsync(
+            new DefaultHttpContext { Request = { Body = Body(text) } },
+            new WriteTarget(SeriesWorld.Database, "", TimePrecision.Nanoseconds));
+    }
+
+    [Fact]
+    public async Task Small_writes_count_with_their_buffers_while_they_wait_for_a_slow_owner()
+    {
+        await using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3);
+        await cluster.WriteAsync(0, Consistency.All, "m v=1 1");
+        using var world = new SeriesWorld();
+        var busy = new TaskCompletionSource();
+        var held = cluster.Service(0).Pump.RunAsync(_ => Block(busy.Task));
+        var (batch, writes) = (world.Batch("m v=1 1"), new List<PendingWrite>());
+        try
+        {
+            for (var round = 0; round < 20; round++)
+            {
+                writes.AddRange(Enumerable.Range(0, 500).Select(_ => cluster.Coordinator(0).Write(
+                    SeriesWorld.Database, "", batch, null, TimeSpan.FromSeconds(20))));
+                Assert.All(await Task.WhenAll(writes.Select(write => write.Done)), IsStored);
+            }
+
+            Assert.InRange(writes.Count(write => !write.StoredHere.IsCompleted), 1000, 9000);
+        }
+        finally
+        {
+            busy.SetResult();
+            await held;
+        }
+
+        static void IsStored(WriteResult result) => Assert.IsType<WriteResult.Stored>(result);
+    }
+
+    [Fact]
+    public async Task A_query_that_finds_no_place_in_time_is_refused_and_not_executed()
+    {
+        using var world = SeriesWorld.Open();
+        var clock = new FakeClock();
+        using var service = new TimeSeriesService(
+            world.Store, () => SeriesWorld.At(1), clock, new QueryLimits(), failure => throw failure);
+        using var route = new QueryRoute(service, maxAtOnce: 1, CancellationToken.None);
+        var busy = new TaskCompletionSource();
+        var held = service.Pump.RunAsync(_ => Block(busy.Task));
+        var running = AskAsync("CREATE DATABASE first");
+        try
+        {
+            var waiting = AskAsync("CREATE DATABASE second");
+            clock.Advance(QueryRoute.LongestWait);
+            Assert.Equal(
+                QueryRoute.Overloaded,
+                await waiting.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
+        }
+        finally
+        {
+            busy.SetResult();
+            await held;
+        }
+
+        Assert.Null(await running);
+        Assert.Null(await AskAsync("CREATE DATABASE third"));
+        using var reader = world.Store.Read();
+        Assert.Equal(["first", "third"], reader.Databases.Select(each => each.Name).Except([SeriesWorld.Database]));
+
+        Task<Refusal?> AskAsync(string text)
+        {
+            var (context, access) = (new DefaultHttpContext(), AccessControl.Open(clock));
+            var identity = new RequestIdentity(context, RouteRule.Unknown, access) { Caller = access.Anonymous };
+            return route.ChangeAsync(context, identity, AskedStore.Parse(text)[0], database: "");
+        }
     }
 
     private static MemoryStream Body(string text) => new(Encoding.ASCII.GetBytes(text));

@@ -31,13 +31,14 @@ public sealed class QueryAllocationTests
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(700)]
-    public void A_streamed_answer_allocates_less_than_its_rows_take(int chunkRows)
+    [InlineData("median", 0)]
+    [InlineData("median", 700)]
+    [InlineData("max", 0)]
+    public void A_streamed_answer_allocates_less_than_its_rows_take(string function, int chunkRows)
     {
-        using var store = new AskedStore();
+        using var store = new AskedStore(new QueryLimits { Memory = new QueryMemory(512 << 20) });
         store.Write(Enumerable.Range(0, Hosts * PointsEach).Select(i => $"m,h={i % Hosts} v={i % 97} {i / Hosts}"));
-        var query = AskedStore.Parse("SELECT median(v) FROM m WHERE time >= 0 AND time < 12000 GROUP BY time(1ns), h");
+        var query = AskedStore.Parse($"SELECT {function}(v) FROM m WHERE time >= 0 AND time < 12000 GROUP BY time(1ns), h");
         var request = new QueryRequest { Database = "g", IsStreamed = true, ChunkRows = chunkRows };
         Sum();
 

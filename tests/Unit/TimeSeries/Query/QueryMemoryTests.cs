@@ -13,7 +13,8 @@ public sealed class QueryMemoryTests
     private const string Exceeded = "max-select-memory-mb limit exceeded";
     private const int Points = 60_000;
 
-    private readonly QueryLimits _limits = new() { Memory = new QueryMemory(1 << 20) };
+    private readonly QueryLimits _limits =
+        new() { Memory = new QueryMemory(1 << 20) { LongestWait = TimeSpan.FromMilliseconds(10) } };
 
     private static IEnumerable<string> Lines => Enumerable.Range(0, Points).Select(i => $"m,h={i % 3} v={i} {i}");
 
@@ -87,6 +88,32 @@ public sealed class QueryMemoryTests
 
         Assert.StartsWith(Exceeded, store.Results(Larger)[0].Error);
         Assert.Null(store.Results("SELECT v FROM m LIMIT 100")[0].Error);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_largest_of_the_statements_that_run_out_of_memory_together_goes_on(bool isLargestFirst)
+    {
+        const int MiB = 1 << 20;
+        var limits = new QueryLimits { Memory = new QueryMemory(8 * MiB) { LongestWait = TimeSpan.FromMinutes(1) } };
+        using Budget large = new(limits, default), small = new(limits, default);
+        large.Hold(5 * MiB);
+        small.Hold(3 * MiB);
+
+        var first = GrowAsync(isLargestFirst ? large : small);
+        Assert.True(SpinWait.SpinUntil(() => limits.Memory.HasWaiter, TimeSpan.FromMinutes(1)));
+        var second = GrowAsync(isLargestFirst ? small : large);
+        var (survivor, loser) = isLargestFirst ? (first, second) : (second, first);
+
+        Assert.StartsWith(Exceeded, (await Assert.ThrowsAsync<QueryFailure>(() => loser)).Message);
+        small.Dispose();
+        await survivor;
+        Assert.Equal(6 * MiB, limits.Memory.Taken);
+        Assert.Throws<QueryFailure>(() => large.Hold(3 * MiB)); // It can never fit, so it does not wait.
+
+        static Task GrowAsync(Budget budget) => Task.Factory.StartNew(
+            () => budget.Hold(MiB), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
     [Theory]
