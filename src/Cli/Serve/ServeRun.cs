@@ -1,3 +1,4 @@
+using System.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
@@ -32,6 +33,9 @@ internal static class ServeRun
     {
         NativeHeap.Confine(isLimited: HeapLimit.Given > 0);
         Priorities.Enable();
+
+        // Otherwise fragmentation causes full collections that stop all threads, and outlast an election timeout.
+        GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         using var logs = Logs(config);
         var systemd = new SystemdStatus(time);
         systemd.Starting();

@@ -236,7 +236,8 @@ public static class ConfigKeys
         new Number("query_timeout", "Maximum seconds for an InfluxQL query.", 1, 7 * 24 * 3600,
             c => (int)c.PointLimits.Queries.Timeout.TotalSeconds,
             (c, v) => With(c, c.PointLimits.Queries with { Timeout = TimeSpan.FromSeconds(v) })),
-        new Number("max_concurrent_queries", "Maximum InfluxQL queries that run at once. Others wait.", 1, 1024,
+        new Number("max_concurrent_queries", "Maximum InfluxQL queries that run at once. Others wait up to 10 s.",
+            1, 1024,
             c => c.PointLimits.MaxQueries, (c, v) => c with { PointLimits = c.PointLimits with { MaxQueries = v } }),
     ];
 

@@ -50,15 +50,18 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
 
     public FlushSpace Space => space;
 
-    /// <summary>The memtable is as large as it should get, see <see cref="TimeSeriesOptions.SealBytes"/>.</summary>
-    public bool IsFlushDue
+    public bool IsFlushDue => Fullness >= 1;
+
+    /// <summary>1 when the memtable is as large as it should get, see <see cref="TimeSeriesOptions.SealBytes"/>.</summary>
+    public double Fullness
     {
         get
         {
             var usual = Math.Min(parts.Options.SealBytes, MaxFlushBytes);
             var limit = Math.Clamp(FullGroupBytes * Memtable.Count, usual / 4, usual);
             limit = Math.Clamp(FewRowsBytes * Memtable.Count, limit, 4 * usual);
-            return Memtable.UnpackedBytes >= limit || Catalog.NewSeries >= MaxNewSeries;
+            var ofBytes = (double)Memtable.UnpackedBytes / Math.Max(1, limit);
+            return Math.Max(ofBytes, (double)Catalog.NewSeries / MaxNewSeries);
         }
     }
 

@@ -26,6 +26,7 @@ public sealed class TimeSeriesPump : IDisposable
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1); // how often points are looked for that are too old
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1); // so long without writes is idle
+    private static readonly TimeSpan Slowdown = TimeSpan.FromSeconds(1); // after each commit
     private const long UpkeepPauseMs = 10_000; // from the end of a flush, while writes go on
     private const int ChangeBytes = 1000; // what a change counts as, about
     private static readonly WriteResult Full = new WriteResult.Full(), Closed = new WriteResult.Closed();
@@ -237,10 +238,10 @@ public sealed class TimeSeriesPump : IDisposable
         _store.Commit();
     }
 
-    /// <summary>Flushes on a thread of its own, while more is written; when as much again has come, writers wait for it.</summary>
+    /// <summary>Flushes on a thread of its own, while more is written.</summary>
     private void Flush(bool isIdle)
     {
-        if (Volatile.Read(ref _isFlushed) || _store.WantsSeal)
+        if (Volatile.Read(ref _isFlushed) || (_store.WantsSeal && WaitForFlush()))
         {
             EndSeal();
         }
@@ -256,6 +257,13 @@ public sealed class TimeSeriesPump : IDisposable
             _store.Rest();
         }
     }
+
+    /// <summary>Slows writes down while the next flush is due. True once no flush is running.</summary>
+    /// <remarks>
+    /// If writes stopped at once, those in progress would time out and come again as hints. Slow ones make admission
+    /// refuse others early.
+    /// </remarks>
+    private bool WaitForFlush() => _flusher?.Join(_store.IsFlushOverdue ? Timeout.InfiniteTimeSpan : Slowdown) ?? true;
 
     /// <summary>
     /// An import or restore adds ended series faster than they become cold. Before a limit refuses its batches, the

@@ -23,6 +23,9 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>Slice size of <see cref="DigestSlices"/>: about 69 seconds.</summary>
     public const int SliceBits = SumCell.SliceBits;
 
+    /// <summary>The memtable grows to this share of its usual size while the flush before it is running.</summary>
+    private const double MostFullness = 1.5;
+
     /// <summary>Deleted points leave the ordered store with a flush, which a busy store begins after this time.</summary>
     private const long FlushAfterDeletionMs = 10_000;
 
@@ -61,8 +64,12 @@ public sealed class TimeSeriesStore : IDisposable
     }
 
     /// <summary>True if enough is unflushed to need a flush. At twice that amount, writers should wait for it.</summary>
-    public bool WantsSeal => _visible > _ordered.AppliedLsn
-        && (_records.IsFlushDue || _isSweepDue || _records.ChangeBytes >= _options.SealBytes / 4);
+    public bool WantsSeal => _visible > _ordered.AppliedLsn && (_records.IsFlushDue || _isSweepDue || HasManyChanges);
+
+    /// <summary>So much is unflushed that nothing more may be written.</summary>
+    internal bool IsFlushOverdue => _records.Fullness >= MostFullness || HasManyChanges;
+
+    private bool HasManyChanges => _records.ChangeBytes >= _options.SealBytes / 4;
 
     /// <summary>A lower threshold for an idle store: blocks read faster than the memtable, and replay gets shorter.</summary>
     public bool WantsSealWhenIdle =>

@@ -3,12 +3,14 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Unit.Assertions.Sync;
 
-/// <summary>An ordered store in which something happens right after the next snapshot.</summary>
+/// <summary>An ordered store in which something happens right after the next snapshot, or before flushes.</summary>
 internal sealed class InterruptedStore : IOrderedStore
 {
     private readonly MemoryOrderedStore _store = new();
 
     public Action? Interruption { get; set; }
+
+    public Action? BeforeFlush { get; set; }
 
     public ulong AppliedLsn => _store.AppliedLsn;
 
@@ -25,7 +27,11 @@ internal sealed class InterruptedStore : IOrderedStore
 
     public void Write(OrderedBatch batch) => _store.Write(batch);
 
-    public void Flush() => _store.Flush();
+    public void Flush()
+    {
+        BeforeFlush?.Invoke();
+        _store.Flush();
+    }
 
     public bool TryGet(ReadOnlySpan<byte> key, ByteWriter value) => _store.TryGet(key, value);
 

@@ -4,6 +4,7 @@ using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
+using Trefoil.Unit.Assertions.Sync;
 using Trefoil.Unit.Storage.Ordered;
 using Xunit;
 
@@ -46,6 +47,43 @@ public sealed class TimeSeriesPumpTests : IDisposable
         using var last = Start(ordered);
         Assert.Equal(written, Count(last));
         Assert.InRange(Directory.GetFiles(_log, "*.wal", SearchOption.AllDirectories).Length, 1, 12);
+    }
+
+    [Fact]
+    public async Task Writes_slow_down_before_they_stop_for_a_long_flush()
+    {
+        const int MoreThanAFlush = 20_000;
+        using var ordered = new InterruptedStore();
+        using var store = Start(ordered);
+        using var pump = new TimeSeriesPump(store, new(), () => SeriesWorld.At(1), failure => throw failure);
+        await pump.ChangeAsync(new StoreChange.CreateDatabase("db"));
+        var (written, flushed) = (0, new TaskCompletionSource());
+        ordered.BeforeFlush = flushed.Task.Wait;
+        Task stopped;
+        try
+        {
+            await WriteNextAsync(MoreThanAFlush);
+            do
+            {
+                await WriteNextAsync(100);
+            }
+            while (!store.WantsSeal);
+
+            await WriteNextAsync(MoreThanAFlush);
+            stopped = WriteNextAsync(1);
+            await Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
+            Assert.False(stopped.IsCompleted);
+        }
+        finally
+        {
+            flushed.SetResult();
+        }
+
+        await stopped;
+        Assert.Equal(written, Count(store));
+
+        Task WriteNextAsync(int count) => pump.WriteAsync("db", "", Batch("m"u8, (written += count) - count, count))
+            .WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
     }
 
     [Fact]
