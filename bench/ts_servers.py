@@ -44,8 +44,9 @@ class Server:
         return time.monotonic() - began
 
     def launch(self) -> None:
+        """In a session of its own, as a service is: Linux then compares nice values only among its own threads."""
         with open(self.folder / "log", "a") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+            self.process = subprocess.Popen(self.command, stdout=log, stderr=log, start_new_session=True)
 
     def await_start(self) -> None:
         assert self.process
