@@ -24,7 +24,8 @@ QUERY_MIB, PAUSE_PERIOD = 512, 0.01
 def arguments() -> Namespace:
     parser = ArgumentParser(prog="./build.sh bench mixed")
     parser.add_argument("--loads", choices=LOADS, nargs="+", default=LOADS, help="what runs beside the keys (all)")
-    parser.add_argument("--seconds", type=positive, default=25, help="of each steady load, and 1/12 of overload (25)")
+    parser.add_argument(
+        "--seconds", type=positive, default=25, help="of each steady load, 1/3 of million and 1/12 of overload (25)")
     parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
     parser.add_argument("--valkey", help="a valkey-server, instead of installing one in artifacts/peers")
     return parser.parse_args()

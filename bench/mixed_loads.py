@@ -20,6 +20,8 @@ PERCENTILES = f"SELECT percentile(usage_user, 95) FROM cpu WHERE {PERIOD} GROUP 
 LARGE_QUERIES = ["SELECT percentile(usage_user, 95), usage_system, usage_idle FROM cpu"] * 12 + [
     f"SELECT max(m) FROM (SELECT mean(usage_user) AS m FROM cpu WHERE {PERIOD} GROUP BY time(1s), host fill(0))"] * 2
 OVERLOAD, OVERLOAD_TURNS, LONGEST_WRITE_SECONDS = 3, 12, 4
+MILLION_TURNS = 3  # Long enough to write them all.
+REFUSALS = (b"nothing was stored", b"nothing was executed", b"max-select-memory-mb", b"max_body_memory")
 
 Request = tuple[str, bytes]
 
@@ -35,7 +37,7 @@ def outcome_of(answer: http.client.HTTPResponse) -> str:
         end = (end + part)[-1000:]
     if answer.status < 300 and b'"error"' not in end:
         return "succeeded"
-    is_refusal = b"nothing was stored" in end or b"max-select-memory-mb" in end or b"max_body_memory" in end
+    is_refusal = any(sign in end for sign in REFUSALS)
     return "refused" if is_refusal else "failed"
 
 
@@ -97,7 +99,8 @@ class Loads:
 
         self.store.change(f'CREATE DATABASE "{name}"')
         if name != "overload":
-            return lambda: BATCH * self.send("line-protocol", 2, map(request, itertools.count()))
+            seconds = self.seconds * (MILLION_TURNS if name == "million" else 1)
+            return lambda: BATCH * self.send("line-protocol", 2, map(request, itertools.count()), seconds)
         # Lines without a time cost the clients nothing to repeat.
         requests = itertools.cycle([(f"/write?db={name}", body.replace(b" %d" % START_NS, b"")) for body in bodies])
         capacity = self.send("line-protocol", 8, requests) / self.seconds

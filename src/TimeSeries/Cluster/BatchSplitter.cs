@@ -61,6 +61,7 @@ internal sealed class BatchSplitter(OwnerGroups groups)
             part.Places!.Add(i);
         }
 
+        _parts.ForEach(static part => part.Batch.Complete()); // They may wait long for a slow owner.
         return _parts;
     }
 

@@ -37,7 +37,11 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
         var answer = new StorePointsResponse();
         if (!request.Writes.Any(write => GroupBatch.Is(write.Points.Span)))
         {
-            answer.Outcomes.Add(await Task.WhenAll(request.Writes.Select(StoreAsync)));
+            foreach (var writes in request.Writes.Chunk(TimeSeriesPump.WritesAtOnce))
+            {
+                answer.Outcomes.Add(await Task.WhenAll(writes.Select(StoreAsync)));
+            }
+
             return answer;
         }
 

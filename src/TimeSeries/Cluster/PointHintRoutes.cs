@@ -22,8 +22,13 @@ internal sealed class PointHintRoutes(Func<ShardRouter> router, Func<NodeId, boo
     /// <summary>Stores hints whose owner is now this node; true once they are durable, or their database was dropped.</summary>
     public static async Task<bool> StoreHereAsync(TimeSeriesPump pump, IReadOnlyList<ReadOnlyMemory<byte>> hints)
     {
-        var results = await Task.WhenAll(Read(hints).Select(hint =>
-            pump.MergeAsync(hint.Write.Database, hint.Write.RetentionPolicy, hint.Points, hint.Write.Version)));
+        var results = new List<WriteResult>();
+        foreach (var some in Read(hints).Chunk(TimeSeriesPump.WritesAtOnce))
+        {
+            results.AddRange(await Task.WhenAll(some.Select(hint =>
+                pump.MergeAsync(hint.Write.Database, hint.Write.RetentionPolicy, hint.Points, hint.Write.Version))));
+        }
+
         return results.All(result => result is WriteResult.Stored or WriteResult.NoDatabase or WriteResult.NoPolicy);
     }
 

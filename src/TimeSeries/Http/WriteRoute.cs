@@ -41,7 +41,8 @@ internal sealed class WriteRoute(
 
     private readonly BodyBudget _memory = new(limits.BodyMemory);
     private readonly WriteAdmission _admission = new(service.Time);
-    private readonly Stack<PointLoader> _idle = [];
+    private readonly Stack<PointLoader> _idle = []; // also the lock
+    private int _unreleased; // loaders that join the idle ones once the slowest owner has their points
 
     /// <summary>Loaders that are kept for later writes.</summary>
     internal int Idle => _idle.Count;
@@ -284,9 +285,22 @@ internal sealed class WriteRoute(
     /// <summary>For the next write, once nobody needs its points; unless this one was so long that its buffers are more than most will need: one point may have as many bytes as a million.</summary>
     private async Task KeepAsync(PointLoader loader, int textBytes, Task released)
     {
+        lock (_idle)
+        {
+            // A slow owner's queue counts only the points, so nothing else may wait with them.
+            if (_unreleased == MostKept)
+            {
+                loader.Batch.Complete();
+                return;
+            }
+
+            _unreleased++;
+        }
+
         await released.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_idle)
         {
+            _unreleased--;
             if (released.IsCompletedSuccessfully && textBytes <= LongestKept && _idle.Count < MostKept)
             {
                 _idle.Push(loader);

@@ -28,7 +28,7 @@ public sealed class PointBatch
     private const int MaxBytes = 1 << 30;
     private const int KeptBytes = 16 << 20;
     private const int EmptyBytes = 8 << 10; // about
-    private readonly SpanTable _spellings = new();
+    private SpanTable _spellings = new();
     private readonly SpanTable _shapes = new();
     private byte[] _bytes = new byte[4096];
     private byte[] _fields = new byte[256]; // of the point under way: types and names
@@ -61,6 +61,9 @@ public sealed class PointBatch
 
     /// <summary>What a write counts as in a queue: however few its points, it holds a batch with its buffers.</summary>
     internal static int QueuedSize(int bytes) => Math.Max(bytes, EmptyBytes);
+
+    /// <summary>Frees the table of series, which can be larger than the points. No point may be added.</summary>
+    internal void Complete() => (_spellings, _isLoaded) = (new(), true);
 
     /// <summary>Forgets all points.</summary>
     public void Clear()

@@ -29,6 +29,9 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
     /// <summary>New series are flushed in one atomic batch, which is in memory several times over.</summary>
     private const int MaxNewSeries = 1 << 15;
 
+    /// <summary>Far more, because a flush of many known series takes as long as adding so many new ones slowly.</summary>
+    private const int OverdueNewSeries = 8 * MaxNewSeries;
+
     private readonly ByteWriter _head = new();
     private readonly ByteWriter _change = new();
     private readonly LatePoints _late = new();
@@ -50,23 +53,24 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
 
     public FlushSpace Space => space;
 
-    public bool IsFlushDue => Fullness >= 1;
+    /// <summary>The memtable is as large as it should get, see <see cref="TimeSeriesOptions.SealBytes"/>.</summary>
+    public bool IsFlushDue => Memtable.UnpackedBytes >= DueBytes || Catalog.NewSeries >= MaxNewSeries;
 
-    /// <summary>1 when the memtable is as large as it should get, see <see cref="TimeSeriesOptions.SealBytes"/>.</summary>
-    public double Fullness
+    /// <summary>It is as large as it may get while the flush before it is running.</summary>
+    public bool IsFlushOverdue => Memtable.UnpackedBytes >= DueBytes * 3 / 2 || Catalog.NewSeries >= OverdueNewSeries;
+
+    /// <summary>The memtable has so few rows for each series that a flush costs far more than writing them did.</summary>
+    public bool HasFewRowsEach => Memtable.UnpackedBytes < FewRowsBytes * Memtable.Count;
+
+    private long DueBytes
     {
         get
         {
             var usual = Math.Min(parts.Options.SealBytes, MaxFlushBytes);
             var limit = Math.Clamp(FullGroupBytes * Memtable.Count, usual / 4, usual);
-            limit = Math.Clamp(FewRowsBytes * Memtable.Count, limit, 4 * usual);
-            var ofBytes = (double)Memtable.UnpackedBytes / Math.Max(1, limit);
-            return Math.Max(ofBytes, (double)Catalog.NewSeries / MaxNewSeries);
+            return Math.Clamp(FewRowsBytes * Memtable.Count, limit, 4 * usual);
         }
     }
-
-    /// <summary>The memtable has so few rows for each series that a flush costs far more than writing them did.</summary>
-    public bool HasFewRowsEach => Memtable.UnpackedBytes < FewRowsBytes * Memtable.Count;
 
     private BatchStage Stage { get; } = new(parts.Catalog, parts.Options);
 

@@ -24,6 +24,9 @@ public sealed record TimeSeriesPumpOptions
 /// <remarks>Group commit without a timer: an idle store commits a batch at once, a busy one as many as came during the last sync. Any thread posts.</remarks>
 public sealed class TimeSeriesPump : IDisposable
 {
+    /// <summary>So many small writes fit into the queue many times over. A parcel of hints may have more.</summary>
+    internal const int WritesAtOnce = 1024;
+
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1); // how often points are looked for that are too old
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1); // so long without writes is idle
     private static readonly TimeSpan Slowdown = TimeSpan.FromSeconds(1); // after each commit

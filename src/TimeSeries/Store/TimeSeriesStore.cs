@@ -23,9 +23,6 @@ public sealed class TimeSeriesStore : IDisposable
     /// <summary>Slice size of <see cref="DigestSlices"/>: about 69 seconds.</summary>
     public const int SliceBits = SumCell.SliceBits;
 
-    /// <summary>The memtable grows to this share of its usual size while the flush before it is running.</summary>
-    private const double MostFullness = 1.5;
-
     /// <summary>Deleted points leave the ordered store with a flush, which a busy store begins after this time.</summary>
     private const long FlushAfterDeletionMs = 10_000;
 
@@ -67,7 +64,7 @@ public sealed class TimeSeriesStore : IDisposable
     public bool WantsSeal => _visible > _ordered.AppliedLsn && (_records.IsFlushDue || _isSweepDue || HasManyChanges);
 
     /// <summary>So much is unflushed that nothing more may be written.</summary>
-    internal bool IsFlushOverdue => _records.Fullness >= MostFullness || HasManyChanges;
+    internal bool IsFlushOverdue => _records.IsFlushOverdue || HasManyChanges;
 
     private bool HasManyChanges => _records.ChangeBytes >= _options.SealBytes / 4;
 

@@ -1,9 +1,12 @@
 using System.Text;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Http;
+using Trefoil.Replication.Hints;
 using Trefoil.Replication.Quorums;
 using Trefoil.Security;
 using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
@@ -119,6 +122,27 @@ public sealed class OverloadTests
         }
 
         static void IsStored(WriteResult result) => Assert.IsType<WriteResult.Stored>(result);
+    }
+
+    [Fact]
+    public async Task A_parcel_of_many_small_hints_does_not_fill_the_write_queue()
+    {
+        using var world = SeriesWorld.Open();
+        using var service = new TimeSeriesService(
+            world.Store, () => SeriesWorld.At(1), new FakeClock(), new QueryLimits(), failure => throw failure);
+        var write = PointMessages.Write(SeriesWorld.Database, "", 1, world.Batch("m v=1 1"));
+        var writes = Enumerable.Repeat(write, new HintLimits().BatchBytes / write.CalculateSize()).ToList();
+        var busy = new TaskCompletionSource();
+        var held = service.Pump.RunAsync(_ => Block(busy.Task));
+
+        var delivered = new PointCalls(service, null, _ => { }).StoreAsync(
+            new() { Placement = PlacementCodec.Describe(null), Writes = { writes } }, CancellationToken.None);
+        var redirected = PointHintRoutes.StoreHereAsync(service.Pump, [.. writes.Select(each => each.ToByteArray())]);
+        busy.SetResult();
+        await held;
+
+        Assert.Equal(writes.Count, (await delivered).Message!.Outcomes.Count(each => each.Status == PointStatus.Stored));
+        Assert.True(await redirected);
     }
 
     [Fact]

@@ -38,7 +38,8 @@ public sealed class QueryAllocationTests
     {
         using var store = new AskedStore(new QueryLimits { Memory = new QueryMemory(512 << 20) });
         store.Write(Enumerable.Range(0, Hosts * PointsEach).Select(i => $"m,h={i % Hosts} v={i % 97} {i / Hosts}"));
-        var query = AskedStore.Parse($"SELECT {function}(v) FROM m WHERE time >= 0 AND time < 12000 GROUP BY time(1ns), h");
+        var query = AskedStore.Parse(
+            $"SELECT {function}(v) FROM m WHERE time >= 0 AND time < 12000 GROUP BY time(1ns), h");
         var request = new QueryRequest { Database = "g", IsStreamed = true, ChunkRows = chunkRows };
         Sum();
 

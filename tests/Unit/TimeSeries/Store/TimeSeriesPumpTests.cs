@@ -69,10 +69,10 @@ public sealed class TimeSeriesPumpTests : IDisposable
             }
             while (!store.WantsSeal);
 
+            Assert.False(store.IsFlushOverdue);
             await WriteNextAsync(MoreThanAFlush);
+            Assert.True(store.IsFlushOverdue);
             stopped = WriteNextAsync(1);
-            await Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
-            Assert.False(stopped.IsCompleted);
         }
         finally
         {
