@@ -2,23 +2,22 @@ using Trefoil.Storage;
 
 namespace Trefoil.Cli.Serve;
 
-/// <summary>Returns the buffers of large requests to the system, once the server has stopped allocating.</summary>
-/// <remarks>
-/// Collections follow allocations, and serving small keys makes none, so that garbage would stay for ever. A
-/// collection stops every thread, so it is made only while small objects are few, and compacts only a small heap.
-/// </remarks>
+/// <summary>Returns unused memory of the managed and the native heap to the system.</summary>
 internal sealed class HeapTrimmer : IDisposable
 {
     private const long MinGrowth = 128 << 20;
     private const long MaxSmallObjects = 64 << 20;
     private const long MaxCompacted = 128 << 20;
+    private const long MinResidentGrowth = 16 << 20;
     private const long QuietBytes = 32 << 20;
     private const int Generations = 3;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    private static readonly GCKind[] FullCollections = [GCKind.Background, GCKind.FullBlocking];
 
     private readonly ITimer _timer;
     private long _allocated;
     private long _trimmedSize;
+    private long _trimmedResident;
 
     public HeapTrimmer(TimeProvider time) => _timer = time.CreateTimer(_ => Tick(), null, Interval, Interval);
 
@@ -27,6 +26,42 @@ internal sealed class HeapTrimmer : IDisposable
     public void Dispose() => _timer.Dispose();
 
     private void Tick()
+    {
+        CollectUnderLoad();
+        TrimManaged();
+        TrimNative();
+    }
+
+    /// <summary>Left alone, the collector lets old garbage grow to several times the live data.</summary>
+    private static void CollectUnderLoad()
+    {
+        var last = FullCollections.Select(GC.GetGCMemoryInfo).MaxBy(collection => collection.Index);
+        var live = last.HeapSizeBytes - last.FragmentedBytes;
+        if (GC.GetTotalMemory(false) - live > Math.Max(MinGrowth, live / 4))
+        {
+            Priorities.Run(WorkPriority.Critical, CollectInBackground); // Keys wait for its beginning.
+        }
+    }
+
+    private static void CollectInBackground() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+
+    private void TrimNative()
+    {
+        var resident = Environment.WorkingSet;
+        _trimmedResident = Math.Min(_trimmedResident, resident);
+        if (resident - _trimmedResident > MinResidentGrowth)
+        {
+            Priorities.Run(WorkPriority.Critical, NativeHeap.Trim); // It locks arenas that keys use.
+            _trimmedResident = Environment.WorkingSet;
+        }
+    }
+
+    /// <summary>Frees the buffers of large requests, once the server has stopped allocating.</summary>
+    /// <remarks>
+    /// Collections follow allocations, and serving small keys makes none, so that garbage would stay for ever. A
+    /// collection stops every thread, so it is made only while small objects are few, and compacts only a small heap.
+    /// </remarks>
+    private void TrimManaged()
     {
         var before = _allocated;
         _allocated = GC.GetTotalAllocatedBytes();

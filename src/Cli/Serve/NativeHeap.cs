@@ -34,8 +34,28 @@ internal static class NativeHeap
         }
     }
 
+    /// <summary>Returns the free pages of all arenas to the system.</summary>
+    /// <remarks>
+    /// By itself glibc returns only the end of an arena. The block cache moves from arena to arena with the threads
+    /// that fill it, so each would keep as much as the whole cache.
+    /// </remarks>
+    public static void Trim()
+    {
+        try
+        {
+            _ = OperatingSystem.IsLinux() ? malloc_trim(0) : 0;
+        }
+        catch (EntryPointNotFoundException)
+        {
+            // Another C library.
+        }
+    }
+
     private static bool IsSet(string variable) => Environment.GetEnvironmentVariable(variable) is not null;
 
     [DllImport("libc")]
     private static extern int mallopt(int parameter, int value);
+
+    [DllImport("libc")]
+    private static extern int malloc_trim(nuint keptBytes);
 }

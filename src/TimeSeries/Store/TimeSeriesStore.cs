@@ -60,7 +60,7 @@ public sealed class TimeSeriesStore : IDisposable
         _isSweepUnfinished = HasDroppedPolicy;
     }
 
-    /// <summary>True if enough is unflushed to need a flush. At twice that amount, writers should wait for it.</summary>
+    /// <summary>True if a flush is due. Writers should slow down while the one before is still running.</summary>
     public bool WantsSeal => _visible > _ordered.AppliedLsn && (_records.IsFlushDue || _isSweepDue || HasManyChanges);
 
     /// <summary>So much is unflushed that nothing more may be written.</summary>
