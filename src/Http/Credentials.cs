@@ -44,6 +44,9 @@ internal sealed class Credentials(string? name, byte[] secret)
         };
     }
 
+    /// <summary>Clients of InfluxDB 3 send <c>user:password</c> as a bearer token. Null unless it looks so.</summary>
+    public Credentials? AsPair() => name is null && Pair(secret) is { Name: not null } pair ? pair : null;
+
     private static Credentials? Pair(ReadOnlySpan<byte> text) => text.IndexOf((byte)':') is >= 0 and var colon
         ? new(colon == 0 ? null : Encoding.UTF8.GetString(text[..colon]), text[(colon + 1)..].ToArray())
         : null;

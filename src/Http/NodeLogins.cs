@@ -19,7 +19,7 @@ internal static class NodeLogins
         {
             caller = ((LastLogin)last).Caller;
         }
-        else if (Credentials.Read(text, isInflux) is { } given && !IsIgnored(given, access))
+        else if (Read(text, isInflux, access) is { } given && !IsIgnored(given, access))
         {
             var login = await access.LoginAsync(given.Name, given.Secret, identity.Address, identity.Voucher);
             if (login.Caller is null)
@@ -91,6 +91,15 @@ internal static class NodeLogins
         Need.ReadPoints => user.MayOnDatabase(Rights.Read, rule.Database),
         var need => user.Claims.Any(grant => (grant.Rights & RightsOf(need)) != 0),
     } ? null : NameOf(rule.Need);
+
+    /// <summary>The default user's password may have a colon too, so a pair must begin with a user's name.</summary>
+    private static Credentials? Read(string text, bool isInflux, AccessControl access)
+    {
+        var given = Credentials.Read(text, isInflux);
+        var pair = isInflux ? given?.AsPair() : null;
+        var mayNameUser = pair is not null && (access.Users.Find(pair.Name!) is not null || !access.HasUsers());
+        return mayNameUser ? pair : given;
+    }
 
     /// <summary>Agents send dummy user names when none is needed, and InfluxDB without users accepts them.</summary>
     private static bool IsIgnored(Credentials given, AccessControl access) =>

@@ -58,10 +58,14 @@ internal sealed partial class PointSender(
     public async Task<CliFailure?> CreateAsync(string database, CancellationToken cancellation) =>
         dryRun is null ? (await client.QueryAsync($"CREATE DATABASE {Quoting.Name(database)}", "", cancellation)).Failure : null;
 
+    /// <summary>Only the parser can tell a semicolon in a name from one between statements.</summary>
+    private static bool IsOneDefinition(string text) => ParsedQuery.Parse(text)
+        is ParsedQuery.Parsed { Statements: [Statement.CreateDatabase or Statement.WritePolicy] };
+
     private async Task<CliFailure?> RunAsync(FileStatement statement)
     {
         // A data file must not be able to drop data or create users.
-        if (!Definition().IsMatch(statement.Text))
+        if (!Definition().IsMatch(statement.Text) && !IsOneDefinition(statement.Text))
         {
             report.Refuse(statement.Line, $"{InputReport.Quote(statement.Text)} is not run: a DDL line creates or alters one "
                 + "database, retention policy or continuous query");

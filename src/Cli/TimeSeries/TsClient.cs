@@ -16,8 +16,15 @@ internal sealed class TsClient : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6); // a query may take five
     private readonly HttpClient _http;
 
-    public TsClient(Uri node, TimeProvider time, ServerAccess? access = null) =>
-        (_http, Time) = ((access ?? ServerAccess.Plain).Http(node, Patience), time);
+    public TsClient(Uri node, TimeProvider time, ServerAccess? access = null)
+    {
+        (Url, Access, Time) = (node, access ?? ServerAccess.Plain, time);
+        _http = Access.Http(node, Patience);
+    }
+
+    public Uri Url { get; }
+
+    public ServerAccess Access { get; }
 
     public TimeProvider Time { get; }
 

@@ -3,6 +3,7 @@ using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
+using Trefoil.Cli.TimeSeries.Export;
 using Trefoil.Cli.TimeSeries.Import;
 
 namespace Trefoil.Cli.TimeSeries;
@@ -17,6 +18,7 @@ internal static class TsCommand
         {
             Write(time, terminal),
             Import(time, terminal),
+            Export(time, terminal),
             Query(time),
             Databases(time),
             new ClusterOptions(time, terminal).Looking("shards", "Show the owners and the state of each shard.", ShardsVerb.RunAsync),
@@ -33,9 +35,16 @@ internal static class TsCommand
     private static Command Import(TimeProvider time, Terminal terminal)
     {
         const string Description = "Copy databases, policies, continuous queries and points from a running InfluxDB "
-            + "1.x. Run it again to resume, or to fetch newer points.";
+            + "1.x or Trefoil. Run it again to resume, or to fetch newer points.";
         var verb = new CopyVerb(terminal);
         return Make(time, "import", Description, verb.Symbols, verb.RunAsync);
+    }
+
+    private static Command Export(TimeProvider time, Terminal terminal)
+    {
+        const string Description = "Write the points of a database as line protocol, for `ts write` or `influx -import`.";
+        var verb = new ExportVerb(terminal);
+        return Make(time, "export", Description, verb.Symbols, verb.RunAsync);
     }
 
     private static Command Query(TimeProvider time)

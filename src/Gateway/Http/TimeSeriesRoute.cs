@@ -37,7 +37,7 @@ internal sealed class TimeSeriesRoute(HttpLimits limits) : Route
         "/ping" or "/health" => Load.None,
         "/query" or RemoteReadRoute.Path => Load.Read,
         var pattern when BucketRoute.Changes(pattern, request.Method) => Load.Write,
-        BucketRoute.Path or BucketRoute.OnePath => Load.Read,
+        BucketRoute.Path or BucketRoute.OnePath or OrganizationRoute.Path => Load.Read,
         var pattern when OtherLanguages.Has(pattern) => Load.Read,
         _ => Load.Write,
     };

@@ -10,6 +10,8 @@ internal delegate Task<WriteResult> PointSink(string database, string policy, Po
 /// <summary>Writes a query's points in order, one batch while the next is filled. Blocks the caller.</summary>
 internal sealed class BatchWriter
 {
+    public const string PartialPrefix = "partial write: ";
+
     private const int BatchBytes = 256 << 10;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -18,6 +20,8 @@ internal sealed class BatchWriter
     private readonly CancellationToken _stop;
     private Task<WriteResult>? _sending;
     private long _written;
+    private long _refused;
+    private string? _firstRefusal;
 
     public BatchWriter(Policy target, PointSink sink, Budget budget)
     {
@@ -26,6 +30,12 @@ internal sealed class BatchWriter
     }
 
     public PointBatch Batch { get; private set; } = new();
+
+    /// <summary>Refused points are only counted. Otherwise they end the query.</summary>
+    public bool SkipsRefused { get; init; }
+
+    /// <summary>The error for the points that were refused so far; null if there are none.</summary>
+    public string? PartialWrite => _refused == 0 ? null : $"{PartialPrefix}{_firstRefusal}dropped={_refused}";
 
     public void SendIfFull()
     {
@@ -73,21 +83,26 @@ internal sealed class BatchWriter
     {
         var result = _sending?.WaitAsync(_stop).GetAwaiter().GetResult();
         _sending = null;
-        _written += result switch
+        if (result is null)
         {
-            null => 0,
-            WriteResult.Stored { Refused: 0 } stored => stored.Written,
-            _ => throw new QueryFailure(result switch
-            {
-                WriteResult.Stored { Refusals: [var first, ..] } stored =>
-                    $"partial write: {first.Error} dropped={stored.Refused}",
-                WriteResult.Stored stored => $"partial write: dropped={stored.Refused}",
-                WriteResult.NoDatabase missing => $"database not found: {missing.Name}",
-                WriteResult.NoPolicy missing => $"retention policy not found: {missing.Name}",
-                WriteResult.TooFewCopies(var copies, var reason) => $"{copies.Message}: {reason}",
-                WriteResult.NoRoom => WriteResult.NoRoom.Error,
-                _ => "the server is shutting down",
-            }),
-        };
+            return;
+        }
+
+        var stored = result as WriteResult.Stored ?? throw new QueryFailure(ErrorOf(result));
+        (_written, _refused) = (_written + stored.Written, _refused + stored.Refused);
+        _firstRefusal ??= stored.Refusals is [var first, ..] ? first.Error + " " : null;
+        if (!SkipsRefused && PartialWrite is { } error)
+        {
+            throw new QueryFailure(error);
+        }
     }
+
+    private static string ErrorOf(WriteResult result) => result switch
+    {
+        WriteResult.NoDatabase missing => $"database not found: {missing.Name}",
+        WriteResult.NoPolicy missing => $"retention policy not found: {missing.Name}",
+        WriteResult.TooFewCopies(var copies, var reason) => $"{copies.Message}: {reason}",
+        WriteResult.NoRoom => WriteResult.NoRoom.Error,
+        _ => "the server is shutting down",
+    };
 }

@@ -28,12 +28,13 @@ internal sealed class SelectInto
     }
 
     /// <summary>Returns when all points are acknowledged. What was written before a failure stays.</summary>
+    /// <remarks>A continuous query goes on after refused points. Its result then has both a row and an error.</remarks>
     public static QueryResult Run(
         Statement.Select select, IPoints points, QueryRequest request, long nowNs, Budget budget, PointSink sink)
     {
         var planner = new Planner(points, request, request.DueNs ?? nowNs, budget);
         var (plan, target) = Plan(select, planner);
-        var writer = new BatchWriter(target, sink, budget);
+        var writer = new BatchWriter(target, sink, budget) { SkipsRefused = request.DueNs is not null };
         var into = new SelectInto(plan, select.Target!.Name, writer);
         var earliestNs = request.DueNs is null ? TimeRange.Earliest
             : Math.Max(TimeRange.Earliest, Expiry.CutoffOf(target.Settings.DurationNs, nowNs));
@@ -44,7 +45,7 @@ internal sealed class SelectInto
 
         var result = new ResultSeries("result", ["time", "written"]);
         result.Add(Cell.At(0), Cell.Of(writer.Complete()));
-        return new QueryResult(0, [result]);
+        return new QueryResult(0, [result], writer.PartialWrite);
     }
 
     /// <summary>Plans the query, and checks that its rows can be points.</summary>

@@ -18,7 +18,12 @@ internal sealed class GatheredPoints(
     /// <summary>Bytes of measurement names per query, far below the message size limit.</summary>
     private const int NameBytes = 1 << 20;
 
+    private const string NamesMissing = "this answer may lack columns and tags that are empty throughout its time "
+        + "range, because a shard of other times is unavailable";
+
     private readonly Dictionary<Measurement, IReadOnlyList<string>> _tagKeys = [];
+
+    public string? Warning { get; private set; }
 
     /// <summary>See <see cref="Gatherer.StreamsPoints"/>.</summary>
     public bool StreamsPoints { get; init; }
@@ -60,6 +65,7 @@ internal sealed class GatheredPoints(
                 }
             }
 
+            Warning ??= gathering.HasSkipped ? NamesMissing : null;
             return [.. found.Select(pair => Unite(policies[pair.Key.Policy], pair.Key.Name, pair.Value))];
         }
     }

@@ -64,6 +64,9 @@ public sealed class Gatherer : IDisposable
     /// <summary>Whether a node that has caught up reads its own copies if it owns every shard that is needed.</summary>
     internal bool PrefersSelf { get; init; }
 
+    /// <summary>The fewest owners that a shard has.</summary>
+    internal int Copies => _router().Shards.Min(shard => shard.Owners.Count);
+
     /// <inheritdoc cref="UnreachableNodes.IsCutOff"/>
     internal Func<NodeId, bool> IsCutOff { get => _unreachable.IsCutOff; init => _unreachable.IsCutOff = value; }
 

@@ -23,10 +23,15 @@ internal sealed class Gathering(OwnerChoice owners, Func<NodeId, Messages.Questi
     /// <summary>Shards that cannot be read are left out. Never for points, only for names that improve an answer.</summary>
     public bool IsOptional { get; init; }
 
+    /// <summary>A shard was left out.</summary>
+    public bool HasSkipped { get; private set; }
+
     /// <summary>Asks about some shards.</summary>
     public void Ask(Messages.Question question, IEnumerable<int> shards)
     {
-        foreach (var (node, own) in owners.Choose(IsOptional ? shards.Where(owners.IsLikelyReadable) : shards))
+        var isAsked = shards.ToLookup(shard => !IsOptional || owners.IsLikelyReadable(shard));
+        HasSkipped |= isAsked.Contains(false);
+        foreach (var (node, own) in owners.Choose(isAsked[true]))
         {
             var part = question.Clone();
             part.Shards.Clear();

@@ -37,6 +37,19 @@ internal sealed record BucketJson(string Name, string Policy, long? DurationNs, 
         };
     }
 
+    /// <summary>Clients ask for a further page of a list only if it has a link to one.</summary>
+    public static void WriteLinks(Utf8JsonWriter json, string self, string? next)
+    {
+        json.WriteStartObject("links");
+        json.WriteString("self", self);
+        if (next is not null)
+        {
+            json.WriteString("next", next);
+        }
+
+        json.WriteEndObject();
+    }
+
     public static void Write(Utf8JsonWriter json, IEnumerable<Policy> policies)
     {
         json.WriteStartArray("buckets");

@@ -55,12 +55,19 @@ internal sealed class BucketRoute(Buckets buckets, HttpContext context)
         }
 
         var after = Parameters["after"].ToString();
-        var page = buckets.Readable()
+        var rest = buckets.Readable()
             .Where(policy => wanted.TrueForAll(one => one == policy))
             .Where(policy => string.CompareOrdinal(Buckets.IdOf(policy), after) > 0)
             .Skip(Count("offset"))
-            .Take(Count("limit") is > 0 and var limit ? limit : int.MaxValue);
-        await TimeSeriesApi.AnswerAsync(context, json => BucketJson.Write(json, page));
+            .ToList();
+        var page = Count("limit") is > 0 and var limit && limit < rest.Count ? rest[..limit] : rest;
+        var next = page.Count == rest.Count ? null
+            : $"{Path}?after={Uri.EscapeDataString(Buckets.IdOf(page[^1]))}&limit={page.Count}";
+        await TimeSeriesApi.AnswerAsync(context, json =>
+        {
+            BucketJson.WriteLinks(json, Path, next);
+            BucketJson.Write(json, page);
+        });
         return null;
     }
 

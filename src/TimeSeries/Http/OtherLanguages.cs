@@ -10,15 +10,6 @@ internal static class OtherLanguages
 
     private const string NoFlux = "Flux is not supported: " + UseInfluxQl;
 
-    private static readonly Refusal Flux = new(StatusCodes.Status400BadRequest, NoFlux)
-    {
-        Details = json =>
-        {
-            json.WriteString("code", "invalid");
-            json.WriteString("message", NoFlux);
-        },
-    };
-
     private static readonly Refusal PromQl = new(
         StatusCodes.Status400BadRequest,
         $"PromQL is not supported: query a Prometheus whose remote_read is {RemoteReadRoute.Path}, or {UseInfluxQl}")
@@ -35,7 +26,7 @@ internal static class OtherLanguages
     /// <summary>In the form that the language's clients show; null if the path is none of theirs.</summary>
     public static Refusal? RefusalOf(string path) => path switch
     {
-        "/api/v2/query" => Flux,
+        "/api/v2/query" => new(StatusCodes.Status400BadRequest, NoFlux),
         "/api/v3/query_sql" => new(StatusCodes.Status400BadRequest, "SQL is not supported: " + UseInfluxQl),
         "/api/v3/query_influxql" => new(StatusCodes.Status400BadRequest, $"{path} is not supported: {UseInfluxQl}"),
         "/api/v1/query" or "/api/v1/query_range" or "/api/v1/query_exemplars" => PromQl,

@@ -24,6 +24,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         Route(Version3Write.Path, Need.WritePoints, "POST"), Route(DeleteRoute.Path, Need.WritePoints, "POST"),
         Route(BucketRoute.Path, Need.Login, "GET", "POST"),
         Route(BucketRoute.OnePath, Need.Login, "GET", "PATCH", "DELETE"),
+        Route(OrganizationRoute.Path, Need.Login, "GET"),
     ]);
 
     private const int MaxHeader = 1000;
@@ -264,6 +265,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
                 return await opened.Query.ReadSamplesAsync(context);
             case BucketRoute.Path or BucketRoute.OnePath:
                 return await new BucketRoute(Buckets(), context).AnswerAsync();
+            case OrganizationRoute.Path:
+                return await OrganizationRoute.AnswerAsync(context);
         }
 
         var refusal = TargetOf(context, path, out var target) ?? path switch
@@ -346,6 +349,11 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
             {
                 json.WriteString("error", refusal.Error);
                 refusal.Details?.Invoke(json);
+                if (context.Request.Path.StartsWithSegments("/api/v2", StringComparison.Ordinal))
+                {
+                    json.WriteString("code", refusal.Version2Code);
+                    json.WriteString("message", refusal.Error);
+                }
             });
         }
 

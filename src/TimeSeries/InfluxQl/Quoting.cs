@@ -7,8 +7,11 @@ public static class Quoting
     public static string Name(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return Lexer.NeedsQuotes(name) ? $"\"{Escape(name, '"')}\"" : name;
+        return Lexer.NeedsQuotes(name) ? Quoted(name) : name;
     }
+
+    /// <summary>Always in double quotes, for another server, which may have further keywords.</summary>
+    internal static string Quoted(string name) => $"\"{Escape(name, '"')}\"";
 
     /// <summary>In single quotes.</summary>
     public static string Text(string text)

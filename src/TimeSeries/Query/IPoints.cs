@@ -6,6 +6,9 @@ namespace Trefoil.TimeSeries.Query;
 /// <summary>What the names of a statement stand for, and the way to its points: those of this node's store, or those of a cluster.</summary>
 internal interface IPoints
 {
+    /// <summary>What an answer from these points may lack; null if nothing.</summary>
+    string? Warning => null;
+
     /// <summary>The database of this name; null if there is none.</summary>
     Database? Find(string database);
 

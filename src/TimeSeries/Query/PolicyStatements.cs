@@ -23,6 +23,16 @@ internal static class PolicyStatements
         _ => null,
     };
 
+    /// <summary>A warning if the statement asks for more copies than points get; otherwise null.</summary>
+    public static string? RemarkOn(Statement statement, int copies)
+    {
+        var asked = (statement as Statement.WritePolicy)?.Policy ?? (statement as Statement.CreateDatabase)?.Policy;
+        return asked?.Replicas > copies
+            ? $"REPLICATION {asked.Replicas} has no effect: the nodes and timeseries_replicas decide the number of "
+                + $"copies, which is {copies}"
+            : null;
+    }
+
     private static StoreChange Create(Statement.CreateDatabase create, Database? database)
     {
         if (database is null)

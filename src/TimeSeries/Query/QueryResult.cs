@@ -10,7 +10,7 @@ namespace Trefoil.TimeSeries.Query;
 public sealed record QueryResult(
     int StatementId, IReadOnlyList<ResultSeries> Series, string? Error = null, bool IsPartial = false)
 {
-    /// <summary>Why the answer may miss acknowledged points; null if it does not.</summary>
+    /// <summary>What the client should know, such as why the answer may miss acknowledged points.</summary>
     internal string? Warning { get; init; }
 }
 

@@ -162,7 +162,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
             {
                 await foreach (var result in _service.Queries.RunAsync([select], request, _stopping.Token))
                 {
-                    outcome = result.Error is { } error ? (0, error) : (result.Series[0][0][1].Integer, "");
+                    outcome = (result.Series is [var written] ? written[0][1].Integer : 0, result.Error ?? "");
                 }
             });
             return outcome;

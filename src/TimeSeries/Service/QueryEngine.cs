@@ -314,6 +314,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 return (new QueryResult(0, []),
                     ContinuousProblem() is null ? new StoreChange.DropQuery(drop.Database, drop.Name) : null);
             case Statement.CreateDatabase or Statement.WritePolicy or Statement.DropPolicy:
+                run.Remark = PolicyStatements.RemarkOn(statement, cluster?.Copies ?? 1);
                 return (new QueryResult(0, []), PolicyStatements.Of(statement, reader));
             case Statement.ShowQueries:
                 series = [request.IsLocal || cluster is null ? Running.Show() : cluster.Queries(budget.Stop).Show()];
@@ -326,7 +327,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 series = Running.Kill(kill.Id) ? [] : throw new QueryFailure($"no such query id: {kill.Id}");
                 break;
             case Statement.Foreign foreign:
-                series = ForeignStatements.Answer(foreign);
+                series = ForeignStatements.Answer(foreign, store.Options);
                 break;
             case Statement.Delete delete:
                 var deletion = Changes.Of(delete, schema, NowNs());
@@ -357,8 +358,8 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             throw new QueryFailure(IncompleteAnswer.NeedsLevel);
         }
 
-        return (request.IsLocal ? null : cluster?.PointsOf(reader, budget, request.DueNs is not null, readers))
-            ?? new StoredPoints(reader, budget);
+        run.Points = request.IsLocal ? null : cluster?.PointsOf(reader, budget, request.DueNs is not null, readers);
+        return run.Points ?? new StoredPoints(reader, budget);
     }
 
     private long NowNs() => (clock.GetUtcNow().UtcTicks - DateTime.UnixEpoch.Ticks) * NsPerTick;
@@ -368,6 +369,12 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     {
         public bool MayLackSchema { get; set; }
 
-        public string? Warning => MayLackSchema || Readers is { IsMarked: true } ? IncompleteAnswer.Warning : null;
+        /// <summary>Null if this node's store has the whole answer.</summary>
+        public IPoints? Points { get; set; }
+
+        public string? Remark { get; set; }
+
+        public string? Warning =>
+            MayLackSchema || Readers is { IsMarked: true } ? IncompleteAnswer.Warning : Points?.Warning ?? Remark;
     }
 }

@@ -145,6 +145,8 @@ public sealed class TimeSeriesStore : IDisposable
     internal IEnumerable<SchemaRecord.KeepQuery> ContinuousQueries =>
         _catalog.Registers.Queries.Where(query => _catalog.Find(query.Database) is not null);
 
+    internal TimeSeriesOptions Options => _options;
+
     /// <inheritdoc cref="TimeSeriesOptions.UsesGroups"/>
     internal bool UsesGroups => _options.UsesGroups();
 

@@ -16,7 +16,7 @@ public ref partial struct LineReader
         }
 
         _unescapedBytes = 0;
-        if (!ReadName(isMeasurement: false, out var name))
+        if (!ReadName(NameKind.Field, out var name))
         {
             return false;
         }

@@ -5,6 +5,13 @@ namespace Trefoil.Wire.LineProtocol;
 /// <content>Measurement, tags, and what all names have in common.</content>
 public ref partial struct LineReader
 {
+    private enum NameKind
+    {
+        Measurement,
+        Tag,
+        Field,
+    }
+
     /// <summary>What a character means in a name: nothing, the end of it if no backslash precedes it, or that there is none.</summary>
     private static ReadOnlySpan<byte> Classes =>
     [
@@ -23,7 +30,7 @@ public ref partial struct LineReader
     {
         name = default;
         _unescapedBytes = 0;
-        if (_section != Section.Measurement || !ReadName(isMeasurement: true, out name))
+        if (_section != Section.Measurement || !ReadName(NameKind.Measurement, out name))
         {
             return false;
         }
@@ -58,7 +65,7 @@ public ref partial struct LineReader
 
         _at++;
         _unescapedBytes = 0;
-        if (!ReadName(isMeasurement: false, out key))
+        if (!ReadName(NameKind.Tag, out key))
         {
             return false;
         }
@@ -69,7 +76,7 @@ public ref partial struct LineReader
         }
 
         _at++;
-        if (!ReadName(isMeasurement: false, out value))
+        if (!ReadName(NameKind.Tag, out value))
         {
             return false;
         }
@@ -78,7 +85,7 @@ public ref partial struct LineReader
     }
 
     /// <summary>Reads up to a comma, a space or, except in a measurement, an equals sign without a backslash before it.</summary>
-    private bool ReadName(bool isMeasurement, out ReadOnlySpan<byte> name)
+    private bool ReadName(NameKind of, out ReadOnlySpan<byte> name)
     {
         var start = _at;
         var at = _at;
@@ -87,7 +94,7 @@ public ref partial struct LineReader
         for (; at < _text.Length; at++)
         {
             var kind = Classes[_text[at]];
-            if (kind == 0 || (kind == 2 && isMeasurement))
+            if (kind == 0 || (kind == 2 && of == NameKind.Measurement))
             {
                 continue;
             }
@@ -97,8 +104,7 @@ public ref partial struct LineReader
                 break;
             }
 
-            // A backslash before anything else stands for itself.
-            if (at + 1 < _text.Length && Classes[_text[at + 1]] is 1 or 2 && !(isMeasurement && _text[at + 1] == '='))
+            if (at + 1 < _text.Length && IsEscapedIn(of, _text[at + 1]))
             {
                 escapes++;
                 at++;
@@ -117,17 +123,21 @@ public ref partial struct LineReader
             return Fail(start, BadText);
         }
 
-        name = escapes == 0 ? name : Unescape(name, escapes, isMeasurement);
+        name = escapes == 0 ? name : Unescape(name, escapes, of);
         return true;
     }
 
-    private ReadOnlySpan<byte> Unescape(scoped ReadOnlySpan<byte> written, int escapes, bool isMeasurement)
+    /// <summary>As in InfluxDB, a backslash before anything else stands for itself.</summary>
+    private static bool IsEscapedIn(NameKind of, byte character) =>
+        Classes[character] is 1 or 2 || (character == '"' && of != NameKind.Tag);
+
+    private ReadOnlySpan<byte> Unescape(scoped ReadOnlySpan<byte> written, int escapes, NameKind of)
     {
         var to = Room(written.Length - escapes);
         var length = 0;
         for (var i = 0; i < written.Length; i++)
         {
-            var isEscape = written[i] == '\\' && i + 1 < written.Length && Classes[written[i + 1]] is 1 or 2 && !(isMeasurement && written[i + 1] == '=');
+            var isEscape = written[i] == '\\' && i + 1 < written.Length && IsEscapedIn(of, written[i + 1]);
             to[length++] = written[isEscape ? ++i : i];
         }
 

@@ -18,7 +18,7 @@ public sealed class LineWriter
     /// <summary>Begins a point.</summary>
     public LineWriter Begin(string measurement)
     {
-        Name(measurement, ", ");
+        Name(measurement, ", ", "\"=");
         _hasFields = false;
         return this;
     }
@@ -115,26 +115,30 @@ public sealed class LineWriter
     {
         _bytes.Byte(_hasFields ? (byte)',' : (byte)' ');
         _hasFields = true;
-        Name(name, ",= ");
+        Name(name, ",= ", "\"");
         _bytes.Byte((byte)'=');
     }
 
-    private void Name(string name, string special)
+    private void Name(string name, string special, string afterBackslash = "")
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        Escaped(name, special);
+        Escaped(name, special, afterBackslash);
     }
 
-    private void Escaped(string text, string special)
+    /// <summary>The characters of <paramref name="afterBackslash"/> need an escape only behind a backslash.</summary>
+    private void Escaped(string text, string special, string afterBackslash = "")
     {
         Span<byte> utf8 = stackalloc byte[4];
+        var followsBackslash = false;
         foreach (var rune in text.EnumerateRunes())
         {
-            if (rune.IsAscii && special.Contains((char)rune.Value, StringComparison.Ordinal))
+            bool IsIn(string set) => rune.IsAscii && set.Contains((char)rune.Value, StringComparison.Ordinal);
+            if (IsIn(special) || (followsBackslash && IsIn(afterBackslash)))
             {
                 _bytes.Byte((byte)'\\');
             }
 
+            followsBackslash = rune.Value == '\\';
             _bytes.Raw(utf8[..rune.EncodeToUtf8(utf8)]);
         }
     }

@@ -14,6 +14,7 @@ namespace Trefoil.Cluster.Security;
 public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<GuardedCluster>
 {
     private const string Buckets = "/api/v2/buckets";
+    private const string Organizations = "/api/v2/orgs";
     private const string OneBucket = Buckets + "/{id}";
 
     private static readonly Dictionary<Need, string> Rules = new()
@@ -46,7 +47,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         Assert.Equal(
             [
                 "/v1/keys", "/v1/keys/value", "/openapi.json", "/ui", "/ui/{path}", "/query", "/query",
-                Buckets, Buckets, OneBucket, OneBucket, OneBucket, "/query", "/query",
+                Buckets, Buckets, OneBucket, OneBucket, OneBucket, Organizations, "/query", "/query",
             ],
             routes.Where(route => route.Need == Need.Login).Select(route => route.Pattern));
 
@@ -80,8 +81,9 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
                 var wrong = await AskAsync(Basic($"stranger{stranger++}", Password));
                 var few = await AskAsync(readsPoints
                     ? lacking[Need.ReadPoints] : lacking.GetValueOrDefault(need, lacking[Need.Admin]));
+                var isForAll = pattern is "/openapi.json" or "/ui" or Organizations;
                 Assert.Equal(
-                    $"{method} {root}{path}: 401 401 {(pattern is "/openapi.json" or "/ui" ? 200 : pattern == "/ui/{path}" ? 404 : 403)}",
+                    $"{method} {root}{path}: 401 401 {(isForAll ? 200 : pattern == "/ui/{path}" ? 404 : 403)}",
                     $"{method} {root}{path}: {none.Status} {wrong.Status} {few.Status}");
                 Assert.StartsWith("Basic realm=", none.Headers["WWW-Authenticate"], StringComparison.Ordinal);
             }
@@ -272,7 +274,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         await cluster.AwaitUserAsync("eve", "[\"d\",\"READ\"]");
         foreach (var root in new[] { Node.Influx, cluster.Gateway })
         {
-            foreach (var login in new[] { Basic("eve", "hunter2"), "Token eve:hunter2" })
+            foreach (var login in new[] { Basic("eve", "hunter2"), "Token eve:hunter2", "Bearer eve:hunter2" })
             {
                 Assert.Contains("\"values\":[[\"d\"]]", (await cluster.QueryAsync(root, login, "SHOW DATABASES")).Body, StringComparison.Ordinal);
             }

@@ -27,6 +27,7 @@ public sealed class HttpReferenceTests
         ["/api/v2/delete"] = "Deletes points of one `bucket` by time, measurement and tags.",
         ["/api/v2/buckets"] = "Lists the retention policies that the user may read. Creating one needs `admin`.",
         ["/api/v2/buckets/{id}"] = "Shows the policy `database/policy` with `db:read`. Changes need `admin`.",
+        ["/api/v2/orgs"] = "Lists one organisation, under whatever name the client asks for.",
     };
 
     [Fact]

@@ -2,19 +2,21 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using Trefoil.Cli.Output;
+using Trefoil.Http;
 
 namespace Trefoil.Cli.TimeSeries.Import;
 
 /// <summary>Reads a chunked answer of InfluxDB, which has one JSON object on each line.</summary>
-internal static class AnswerChunks
+/// <param name="server">Its name in messages.</param>
+internal sealed class AnswerChunks(string server)
 {
-    /// <summary>For the source's next bytes. Counting a large shard takes minutes.</summary>
+    /// <summary>For the server's next bytes. Counting a large shard takes minutes.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(30);
 
     private const int MaxChunk = 256 << 20;
 
     /// <summary>Passes on each series, which is valid until <paramref name="take"/> ends.</summary>
-    public static async Task ReadAsync(Stream body, Func<JsonElement, Task> take, CancellationToken cancellation)
+    public async Task ReadAsync(Stream body, Func<JsonElement, Task> take, CancellationToken cancellation)
     {
         var reader = PipeReader.Create(body, new(bufferSize: 64 << 10));
         var (isWhole, isOver, searched) = (false, false, 0L);
@@ -33,7 +35,7 @@ internal static class AnswerChunks
             (isOver, searched) = (read.IsCompleted, rest.Length);
             if (searched > MaxChunk)
             {
-                throw new SourceRefusal($"a chunk of the source's answer is longer than {MaxChunk >> 20} MiB");
+                throw new QueryRefusal($"a chunk of {server}'s answer is longer than {MaxChunk >> 20} MiB");
             }
 
             if (isOver && !rest.IsEmpty)
@@ -47,18 +49,25 @@ internal static class AnswerChunks
         await reader.CompleteAsync();
         if (!isWhole)
         {
-            throw new SourceRefusal("the source's answer ends early");
+            throw new QueryRefusal($"{server}'s answer ends early");
         }
     }
 
     /// <summary>Returns whether the answer may end here.</summary>
-    private static async Task<bool> TakeAsync(ReadOnlySequence<byte> line, Func<JsonElement, Task> take)
+    private async Task<bool> TakeAsync(ReadOnlySequence<byte> line, Func<JsonElement, Task> take)
     {
         using var chunk = Parse(line);
         var result = chunk.RootElement.Each("results").FirstOrDefault();
         if (chunk.RootElement.Said("error") + result.Said("error") is { Length: > 0 } error)
         {
-            throw new SourceRefusal($"the source answered: {error}");
+            // InfluxDB does not queue a query beyond this limit. An IOException makes the caller wait and repeat.
+            var isBusy = error.Contains("max-concurrent-queries", StringComparison.Ordinal);
+            throw isBusy ? new IOException(error) : new QueryRefusal($"{server} answered: {error}");
+        }
+
+        if (result.Each("messages").Any(message => message.Said("text") == IncompleteAnswer.Warning))
+        {
+            throw new IOException(IncompleteAnswer.Refusal);
         }
 
         var last = result;
@@ -73,7 +82,7 @@ internal static class AnswerChunks
 
     private static bool IsPartial(JsonElement json) => json.Member("partial").ValueKind == JsonValueKind.True;
 
-    private static JsonDocument Parse(ReadOnlySequence<byte> line)
+    private JsonDocument Parse(ReadOnlySequence<byte> line)
     {
         try
         {
@@ -81,7 +90,7 @@ internal static class AnswerChunks
         }
         catch (JsonException)
         {
-            throw new SourceRefusal("the source's answer is not JSON");
+            throw new QueryRefusal($"{server}'s answer is not JSON");
         }
     }
 }

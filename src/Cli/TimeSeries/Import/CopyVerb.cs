@@ -4,10 +4,11 @@ using Trefoil.Cli.Connections;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Output;
 using Trefoil.Cli.Progress;
+using Trefoil.Cli.TimeSeries.Moving;
 
 namespace Trefoil.Cli.TimeSeries.Import;
 
-/// <summary>import: copies from a running InfluxDB 1.x.</summary>
+/// <summary>import: copies from a running InfluxDB 1.x, or from another cluster.</summary>
 internal sealed class CopyVerb(Terminal terminal)
 {
     private const string Form = "http[s]://[user@]host:8086";
@@ -32,7 +33,7 @@ internal sealed class CopyVerb(Terminal terminal)
 
     private readonly Option<bool> _all = new("--all")
     {
-        Description = "Send every point. Default: skip periods whose counts and sums are equal on both sides.",
+        Description = "Send every point. Default: skip periods in which each series is equal on both sides.",
     };
 
     private readonly SourceLogin _login = new();
@@ -56,19 +57,26 @@ internal sealed class CopyVerb(Terminal terminal)
         }
 
         var address = new UriBuilder(url) { UserName = "", Password = "" }.Uri;
-        using var source = new InfluxSource(address, login, client.Time, cancellation);
         var console = terminal.CanDraw && !parsed.WantsJson() ? AnsiConsole.Console : null;
         var display = new ProgressDisplay(parsed.InvocationConfiguration.Error, console, client.Time) { Clears = true };
-        var isDryRun = parsed.GetValue(_dryRun);
-        var report = new CopyReport(display, isDryRun);
-        var session = new CopySession(source, client, report, isDryRun, parsed.GetValue(_all), cancellation);
+        var report = new CopyReport(display, "import");
+        using var source =
+            new QueryStream(address, new(login), ServerRole.Source, client.Time, cancellation) { Warn = report.Warn };
+        using var target =
+            new QueryStream(client.Url, client.Access, ServerRole.Target, client.Time, cancellation)
+            {
+                Warn = report.Warn,
+            };
+        var session = new CopySession(
+            source, client, target, report, parsed.GetValue(_dryRun), parsed.GetValue(_all), cancellation);
+        var result = session.Result;
         if (await display.RunAsync(() => CopyAsync(session, parsed.GetValue(_databases) ?? [])) is { } failure)
         {
-            var resume = report.Policies.Count > 0 ? " Run the command again to resume." : "";
+            var resume = result.Policies.Count > 0 ? " Run the command again to resume." : "";
             return failure with { Message = Screen.Safe($"{failure.Message.TrimEnd('.')}.{resume}") };
         }
 
-        await parsed.InvocationConfiguration.Output.WriteLineAsync(parsed.WantsJson() ? report.Json() : report.Text());
+        await parsed.InvocationConfiguration.Output.WriteLineAsync(parsed.WantsJson() ? result.Json() : result.Text());
         return report.HasProblems ? CliFailure.Failed("correct the errors above, and run the command again.") : null;
     }
 
@@ -86,6 +94,11 @@ internal sealed class CopyVerb(Terminal terminal)
         catch (IOException error)
         {
             return CliFailure.Failed($"{error.Message}. Check that --from is the HTTP port of an InfluxDB 1.x.");
+        }
+        catch (Exception error) when (AnswerRow.IsMisread(error))
+        {
+            return CliFailure.Failed($"an answer has an unknown form ({error.Message.TrimEnd('.')}). The source's "
+                + $"version is {session.Source.Version}. Load an export of it with `trefoil ts write`.");
         }
     }
 }

@@ -1,71 +1,114 @@
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
+using Trefoil.Cli.Output;
 using Trefoil.Cli.TimeSeries.Moving;
+using Trefoil.Primitives;
+using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.TimeSeries.Import;
 
-/// <summary>The number and the sum of each field's values in a period, by the field's name at the source.</summary>
+/// <summary>Totals of each field's values in a period: of all series together, or of each by itself.</summary>
 internal sealed class FieldTotals
 {
     /// <summary>Sums of floats depend on the order of adding. A larger difference only costs another copy.</summary>
     private const double Tolerance = 1e-12;
 
-    private readonly Dictionary<string, (long Count, double Sum)> _fields = [];
+    /// <summary>By the hash of the tags, and by the field's name at the source.</summary>
+    private readonly Dictionary<(ulong Series, string Field), Total> _totals = [];
 
-    public long Values => _fields.Values.Sum(total => total.Count);
+    public long Values => _totals.Values.Sum(total => total.Count);
 
     /// <summary>A lower bound, since a point need not have every field.</summary>
-    public long Points => _fields.Values.Select(total => total.Count).DefaultIfEmpty().Max();
+    public long Points => _totals.Values.Select(total => total.Count).DefaultIfEmpty().Max();
 
-    public static string Query(MeasurementPath path, IEnumerable<FieldKey> fields, Period period, bool withSums)
+    /// <summary>The columns that <see cref="AddAggregates"/> reads.</summary>
+    public static string Aggregates(IEnumerable<StoredField> fields, bool withSums) => string.Join(
+        ", ", fields.Select(stored => stored.Field.Selector)
+            .Select(name => withSums ? $"count({name}), sum({name})" : $"count({name})"));
+
+    /// <summary>Takes a series of counts, or of counts and sums. A sum that is unknown matches no other.</summary>
+    public void AddAggregates(JsonElement series, IReadOnlyList<StoredField> fields, bool withSums)
     {
-        var calls = fields.Select(key =>
-            withSums && key.IsNumber ? $"count({key.Selector}), sum({key.Selector})" : $"count({key.Selector})");
-        return $"SELECT {string.Join(", ", calls)} FROM {path} WHERE {period.Condition}";
+        var tags = HashOfTags(series);
+        foreach (var row in series.Each("values"))
+        {
+            var column = 1;
+            double? Next() => row[column++] is { ValueKind: JsonValueKind.Number } cell ? cell.GetDouble() : null;
+            foreach (var field in fields)
+            {
+                var count = (long)(Next() ?? 0);
+                var sum = withSums ? Next() ?? double.NaN : double.NaN;
+                Add((tags, field.Origin), new(count, sum, 0));
+            }
+        }
     }
 
-    /// <summary>Reads the answer to <see cref="Query"/>. A sum that is unknown matches no other.</summary>
-    public static FieldTotals Of(
-        List<JsonElement> rows, IEnumerable<(FieldKey Field, string Origin)> fields, bool withSums)
+    /// <summary>Takes a series of points, and adds up the hashes of their times and values.</summary>
+    public void AddValues(JsonElement series, IReadOnlyList<StoredField> fields)
     {
-        var totals = new FieldTotals();
-        if (rows is not [var row, ..])
+        var tags = HashOfTags(series);
+        foreach (var row in series.Each("values"))
         {
-            return totals;
+            var time = (ulong)row[0].GetInt64();
+            for (var column = 0; column < fields.Count; column++)
+            {
+                if (row[column + 1] is { ValueKind: not JsonValueKind.Null } cell)
+                {
+                    Add((tags, fields[column].Origin), new(1, 0, Hash(time, HashOf(cell, fields[column].Field))));
+                }
+            }
         }
-
-        var cells = new Queue<JsonElement>(row.EnumerateArray().Skip(1));
-        double? Next() => cells.Dequeue() is { ValueKind: JsonValueKind.Number } cell ? cell.GetDouble() : null;
-        foreach (var (key, origin) in fields)
-        {
-            var count = (long)(Next() ?? 0);
-            var sum = withSums && key.IsNumber ? Next() : null;
-            var hasNumbers = key.IsNumber && count > 0;
-            totals.Add(origin, count, hasNumbers ? sum ?? double.NaN : 0);
-        }
-
-        return totals;
     }
 
     public void Add(FieldTotals other)
     {
-        foreach (var (name, (count, sum)) in other._fields)
+        foreach (var (key, total) in other._totals)
         {
-            Add(name, count, sum);
+            Add(key, total);
         }
     }
 
-    public long MissingFrom(FieldTotals target) =>
-        _fields.Sum(own => Math.Max(0, own.Value.Count - target._fields.GetValueOrDefault(own.Key).Count));
+    public void Clear() => _totals.Clear();
 
-    public bool Matches(FieldTotals target) => _fields.All(own =>
+    public long MissingFrom(FieldTotals target) =>
+        _totals.Sum(own => Math.Max(0, own.Value.Count - target._totals.GetValueOrDefault(own.Key).Count));
+
+    public bool Matches(FieldTotals target) => _totals.All(own =>
     {
-        var (count, sum) = target._fields.GetValueOrDefault(own.Key);
-        return count == own.Value.Count && Math.Abs(sum - own.Value.Sum) <= Tolerance * Math.Abs(sum);
+        var (count, sum, hash) = target._totals.GetValueOrDefault(own.Key);
+        var hasEqualSum = Math.Abs(sum - own.Value.Sum) <= Tolerance * Math.Abs(sum);
+        return count == own.Value.Count && hash == own.Value.Hash && hasEqualSum;
     });
 
-    private void Add(string name, long count, double sum)
+    /// <summary>An empty tag is one that only other series have.</summary>
+    private static ulong HashOfTags(JsonElement series) => RowWriter.TagsOf(series)
+        .Aggregate(0UL, (sum, tag) => sum + Hash(Hash(tag.Key), Hash(tag.Value)));
+
+    /// <summary>An integer hashes like the float that <see cref="FieldPlan"/> may have made of it.</summary>
+    private static ulong HashOf(JsonElement cell, FieldKey field) => cell.ValueKind switch
     {
-        var before = _fields.GetValueOrDefault(name);
-        _fields[name] = (before.Count + count, before.Sum + sum);
+        JsonValueKind.String => Hash(cell.GetString()!),
+        JsonValueKind.Number when field.Kind == ValueKind.Float || FitsFloat(cell) =>
+            BitConverter.DoubleToUInt64Bits(cell.GetDouble()),
+        _ => Hash64.Of(JsonMarshal.GetRawUtf8Value(cell)),
+    };
+
+    private static bool FitsFloat(JsonElement cell) =>
+        cell.TryGetInt64(out var whole) && whole is >= -FieldPlan.MaxExact and <= FieldPlan.MaxExact;
+
+    private static ulong Hash(string text) => Hash64.Of(Encoding.UTF8.GetBytes(text));
+
+    private static ulong Hash(ulong first, ulong second) => Hash64.Of(MemoryMarshal.AsBytes([first, second]));
+
+    private void Add((ulong Series, string Field) key, Total more)
+    {
+        if (more.Count > 0)
+        {
+            ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(_totals, key, out _);
+            total = new(total.Count + more.Count, total.Sum + more.Sum, total.Hash + more.Hash);
+        }
     }
+
+    private readonly record struct Total(long Count, double Sum, ulong Hash);
 }

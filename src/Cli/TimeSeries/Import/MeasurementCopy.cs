@@ -8,16 +8,13 @@ namespace Trefoil.Cli.TimeSeries.Import;
 internal sealed class MeasurementCopy(
     CopySession session, MeasurementPath path, PolicyRow sourcePolicy, PolicyRow targetPolicy, PolicyCounts counts)
 {
-    /// <summary>About the most that is copied again after an interruption, or for one late point.</summary>
-    private const int PiecePoints = 1_000_000;
-
-    /// <summary>Each query opens every series, so shorter periods would cost more than they save.</summary>
-    private const long ShortestPieceNs = 600 * Period.SecondNs;
+    /// <summary>Reading so many values costs about as much as asking for their sums.</summary>
+    private const int MostValuesHashed = 20_000;
 
     /// <summary>The node that counts may not be among those that acknowledged the last writes.</summary>
     private const int MostWaits = 60;
 
-    private readonly SourceMeasurement _source = new(session.Source, path, session.Report);
+    private readonly SourceFields _fields = new(session.Source, path, session.Report);
     private readonly CopyReport _report = session.Report;
     private int _waits;
 
@@ -25,15 +22,14 @@ internal sealed class MeasurementCopy(
     public async Task<bool> RunAsync(List<ShardPeriod> shards)
     {
         var pieces = new List<Piece>();
-        List<FieldKey>? existing = null;
+        var exists = false;
         foreach (var shard in shards)
         {
             _report.Counting(path);
-            if (await _source.FieldsAsync(shard) is { Count: > 0 } fields)
+            if (await _fields.OfAsync(shard) is { Count: > 0 } fields)
             {
-                existing ??= await session.Schema.FieldsAsync(path);
-                var mayMatch = existing.Count > 0 && !session.CopiesAll;
-                pieces.AddRange(await SurveyAsync(fields, shard.Period, mayMatch));
+                exists = true;
+                pieces.AddRange(await SurveyAsync(fields, shard.Period));
             }
         }
 
@@ -43,7 +39,7 @@ internal sealed class MeasurementCopy(
             await MoveAsync(pieces);
         }
 
-        return existing is not null;
+        return exists;
     }
 
     private async Task MoveAsync(List<Piece> pieces)
@@ -76,12 +72,12 @@ internal sealed class MeasurementCopy(
     }
 
     /// <summary>Cuts a shard after its last point, so that newer writes on either side do not count.</summary>
-    private async Task<Piece[]> SurveyAsync(List<FieldKey> fields, Period shard, bool mayMatch)
+    private async Task<Piece[]> SurveyAsync(List<FieldKey> fields, Period shard)
     {
-        var now = Now();
+        var (source, now) = (Source(fields), Now());
         var (kept, old) = (shard.From(Cutoff(targetPolicy, now)), shard.Before(Cutoff(targetPolicy, now)));
-        counts.Expired += (await _source.TotalsAsync(fields, old, withSums: false)).Values;
-        var stillDue = await _source.TotalsAsync(fields, old.From(Cutoff(sourcePolicy, now)), withSums: false);
+        counts.Expired += (await source.CountAsync(old)).Values;
+        var stillDue = await source.CountAsync(old.From(Cutoff(sourcePolicy, now)));
         if (stillDue.Values > 0)
         {
             _report.Problem($"{path}: older points are not copied, because the target's policy is shorter than the "
@@ -93,28 +89,22 @@ internal sealed class MeasurementCopy(
             return [];
         }
 
-        var cut = (await _source.LastTimeAsync(fields, kept) ?? kept.Last) + 1;
-        var body = await PieceAsync(fields, kept.Before(cut), mayMatch);
-        return [body, await PieceAsync(fields, kept.From(cut), mayMatch)];
+        var last = await source.LastTimeAsync(kept) ?? kept.Last;
+        return [await PieceAsync(fields, kept with { Last = last }), await PieceAsync(fields, kept.From(last + 1))];
     }
 
     private async Task CopyAsync(Piece piece, TargetMeasurement target)
     {
         var (fields, period, totals) = piece;
-        var present = session.CopiesAll ? new() : await target.TotalsAsync(period, withSums: true);
-        if (totals.Values == 0 || totals.Matches(present))
+        if (totals.Values == 0 || await IsPresentAsync(piece, target))
         {
-            _report.SkippedByCount |= totals.Values > 0 && fields.Exists(key => !key.IsNumber);
             _report.Advance(totals.Values, isSent: false);
-            return;
         }
-
-        var parts = (int)Int128.Min((totals.Points + PiecePoints - 1) / PiecePoints, period.Length / ShortestPieceNs);
-        if (parts > 1)
+        else if (await Source(fields).SplitAsync(period, totals.Points) is [_, ..] parts)
         {
-            foreach (var part in period.Split(parts))
+            foreach (var part in parts)
             {
-                await CopyAsync(await PieceAsync(fields, part, mayMatch: present.Values > 0), target);
+                await CopyAsync(await PieceAsync(fields, part), target);
             }
         }
         else if (session.IsDryRun)
@@ -127,17 +117,34 @@ internal sealed class MeasurementCopy(
         }
     }
 
+    /// <summary>Compares series by series, once the target has enough values.</summary>
+    private async Task<bool> IsPresentAsync(Piece piece, TargetMeasurement target)
+    {
+        var (fields, period, totals) = piece;
+        if (session.CopiesAll || totals.MissingFrom(await target.TryReadAsync(side => side.CountAsync(period))) > 0)
+        {
+            return false;
+        }
+
+        var sumsNumbers = totals.Values > MostValuesHashed;
+        var expected = await Source(fields).FingerprintAsync(period, sumsNumbers);
+        var isPresent = expected.Values >= totals.Values
+            && expected.Matches(await target.TryReadAsync(side => side.FingerprintAsync(period, sumsNumbers)));
+        session.Result.SkippedByCount |= isPresent && sumsNumbers && fields.Exists(key => key.IsNumber);
+        return isPresent;
+    }
+
     private async Task TransferAsync(Piece piece, TargetMeasurement target)
     {
         var (fields, period, totals) = piece;
-        var read = await _source.ReadAsync(fields, period, new RowWriter(path, fields, target, _report).WriteAsync);
+        var read = await Source(fields).ReadAsync(period, new RowWriter(path, fields, target, _report).WriteAsync);
         if (read >= totals.Values)
         {
             return;
         }
 
         // Points may have expired or been deleted since they were counted.
-        var left = (await _source.TotalsAsync(fields, period, withSums: false)).Values;
+        var left = (await Source(fields).CountAsync(period)).Values;
         if (read < left)
         {
             target.Refuse($"the source counts {left} values where {period.Condition}, but sent {read}");
@@ -147,7 +154,7 @@ internal sealed class MeasurementCopy(
     private async Task CompareAsync(Piece piece, TargetMeasurement target)
     {
         var expected = piece.Totals;
-        var found = await target.TotalsAsync(piece.Period, withSums: session.IsDryRun);
+        var found = await target.CountAsync(piece.Period);
         for (var mayImprove = !session.IsDryRun; mayImprove && expected.MissingFrom(found) > 0;)
         {
             mayImprove = !target.HasRefused && _waits++ < MostWaits;
@@ -157,15 +164,25 @@ internal sealed class MeasurementCopy(
             }
 
             var unexpired = piece.Period.From(Cutoff(targetPolicy, Now()));
-            var recounted = await _source.TotalsAsync(piece.Fields, unexpired, withSums: false);
+            var recounted = await Source(piece.Fields).CountAsync(unexpired);
             expected = recounted.Values < piece.Totals.Values ? recounted : piece.Totals;
-            found = await target.TotalsAsync(unexpired, withSums: false);
+            found = await target.CountAsync(unexpired);
         }
 
         counts.Expired += piece.Totals.Values - expected.Values;
         counts.Source += expected.Values;
         counts.Target += found.Values;
-        counts.Missing += expected.MissingFrom(found);
+
+        // Where not all was stored, other series of the target could stand in for missing ones.
+        var mayHide = (session.IsDryRun || target.HasRefused) && found.Values > 0;
+        counts.Missing += Math.Max(expected.MissingFrom(found), mayHide ? await CountMissingAsync(piece, target) : 0);
+    }
+
+    private async Task<long> CountMissingAsync(Piece piece, TargetMeasurement target)
+    {
+        var unexpired = piece.Period.From(Cutoff(targetPolicy, Now()));
+        var expected = await Source(piece.Fields).CountBySeriesAsync(unexpired);
+        return expected.MissingFrom(await target.TryReadAsync(side => side.CountBySeriesAsync(unexpired)));
     }
 
     private static long Cutoff(PolicyRow policy, long now) =>
@@ -173,9 +190,10 @@ internal sealed class MeasurementCopy(
 
     private long Now() => session.Target.Time.GetUtcNow().ToUnixTimeMilliseconds() * 1_000_000;
 
-    /// <summary>Sums double the source's work, and are of use only if the target may have the same.</summary>
-    private async Task<Piece> PieceAsync(List<FieldKey> fields, Period period, bool mayMatch) =>
-        new(fields, period, await _source.TotalsAsync(fields, period, withSums: mayMatch));
+    private MeasurementReader Source(List<FieldKey> fields) => new(session.Source, path, StoredField.AtSource(fields));
+
+    private async Task<Piece> PieceAsync(List<FieldKey> fields, Period period) =>
+        new(fields, period, await Source(fields).CountAsync(period));
 
     /// <summary>What the source has in a period within one shard.</summary>
     private sealed record Piece(List<FieldKey> Fields, Period Period, FieldTotals Totals);

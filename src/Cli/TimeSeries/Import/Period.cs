@@ -1,9 +1,13 @@
+using Trefoil.Wire.LineProtocol;
+
 namespace Trefoil.Cli.TimeSeries.Import;
 
 /// <summary>Unix nanoseconds from <paramref name="First"/> to <paramref name="Last"/>, both included.</summary>
 internal readonly record struct Period(long First, long Last)
 {
     public const long SecondNs = 1_000_000_000;
+
+    public static Period All => new(-LineReader.TimeLimit, LineReader.TimeLimit);
 
     public bool IsEmpty => First > Last;
 

@@ -9,21 +9,26 @@ using Trefoil.Wire.LineProtocol;
 namespace Trefoil.Cli.TimeSeries.Import;
 
 /// <summary>Turns the source's rows into points for the target. Numbers keep their digits.</summary>
-internal sealed class RowWriter(
-    MeasurementPath path, List<FieldKey> fields, TargetMeasurement target, CopyReport report)
+internal sealed class RowWriter(MeasurementPath path, List<FieldKey> fields, IPointTarget target, CopyReport report)
 {
+    /// <summary>What InfluxDB's answers have in place of a byte that is not UTF-8.</summary>
+    public const char Replacement = '\ufffd';
+
+    public const string NotUtf8 = "its name is not UTF-8, so no query can name it. Convert the output of "
+        + "`influx_inspect export` to UTF-8, and load it with `trefoil ts write`";
+
     public const string BadName = "a name or tag cannot have a control character or end in a backslash, and a "
         + "measurement cannot begin with #. Rename it at the source";
 
     private readonly byte[][] _names =
-        [.. fields.Select(key => Encoding.UTF8.GetBytes(LineSpelling.Name(key.Name) + "="))];
+        [.. fields.Select(key => Encoding.UTF8.GetBytes(LineSpelling.Field(key.Name) + "="))];
 
     private readonly ArrayBufferWriter<byte> _point = new();
 
     /// <summary>Takes a chunk of one series, and returns its number of values.</summary>
     public async Task<long> WriteAsync(JsonElement series)
     {
-        if (HasReplacedBytes(JsonMarshal.GetRawUtf8Value(series)))
+        if (HasReplacedBytes(series))
         {
             report.Warn($"{path}: bytes that are not UTF-8 are stored as U+FFFD, as the source's queries show them");
         }
@@ -45,8 +50,9 @@ internal sealed class RowWriter(
     }
 
     /// <summary>Go writes this escape only for invalid bytes, and a real U+FFFD as it is.</summary>
-    private static bool HasReplacedBytes(ReadOnlySpan<byte> json)
+    public static bool HasReplacedBytes(JsonElement element)
     {
+        var json = JsonMarshal.GetRawUtf8Value(element);
         for (int at; (at = json.IndexOf((byte)'\\')) >= 0; json = json[(at + 2)..])
         {
             if (json[at..].StartsWith("\\ufffd"u8))
@@ -58,20 +64,21 @@ internal sealed class RowWriter(
         return false;
     }
 
+    /// <summary>Without the empty ones, which only other series of the answer have.</summary>
+    public static IEnumerable<(string Key, string Value)> TagsOf(JsonElement series) =>
+        series.Member("tags") is { ValueKind: JsonValueKind.Object } all
+            ? all.EnumerateObject().Select(tag => (tag.Name, Value: $"{tag.Value}")).Where(tag => tag.Value.Length > 0)
+            : [];
+
     /// <summary>Null if line protocol cannot name the series.</summary>
     private byte[]? KeyOf(JsonElement series)
     {
         var key = new StringBuilder(LineSpelling.Measurement(path.Name));
         var canSpell = LineSpelling.CanSpell(path.Name) && !path.Name.StartsWith('#');
-        IEnumerable<JsonProperty> tags =
-            series.Member("tags") is { ValueKind: JsonValueKind.Object } all ? all.EnumerateObject() : [];
-        foreach (var tag in tags)
+        foreach (var (name, value) in TagsOf(series))
         {
-            if (tag.Value.GetString() is { Length: > 0 } value)
-            {
-                canSpell &= LineSpelling.CanSpell(tag.Name) && LineSpelling.CanSpell(value);
-                key.Append(',').Append(LineSpelling.Name(tag.Name)).Append('=').Append(LineSpelling.Name(value));
-            }
+            canSpell &= LineSpelling.CanSpell(name) && LineSpelling.CanSpell(value);
+            key.Append(',').Append(LineSpelling.Tag(name)).Append('=').Append(LineSpelling.Tag(value));
         }
 
         if (!canSpell)
@@ -86,7 +93,7 @@ internal sealed class RowWriter(
     {
         if (row.GetArrayLength() != fields.Count + 1)
         {
-            throw new SourceRefusal("the source answered with other columns than it was asked for");
+            throw new QueryRefusal("the source answered with other columns than it was asked for");
         }
 
         _point.ResetWrittenCount();
@@ -120,7 +127,7 @@ internal sealed class RowWriter(
                 Encoding.UTF8.GetBytes(LineSpelling.Text(cell.GetString()!), _point);
                 break;
             default:
-                throw new SourceRefusal($"the source gave a value of another type for {key.Selector}");
+                throw new QueryRefusal($"the source gave a value of another type for {key.Selector}");
         }
     }
 }

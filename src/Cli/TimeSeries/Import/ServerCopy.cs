@@ -10,7 +10,7 @@ internal sealed class ServerCopy(CopySession session)
 {
     private const string Statistics = "_internal";
 
-    private readonly InfluxSource _source = session.Source;
+    private readonly QueryStream _source = session.Source;
     private readonly CopyReport _report = session.Report;
 
     /// <summary>Copies the <paramref name="chosen"/> databases, or all if there are none.</summary>
@@ -18,10 +18,12 @@ internal sealed class ServerCopy(CopySession session)
     {
         // A wrong address fails at once. Only a node that has answered is waited for.
         await session.Schema.RunAsync("SHOW DATABASES");
+        session.TargetReads.HasAnswered = true;
         session.Target.OnOutage = () => _report.Warn("the target is unavailable; retrying for up to two minutes");
 
         var databases = await ChooseAsync(chosen);
         await TellWhatStaysAsync(databases);
+        await new TargetLimits(session).CheckAsync(databases);
         foreach (var database in databases)
         {
             await CopyDatabaseAsync(database);
@@ -33,7 +35,7 @@ internal sealed class ServerCopy(CopySession session)
 
     private async Task<List<string>> ChooseAsync(string[] chosen)
     {
-        var all = await NamesAsync("SHOW DATABASES");
+        var all = await _source.NamesAsync("SHOW DATABASES");
         if (chosen.Except(all).FirstOrDefault() is { } unknown)
         {
             throw new ImportStopped(CliFailure.Usage(
@@ -55,7 +57,7 @@ internal sealed class ServerCopy(CopySession session)
 
     private async Task TellWhatStaysAsync(List<string> databases)
     {
-        if (await NamesAsync("SHOW USERS") is { Count: > 0 } users)
+        if (await _source.NamesAsync("SHOW USERS") is { Count: > 0 } users)
         {
             _report.Warn($"users are not copied: {string.Join(", ", users)}. Create them with `trefoil user add`");
         }
@@ -74,7 +76,7 @@ internal sealed class ServerCopy(CopySession session)
     private async Task CopyDatabaseAsync(string database)
     {
         var name = Quoting.Name(database);
-        var policies = (await _source.RowsAsync($"SHOW RETENTION POLICIES ON {name}")).ConvertAll(PolicyRow.Of);
+        var policies = await _source.PoliciesAsync(database);
         var first = policies.Find(policy => policy.IsDefault);
         if (first is null)
         {
@@ -82,7 +84,7 @@ internal sealed class ServerCopy(CopySession session)
         }
 
         await session.Schema.AddDatabaseAsync(database, first ?? policies.FirstOrDefault());
-        var measurements = await NamesAsync("SHOW MEASUREMENTS", database);
+        var measurements = await _source.NamesAsync("SHOW MEASUREMENTS", database);
         var unseen = measurements.ToHashSet();
         foreach (var policy in policies)
         {
@@ -98,19 +100,44 @@ internal sealed class ServerCopy(CopySession session)
 
         foreach (var measurement in unseen)
         {
-            _report.Warn($"the source lists measurement {Quoting.Name(measurement)} in {name}, but its queries find "
-                + "no field to copy. If it has points, load an export with `trefoil ts write`");
+            var named = $"measurement {Quoting.Name(measurement)} in {name}";
+            if (measurement.Contains(RowWriter.Replacement, StringComparison.Ordinal))
+            {
+                _report.Problem($"{named} is not copied: {RowWriter.NotUtf8}");
+                continue;
+            }
+
+            _report.Warn($"the source lists {named}, but its queries find no field to copy. If it has points, load an "
+                + "export with `trefoil ts write`");
         }
+    }
+
+    /// <summary>A node's shards are no periods, and each of its fields has one type.</summary>
+    private async Task<List<ShardPeriod>> ShardsAsync(string database, string policy)
+    {
+        if (_source.IsTrefoil)
+        {
+            return [new(Period.All, HasOverlap: false)];
+        }
+
+        var groups = await _source.RowsAsync("SHOW SHARD GROUPS");
+        return ShardPeriod.Of(
+            groups.Where(row => $"{row["database"]}" == database && $"{row["retention_policy"]}" == policy));
     }
 
     /// <summary>Returns the measurements that the policy has.</summary>
     private async Task<List<string>> CopyPolicyAsync(string database, PolicyRow policy, List<string> measurements)
     {
-        var groups = await _source.RowsAsync("SHOW SHARD GROUPS");
-        var shards = ShardPeriod.Of(groups.Where(row => $"{row[1]}" == database && $"{row[2]}" == policy.Name));
+        if (policy.HasWriteLimits)
+        {
+            _report.Warn($"the FUTURE LIMIT and PAST LIMIT of policy {Quoting.Name(policy.Name)} ON "
+                + $"{Quoting.Name(database)} are not copied. Trefoil takes points of any time that the policy keeps");
+        }
+
+        var shards = await ShardsAsync(database, policy.Name);
         var stored = await session.Schema.AddPolicyAsync(database, policy);
         var counts = new PolicyCounts(database, policy.Name);
-        _report.Policies.Add(counts);
+        session.Result.Policies.Add(counts);
         var seen = new List<string>();
         foreach (var measurement in measurements)
         {
@@ -122,7 +149,7 @@ internal sealed class ServerCopy(CopySession session)
                     seen.Add(measurement);
                 }
             }
-            catch (SourceRefusal refusal)
+            catch (QueryRefusal refusal)
             {
                 seen.Add(measurement);
                 _report.Problem($"{path} is neither fully copied nor counted: {refusal.Message}. If that happens "
@@ -145,11 +172,8 @@ internal sealed class ServerCopy(CopySession session)
             }
             else
             {
-                _report.ContinuousQueries++;
+                session.Result.ContinuousQueries++;
             }
         }
     }
-
-    private async Task<List<string>> NamesAsync(string query, string database = "") =>
-        (await _source.RowsAsync(query, database)).ConvertAll(row => $"{row[0]}");
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Trefoil.Cli.TimeSeries.Moving;
 using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.TimeSeries.Import;
@@ -8,12 +9,12 @@ namespace Trefoil.Cli.TimeSeries.Import;
 internal sealed record ShardPeriod(Period Period, bool HasOverlap)
 {
     /// <summary>From one policy's rows of SHOW SHARD GROUPS, oldest first.</summary>
-    public static List<ShardPeriod> Of(IEnumerable<JsonElement> groups)
+    public static List<ShardPeriod> Of(IEnumerable<AnswerRow> groups)
     {
         var steps = new SortedDictionary<long, int>();
         foreach (var group in groups)
         {
-            var (start, end) = (Boundary(group[3]), Boundary(group[4]));
+            var (start, end) = (Boundary(group["start_time"]), Boundary(group["end_time"]));
 
             // The start of the earliest possible shard does not fit in 64 bits, and may have wrapped around.
             start = start > end ? -LineReader.TimeLimit : start;

@@ -6,11 +6,12 @@ using Trefoil.Wire.LineProtocol;
 namespace Trefoil.Cli.TimeSeries.Import;
 
 /// <summary>Writes and counts one measurement of the target. A part is filled while the one before is sent.</summary>
-internal sealed class TargetMeasurement(CopySession session, MeasurementPath path, FieldPlan plan)
+internal sealed class TargetMeasurement(CopySession session, MeasurementPath path, FieldPlan plan) : IPointTarget
 {
     private const int MostRefusalsShown = 5;
     private const int CountAttempts = 30;
 
+    private readonly MeasurementReader _reader = new(session.TargetReads, path, plan.Stored);
     private PointPart _filling = new(path.Database, path.Policy, TimePrecision.Nanoseconds);
     private PointPart _sent = new(path.Database, path.Policy, TimePrecision.Nanoseconds);
     private Task<(string? Refused, CliFailure? Failure)>? _write;
@@ -40,29 +41,39 @@ internal sealed class TargetMeasurement(CopySession session, MeasurementPath pat
         }
     }
 
-    public async Task<FieldTotals> TotalsAsync(Period period, bool withSums)
+    /// <summary>Empty if the target refuses. The comparison only saves work, so the period is then copied.</summary>
+    public async Task<FieldTotals> TryReadAsync(Func<MeasurementReader, Task<FieldTotals>> read)
     {
-        if (period.IsEmpty)
+        try
+        {
+            return await read(_reader);
+        }
+        catch (QueryRefusal)
         {
             return new();
         }
+    }
 
-        var query = FieldTotals.Query(path, plan.Stored.Select(stored => stored.Field), period, withSums);
+    public async Task<FieldTotals> CountAsync(Period period)
+    {
         for (var attempt = 1; ; attempt++)
         {
-            // Sums only save work, so without them the period is copied. A dry run may lack the database.
-            var (rows, error) = await session.Schema.TryAsync(query, path.Database);
-            if (error.Length == 0 || withSums)
+            try
             {
-                return FieldTotals.Of(error.Length == 0 ? rows : [], plan.Stored, withSums);
+                return await _reader.CountAsync(period);
             }
-
-            if (attempt == CountAttempts)
+            catch (QueryRefusal) when (session.IsDryRun)
             {
-                throw new ImportStopped(CliFailure.Failed($"the target cannot count {path}: {error}."));
+                return new(); // It may lack the database.
             }
-
-            await session.PauseAsync();
+            catch (QueryRefusal refusal) when (attempt == CountAttempts)
+            {
+                throw new ImportStopped(CliFailure.Failed($"{path} cannot be counted: {refusal.Message}."));
+            }
+            catch (QueryRefusal)
+            {
+                await session.PauseAsync();
+            }
         }
     }
 

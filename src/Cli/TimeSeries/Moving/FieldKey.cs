@@ -9,7 +9,7 @@ internal readonly record struct FieldKey(string Name, ValueKind Kind)
     public bool IsNumber => Kind is ValueKind.Float or ValueKind.Integer or ValueKind.Unsigned;
 
     /// <summary>As a query names it, which tells it from a tag of the same name.</summary>
-    public string Selector => $"{Quoting.Name(Name)}::{TypeName(Kind)}";
+    public string Selector => $"{Quoting.Quoted(Name)}::{TypeName(Kind)}";
 
     public static string TypeName(ValueKind kind) => kind switch
     {
@@ -19,6 +19,9 @@ internal readonly record struct FieldKey(string Name, ValueKind Kind)
         ValueKind.Boolean => "boolean",
         _ => "string",
     };
+
+    /// <summary>From a row of SHOW FIELD KEYS.</summary>
+    public static FieldKey Of(AnswerRow row) => Of($"{row["fieldKey"]}", $"{row["fieldType"]}");
 
     public static FieldKey Of(string name, string type) => new(name, type switch
     {

@@ -10,14 +10,14 @@ namespace Trefoil.Cli.TimeSeries.Moving;
 internal sealed class FieldPlan
 {
     /// <summary>A float holds every integer up to here.</summary>
-    private const long MaxExact = 1L << 53;
+    public const long MaxExact = 1L << 53;
 
     /// <summary>The order in which InfluxDB chooses the type for a query over several shards.</summary>
     private static readonly ValueKind[] Preferred =
         [ValueKind.Float, ValueKind.Integer, ValueKind.Unsigned, ValueKind.Text, ValueKind.Boolean];
 
     private readonly Dictionary<FieldKey, Change> _changes = [];
-    private readonly List<(FieldKey Field, string Origin)> _stored = [];
+    private readonly List<StoredField> _stored = [];
     private readonly ArrayBufferWriter<byte> _point = new();
 
     public FieldPlan(IReadOnlySet<FieldKey> incoming, IEnumerable<FieldKey> existing)
@@ -28,7 +28,7 @@ internal sealed class FieldPlan
         {
             var preferred = Preferred.First(kind => incoming.Contains(new(types.Key, kind)));
             var main = new FieldKey(types.Key, fixedKinds.GetValueOrDefault(types.Key, preferred));
-            _stored.Add((main, main.Name));
+            _stored.Add(new(main, main.Name));
             foreach (var other in types.Where(key => key != main))
             {
                 var suffix = "_" + FieldKey.TypeName(other.Kind);
@@ -39,7 +39,7 @@ internal sealed class FieldPlan
 
                 var mayWiden = main.IsNumber && other.Kind is ValueKind.Integer or ValueKind.Unsigned;
                 _changes[other] = new(main.Kind, mayWiden, suffix);
-                _stored.Add((other with { Name = other.Name + suffix }, main.Name));
+                _stored.Add(new(other with { Name = other.Name + suffix }, main.Name));
             }
         }
 
@@ -49,8 +49,8 @@ internal sealed class FieldPlan
 
     public bool HasChanges => _changes.Count > 0;
 
-    /// <summary>The target's fields that may get values, each with the name that those had.</summary>
-    public IReadOnlyList<(FieldKey Field, string Origin)> Stored => _stored;
+    /// <summary>The target's fields that may get values.</summary>
+    public IReadOnlyList<StoredField> Stored => _stored;
 
     /// <summary>A sentence for each type that cannot stay as it is.</summary>
     public IEnumerable<string> Describe()

@@ -16,11 +16,18 @@ internal static class LineSpelling
     public static bool CanSpell(string name) =>
         !name.EndsWith('\\') && !name.Any(character => character is < ' ' or '\x7f');
 
-    public static string Measurement(string name) => Escape(Escape(name, ","), " ");
+    public static string Measurement(string name) => Words(KeepBackslash(KeepBackslash(name, "\""), "="));
 
-    public static string Name(string name) => Escape(Measurement(name), "=");
+    public static string Tag(string name) => Escape(Words(name), "=");
+
+    public static string Field(string name) => Tag(KeepBackslash(name, "\""));
 
     public static string Text(string text) => $"\"{Escape(Escape(text, "\\"), "\"")}\"";
+
+    private static string Words(string name) => Escape(Escape(name, ","), " ");
+
+    /// <summary>A reader drops one backslash before such a character, although it needs none.</summary>
+    private static string KeepBackslash(string name, string before) => Escape(name, "\\" + before);
 
     private static string Escape(string text, string special) =>
         text.Replace(special, "\\" + special, StringComparison.Ordinal);

@@ -6,6 +6,11 @@ namespace Trefoil.Cli.TimeSeries.Moving;
 internal readonly record struct MeasurementPath(string Database, string Policy, string Name)
 {
     /// <summary>As a query names it.</summary>
-    public override string ToString() =>
-        $"{Quoting.Name(Database)}.{(Policy.Length > 0 ? Quoting.Name(Policy) : "")}.{Quoting.Name(Name)}";
+    public string Quoted => Spell(Quoting.Quoted);
+
+    /// <summary>As a message names it.</summary>
+    public override string ToString() => Spell(Quoting.Name);
+
+    private string Spell(Func<string, string> quote) =>
+        $"{quote(Database)}.{(Policy.Length > 0 ? quote(Policy) : "")}.{quote(Name)}";
 }

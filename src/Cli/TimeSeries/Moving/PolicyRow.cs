@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Trefoil.TimeSeries.InfluxQl;
 
 namespace Trefoil.Cli.TimeSeries.Moving;
@@ -15,8 +14,27 @@ internal sealed record PolicyRow(PolicySettings Settings, bool IsDefault)
     public string Clauses => $"DURATION {Spell(DurationNs)} REPLICATION {Math.Max(1, Settings.Replicas ?? 1)}"
         + (Settings.ShardGroupDurationNs is > 0 and var shard ? $" SHARD DURATION {Spell(shard)}" : "");
 
-    public static PolicyRow Of(JsonElement row) =>
-        new(new($"{row[0]}", Parse($"{row[1]}"), row[3].GetInt32(), Parse($"{row[2]}")), row[4].GetBoolean());
+    /// <summary>InfluxDB 1.12 can refuse points that are too far in the future or the past.</summary>
+    public bool HasWriteLimits { get; private init; }
+
+    public static PolicyRow Of(AnswerRow row)
+    {
+        long Duration(string column) => Parse($"{row[column]}");
+        bool IsSet(string column) => $"{row.Find(column)}" is not ("" or "0s");
+        var settings = new PolicySettings(
+            $"{row["name"]}", Duration("duration"), row["replicaN"].GetInt32(), Duration("shardGroupDuration"));
+        return new(settings, row["default"].GetBoolean())
+        {
+            HasWriteLimits = IsSet("futureWriteLimit") || IsSet("pastWriteLimit"),
+        };
+    }
+
+    /// <summary>The statement that creates a database with this as its default policy.</summary>
+    public string CreateWithDatabase(string database) =>
+        $"CREATE DATABASE {Quoting.Quoted(database)} WITH {Clauses} NAME {Quoting.Quoted(Name)}";
+
+    public string CreateIn(string database) =>
+        $"CREATE RETENTION POLICY {Quoting.Quoted(Name)} ON {Quoting.Quoted(database)} {Clauses}";
 
     public static string Spell(long durationNs) => durationNs == 0 ? "INF" : Durations.Text(durationNs);
 

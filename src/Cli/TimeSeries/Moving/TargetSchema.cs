@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Output;
 using Trefoil.Http;
@@ -16,7 +15,7 @@ internal sealed class TargetSchema(TsClient client, bool isDryRun, Action<string
         $"ALTER RETENTION POLICY {Quoting.Name(policy)} ON {Quoting.Name(database)} DEFAULT";
 
     /// <summary>The rows of a statement, or its error.</summary>
-    public async Task<(List<JsonElement> Rows, string Error)> TryAsync(string statement, string database = "")
+    public async Task<(List<AnswerRow> Rows, string Error)> TryAsync(string statement, string database = "")
     {
         var (answer, failure) = await client.QueryAsync(statement, database, cancellation);
         if (failure is not null)
@@ -29,11 +28,11 @@ internal sealed class TargetSchema(TsClient client, bool isDryRun, Action<string
             throw new ImportStopped(CliFailure.Failed($"the target cannot be compared: {IncompleteAnswer.Refusal}"));
         }
 
-        var rows = QueryVerb.SeriesOf(answer).SelectMany(series => series.Each("values"));
+        var rows = QueryVerb.SeriesOf(answer).SelectMany(AnswerRow.Of);
         return ([.. rows], answer.Each("results").FirstOrDefault().Said("error"));
     }
 
-    public async Task<List<JsonElement>> RunAsync(string statement, string database = "")
+    public async Task<List<AnswerRow>> RunAsync(string statement, string database = "")
     {
         var (rows, error) = await TryAsync(statement, database);
         return error.Length == 0 ? rows : throw Refused(statement, error);
@@ -41,12 +40,12 @@ internal sealed class TargetSchema(TsClient client, bool isDryRun, Action<string
 
     /// <summary>Null if there is no such database.</summary>
     public async Task<List<PolicyRow>?> PoliciesAsync(string database) =>
-        (await FindAsync($"SHOW RETENTION POLICIES ON {Quoting.Name(database)}", ""))?.ConvertAll(PolicyRow.Of);
+        (await FindAsync($"SHOW RETENTION POLICIES ON {Quoting.Quoted(database)}", ""))?.ConvertAll(PolicyRow.Of);
 
     public async Task<List<FieldKey>> FieldsAsync(MeasurementPath path)
     {
-        var rows = await FindAsync($"SHOW FIELD KEYS FROM {path}", path.Database) ?? [];
-        return rows.ConvertAll(row => FieldKey.Of($"{row[0]}", $"{row[1]}"));
+        var rows = await FindAsync($"SHOW FIELD KEYS FROM {path.Quoted}", path.Database) ?? [];
+        return rows.ConvertAll(FieldKey.Of);
     }
 
     /// <summary>Creates a database and its default policy in one step. Returns false if it exists.</summary>
@@ -57,8 +56,7 @@ internal sealed class TargetSchema(TsClient client, bool isDryRun, Action<string
             return false;
         }
 
-        var with = first is null ? "" : $" WITH {first.Clauses} NAME {Quoting.Name(first.Name)}";
-        await ChangeAsync($"CREATE DATABASE {Quoting.Name(database)}{with}");
+        await ChangeAsync(first?.CreateWithDatabase(database) ?? $"CREATE DATABASE {Quoting.Quoted(database)}");
         _created.Add(database);
         return true;
     }
@@ -71,7 +69,7 @@ internal sealed class TargetSchema(TsClient client, bool isDryRun, Action<string
         var named = $"{Quoting.Name(wanted.Name)} ON {Quoting.Name(database)}";
         if (known is null)
         {
-            await ChangeAsync($"CREATE RETENTION POLICY {named} {wanted.Clauses}");
+            await ChangeAsync(wanted.CreateIn(database));
         }
         else if (known.DurationNs != wanted.DurationNs)
         {
@@ -120,7 +118,7 @@ internal sealed class TargetSchema(TsClient client, bool isDryRun, Action<string
 
     private Task ChangeAsync(string statement) => isDryRun ? Task.CompletedTask : RunAsync(statement);
 
-    private async Task<List<JsonElement>?> FindAsync(string statement, string database)
+    private async Task<List<AnswerRow>?> FindAsync(string statement, string database)
     {
         var (rows, error) = await TryAsync(statement, database);
         var isAbsent = error.StartsWith("database not found", StringComparison.Ordinal)

@@ -1,3 +1,4 @@
+using System.Text;
 using Trefoil.Cluster.Harness;
 using Xunit;
 using static Trefoil.Cluster.TimeSeries.Import.ImportPair;
@@ -96,14 +97,91 @@ public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPai
         await pair.Source.MustWriteAsync("again", $"m v=1 {Month}\nm v=3 {3 * Month}\nm s=\"new\" 0");
         await pair.Target.MustWriteAsync("again", $"m v=1 {Month + 10}\nm v=0.5 {2 * Month}");
         var repeat = (await pair.ImportAsync("again")).Ok();
-        Assert.Equal(4, Total(repeat, "sent"));
-        Assert.Matches("skippedByCount\": ?true", repeat.Output);
-        var text = await pair.ImportFromAsync($"http://127.0.0.1:{pair.Source.Port}", "--source-db", "again");
-        Assert.Matches("compared only by count.*--all", text.Ok().Output);
+        Assert.Equal(1004, Total(repeat, "sent"));
+        Assert.Matches("skippedByCount\": ?false", repeat.Output);
         Assert.Equal("1 1 1 1 3", await pair.ValuesAsync("SELECT v FROM again..m"));
-
-        Assert.Matches("skippedByCount\": ?false", (await pair.ImportAsync("again", "--all")).Ok().Output);
         Assert.Equal("new", await pair.ValuesAsync("SELECT first(s) FROM again..m"));
+        Assert.Equal(1004, Total((await pair.ImportAsync("again", "--all")).Ok(), "sent"));
+    }
+
+    /// <summary>The numbers of a small period are compared one by one, and those of a large one by their sums.</summary>
+    [Theory]
+    [InlineData(100, "No value is missing.")]
+    [InlineData(11_000, "not compared one by one")]
+    public async Task A_repeat_finds_a_corrected_tag_and_an_overwritten_boolean(int points, string verdict)
+    {
+        var database = $"tag{points}";
+        string Points(string room) =>
+            string.Concat(Enumerable.Range(0, points).Select(time => $"m,room={room} v={time},on=true {time}\n"));
+        await pair.FillAsync(database, Points("kitchn"));
+        (await pair.ImportAsync(database)).Ok();
+        await pair.Source.MustWriteAsync(database, Points("kitchen"));
+        await pair.Source.RowsAsync("DROP SERIES WHERE room = 'kitchn'", database);
+
+        Assert.Equal(2 * points, Total((await pair.ImportAsync(database, "--dry-run")).Ok(), "missing"));
+        (await pair.ImportAsync(database)).Ok();
+        await pair.AssertSameAsync(database, "SELECT count(v) FROM m WHERE room = 'kitchen'");
+
+        await pair.Source.MustWriteAsync(database, "m,room=kitchen on=false 7");
+        (await pair.ImportAsync(database)).Ok();
+        await pair.AssertSameAsync(database, "SELECT * FROM m WHERE room = 'kitchen' AND time = 7");
+
+        var last = await pair.ImportFromAsync($"http://127.0.0.1:{pair.Source.Port}", "--source-db", database);
+        Assert.Matches(" 0 +0 +0\n", last.Ok().Output);
+        Assert.Contains(verdict, last.Output);
+        Assert.Equal(points == 100, last.Output.Contains("No value is missing", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Names_that_are_not_UTF8_are_reported()
+    {
+        await pair.FillAsync("latin", "m ok=1 1");
+        foreach (var point in new[] { "caf\u00e9 v=1 1", "m caf\u00e9=1 1" })
+        {
+            // InfluxDB fails to save the list of fields, but keeps the field for the next write.
+            for (var attempt = 0; attempt < 2; attempt++)
+            {
+                using var body = new ByteArrayContent(Encoding.Latin1.GetBytes(point));
+                using var answer = await pair.Source.Http.PostAsync(
+                    new Uri("/write?db=latin", UriKind.Relative), body, TestContext.Current.CancellationToken);
+            }
+        }
+
+        var run = await pair.ImportAsync("latin");
+
+        Assert.Equal((1, 1), (run.ExitCode, Total(run, "target")));
+        Assert.Matches("field \"caf.\"::float is not copied: its name is not UTF-8", run.Error);
+        Assert.Matches("measurement \"caf.\" in latin is not copied", run.Error);
+    }
+
+    [Fact]
+    public async Task The_columns_and_keywords_of_a_newer_source_are_understood()
+    {
+        await pair.FillAsync("future", "past verbose=1 1");
+        await using var newer = await FaultySource.StartNewerAsync(pair.Source);
+
+        var run = await pair.ImportFromAsync(newer.Urls.Single(), "--source-db", "future");
+
+        Assert.Contains("PAST LIMIT of policy autogen ON future are not copied", run.Ok().Error);
+        await pair.AssertSameAsync("future", "SHOW RETENTION POLICIES; SELECT * FROM past");
+    }
+
+    [Theory]
+    [InlineData("SHOW DATABASES", """{"values":[7]}""")]
+    [InlineData("SHOW RETENTION", """{"columns":["name"],"values":[["autogen"]]}""")]
+    [InlineData("SHOW SHARD", """{"columns":["database"],"values":[[]]}""")]
+    [InlineData("SELECT count", """{"values":[[0]]}""")]
+    public async Task An_answer_of_an_unknown_form_gives_a_message(string statement, string series)
+    {
+        await pair.FillAsync("form", "m v=1 1");
+        var changed = $$"""{"results":[{"series":[{{series}}]}]}""";
+        await using var odd = await FaultySource.StartAsync(pair.Source, (query, answer, _) =>
+            query.StartsWith(statement, StringComparison.Ordinal) ? changed : answer);
+
+        var run = await pair.ImportFromAsync(odd.Urls.Single(), "--source-db", "form");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Matches("^trefoil: an answer has an unknown form[^\n]*\n$", run.Error);
     }
 
     [Fact]
@@ -133,8 +211,12 @@ public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPai
         await pair.FillAsync("loss", many + "tab,k=a\tb v=1 1\ntab,k=c v=2,_name=\"x\" 1");
         await pair.Source.RowsAsync("CREATE CONTINUOUS QUERY never ON loss BEGIN SELECT v INTO b FROM a END", "loss");
 
+        var dry = await pair.ImportAsync("loss", "--dry-run");
         var run = await pair.ImportAsync("loss");
 
+        const string Limit = "loss.autogen.many has 30 values of host, and the target's max_values_per_tag is 20";
+        Assert.Contains($"error: {Limit}", dry.Error);
+        Assert.StartsWith($"warning: {Limit}", run.Error);
         Assert.Equal((1, 11), (run.ExitCode, Total(run, "missing")));
         Assert.Matches("many: the target refused points: max-values-per-tag", run.Error);
         Assert.Matches("series 'tab,k=a.+b' is not copied", run.Error);
@@ -174,6 +256,7 @@ public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPai
     [Theory]
     [InlineData(Fault.BrokenOnce, 0, "")]
     [InlineData(Fault.LimitOnce, 0, "")]
+    [InlineData(Fault.BusyOnce, 0, "the source is unavailable; retrying")]
     [InlineData(Fault.EndsEarly, 1, "the source's answer ends early")]
     [InlineData(Fault.LacksChunk, 1, "the source counts 2 values")]
     public async Task An_incomplete_answer_is_repeated_or_reported(Fault fault, int exitCode, string message)

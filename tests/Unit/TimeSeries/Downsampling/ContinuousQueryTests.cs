@@ -71,18 +71,39 @@ public sealed class ContinuousQueryTests
     public async Task A_failed_run_shows_its_error_and_is_retried_without_a_gap()
     {
         await using var node = new ContinuousNode();
-        await node.WriteAsync("m v=1 0", "m v=2 10", "o sum=\"text\" -1");
-        node.Ask(Create);
+        const string Policy = "CREATE RETENTION POLICY p ON d DURATION INF REPLICATION 1";
+        await node.WriteAsync("m v=1 0", "m v=2 10");
+        node.Ask($"{Policy}; {Create.Replace("INTO o", "INTO p.o", StringComparison.Ordinal)}");
+        node.Ask("DROP RETENTION POLICY p ON d");
 
         Assert.Equal(1, await node.RunAfterAsync(21));
         Assert.StartsWith(
-            "q 2026-01-01T12:00:00Z 11m0s 2026-01-01T12:21:00Z here 0 partial write: field type conflict",
+            "q 2026-01-01T12:00:00Z 11m0s 2026-01-01T12:21:00Z here 0 retention policy not found",
             node.Ask("SHOW CONTINUOUS QUERIES STATUS"), StringComparison.Ordinal);
         Assert.Equal((0, 1, 660), (node.Runner.Runs, node.Runner.Failures, node.Runner.LagSeconds));
 
-        node.Ask("DROP MEASUREMENT o");
+        node.Ask(Policy);
         Assert.Equal(2, await node.RunAfterAsync(1));
-        Assert.Equal("12:00 1; 12:10 2", node.Ask("SELECT * FROM o"));
+        Assert.Equal("12:00 1; 12:10 2", node.Ask("SELECT * FROM p.o"));
+    }
+
+    [Fact]
+    public async Task A_refused_point_is_reported_and_holds_up_no_other()
+    {
+        await using var node = new ContinuousNode();
+        await node.WriteAsync("counter v=1i -5", "m v=1 0", "m v=2 10");
+        node.Ask("CREATE RETENTION POLICY p ON d DURATION INF REPLICATION 1; SELECT v INTO p.counter FROM counter");
+        node.Ask("CREATE CONTINUOUS QUERY q ON d BEGIN "
+            + "SELECT mean(v) AS v INTO p.:MEASUREMENT FROM /.*/ GROUP BY time(10m) END");
+        await node.WriteAsync("counter v=2i 0");
+
+        Assert.Equal(1, await node.RunAfterAsync(11));
+        Assert.Matches(
+            "^q 2026-01-01T12:10:00Z 0s .* here 1 partial write: field type conflict.* dropped=1$",
+            node.Ask("SHOW CONTINUOUS QUERIES STATUS"));
+        Assert.Equal(1, await node.RunAfterAsync(10));
+        Assert.Equal("12:00 1; 12:10 2", node.Ask("SELECT * FROM p.m"));
+        Assert.Equal((1, 1), (node.Runner.Runs, node.Runner.Failures));
     }
 
     [Theory]

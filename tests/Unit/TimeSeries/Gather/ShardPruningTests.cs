@@ -87,6 +87,24 @@ public sealed class ShardPruningTests
     }
 
     [Theory]
+    [InlineData("*", true, true)]
+    [InlineData("*", false, false)]
+    [InlineData("v", true, false)]
+    public void An_answer_that_may_lack_a_column_of_other_times_says_so(string columns, bool isDown, bool warns)
+    {
+        const string Strategy = "ByTime:10s";
+        using var cluster = Cluster(Strategy);
+        cluster.Write(Enumerable.Range(0, 100).Select(time => $"m v={time} {time * Second}").Append("m early=1 0"));
+        var owner = ShardOf($"m v=1 {10 * Second}", Strategy) % 3;
+        cluster.Said = (node, _, parts) => node == cluster.Nodes[owner] || !isDown ? parts : [new Part.Lost("down")];
+
+        var result = cluster[owner].Results($"SELECT {columns} FROM m WHERE time >= 10s AND time < 20s").Single();
+
+        Assert.Equal(10, result.Series[0].Count);
+        Assert.Equal(warns, result.Warning?.Contains("may lack columns", StringComparison.Ordinal) == true);
+    }
+
+    [Theory]
     [InlineData("BySeries", true)]
     [InlineData("Composite:10s", true)]
     [InlineData("ByTime:10s", false)]

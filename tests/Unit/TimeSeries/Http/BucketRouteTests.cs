@@ -76,6 +76,24 @@ public sealed class BucketRouteTests
         Assert.Equal(before, await SendAsync(store, "GET", ""));
     }
 
+    [Fact]
+    public async Task Clients_find_their_organisation_the_next_page_and_the_reason_of_an_error()
+    {
+        await using var store = await ServedStore.StartAsync();
+        await SendAsync(store, "POST", "", """{"name":"a"}""");
+        const string Next = "?after=a%2Fautogen&limit=1";
+
+        Assert.EndsWith(
+            """ "orgs":[{"id":"0000000000000001","name":"my-org"}]}""".TrimStart(),
+            await store.SendAsync(HttpMethod.Get, "/api/v2/orgs?org=my-org", null));
+        Assert.Contains($"\"next\":\"/api/v2/buckets{Next}\"", await SendAsync(store, "GET", "?limit=1"));
+        Assert.Equal("db/autogen", await ListAsync(store, Next));
+        Assert.Contains("\"links\":{\"self\":\"/api/v2/buckets\"}", await SendAsync(store, "GET", Next));
+        Assert.Contains(
+            "\"code\":\"invalid\",\"message\":\"unable to parse",
+            await store.SendAsync(HttpMethod.Post, "/api/v2/write?bucket=db", new StringContent("m")));
+    }
+
     private static async Task<string> ListAsync(ServedStore store, string filter)
     {
         var buckets = JsonElement.Parse((await SendAsync(store, "GET", filter))[4..]).GetProperty("buckets");

@@ -68,4 +68,17 @@ public sealed class RefusedStatementTests
 
         Assert.DoesNotContain("error", await store.QueryAsync("SHOW DIAGNOSTICS; SHOW STATS"));
     }
+
+    [Theory]
+    [InlineData("CREATE RETENTION POLICY p ON db DURATION INF REPLICATION")]
+    [InlineData("ALTER RETENTION POLICY autogen ON db REPLICATION")]
+    [InlineData("CREATE DATABASE other WITH REPLICATION")]
+    public async Task Asking_for_more_copies_than_there_are_gets_a_warning(string statement)
+    {
+        await using var store = await ServedStore.StartAsync();
+        await using var other = await ServedStore.StartAsync();
+
+        Assert.Matches("warning.*REPLICATION 3 has no effect.*which is 1", await store.QueryAsync($"{statement} 3"));
+        Assert.DoesNotMatch("warning|error", await other.QueryAsync($"{statement} 1"));
+    }
 }

@@ -18,6 +18,28 @@ public sealed class LineWriterTests
             """a\ b\,c=d,k\ \==v\," f\,\=="\" \\,",g=1e+300""" + "\n", Encoding.UTF8.GetString(writer.Written.Span));
     }
 
+    [Theory]
+    [InlineData(@"a\""b", @"a""b", @"a\""b")]
+    [InlineData(@"a\\""b", @"a\""b", @"a\\""b")]
+    [InlineData(@"a\=b", "a=b", "a=b")]
+    public void Only_a_tag_keeps_the_backslash_before_a_quote(string written, string name, string tag)
+    {
+        var writer = new LineWriter().Begin(name).Tag("k", tag).Float(name, 1);
+        writer.End(null);
+
+        foreach (var line in new[] { Encoding.UTF8.GetBytes($"{written},k={written} {written}=1"), writer.Written })
+        {
+            var reader = new LineReader(line.Span);
+            Assert.True(reader.Next());
+            Assert.True(reader.ReadMeasurement(out var measurement));
+            Assert.Equal(name, Encoding.UTF8.GetString(measurement));
+            Assert.True(reader.NextTag(out _, out var value));
+            Assert.Equal(tag, Encoding.UTF8.GetString(value));
+            Assert.True(reader.NextField());
+            Assert.Equal(name, Encoding.UTF8.GetString(reader.Name));
+        }
+    }
+
     [Fact]
     public void Numbers_of_any_bits_are_read_back()
     {

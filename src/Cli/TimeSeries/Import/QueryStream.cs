@@ -3,25 +3,46 @@ using System.Text.Json;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Output;
-using Trefoil.Client;
+using Trefoil.Cli.TimeSeries.Moving;
 using Trefoil.Primitives;
+using Trefoil.TimeSeries.InfluxQl;
 
 namespace Trefoil.Cli.TimeSeries.Import;
 
-/// <summary>Queries an InfluxDB 1.x. Every answer is chunked, which also exempts it from max-row-limit.</summary>
-internal sealed class InfluxSource(
-    Uri url, ClusterClientOptions login, TimeProvider time, CancellationToken cancellation) : IDisposable
+/// <summary>Queries an InfluxDB 1.x or a node. Answers are chunked, which exempts them from max-row-limit.</summary>
+internal sealed class QueryStream(
+    Uri url, ServerAccess access, ServerRole role, TimeProvider time, CancellationToken cancellation) : IDisposable
 {
     private static readonly RetrySchedule Reconnects =
-        RetrySchedule.Every(TimeSpan.FromSeconds(2)) with { MaxAttempts = 30 };
+        RetrySchedule.Every(TimeSpan.FromSeconds(2)) with { MaxAttempts = 60 };
 
-    private readonly HttpClient _http = new ServerAccess(login).Http(url, AnswerChunks.Patience);
-    private bool _hasAnswered;
+    private readonly HttpClient _http = access.Http(url, AnswerChunks.Patience);
+    private readonly AnswerChunks _chunks = new(role.Name);
+
+    /// <summary>Only a server that has answered is waited for, so that a wrong address fails at once.</summary>
+    public bool HasAnswered { get; set; }
+
+    /// <summary>Gets a warning before each wait.</summary>
+    public required Action<string> Warn { get; init; }
+
+    /// <summary>As its last answer gave it.</summary>
+    public string Version { get; private set; } = "unknown";
+
+    public bool IsTrefoil => Version.EndsWith("-trefoil", StringComparison.Ordinal);
+
+    public string Name => role.Name;
 
     public void Dispose() => _http.Dispose();
 
-    public async Task<List<JsonElement>> RowsAsync(string query, string database = "") =>
-        [.. (await SeriesAsync(query, database)).SelectMany(series => series.Each("values"))];
+    public async Task<List<AnswerRow>> RowsAsync(string query, string database = "") =>
+        [.. (await SeriesAsync(query, database)).SelectMany(AnswerRow.Of)];
+
+    /// <summary>The first column of an answer.</summary>
+    public async Task<List<string>> NamesAsync(string query, string database = "") =>
+        (await RowsAsync(query, database)).ConvertAll(row => $"{row[0]}");
+
+    public async Task<List<PolicyRow>> PoliciesAsync(string database) =>
+        (await RowsAsync($"SHOW RETENTION POLICIES ON {Quoting.Quoted(database)}")).ConvertAll(PolicyRow.Of);
 
     public async Task<List<JsonElement>> SeriesAsync(string query, string database = "")
     {
@@ -48,18 +69,19 @@ internal sealed class InfluxSource(
                 using var response =
                     await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
                 await CheckAsync(response);
-                _hasAnswered = true;
-                await AnswerChunks.ReadAsync(
-                    await response.Content.ReadAsStreamAsync(cancellation), take, cancellation);
+                HasAnswered = true;
+                Version = response.Headers.TryGetValues("X-Influxdb-Version", out var all) ? all.First() : Version;
+                await _chunks.ReadAsync(await response.Content.ReadAsStreamAsync(cancellation), take, cancellation);
                 return;
             }
-            catch (Exception error) when (error is HttpRequestException or (IOException and not SourceRefusal))
+            catch (Exception error) when (error is HttpRequestException or (IOException and not QueryRefusal))
             {
-                if (!_hasAnswered || Reconnects.After(attempt) is not { } pause)
+                if (!HasAnswered || Reconnects.After(attempt) is not { } pause)
                 {
                     throw Unreachable((error.InnerException ?? error).Message);
                 }
 
+                Warn($"{role.Name} is unavailable; retrying for up to two minutes");
                 await Task.Delay(pause, time, cancellation);
                 restart();
             }
@@ -71,7 +93,7 @@ internal sealed class InfluxSource(
     }
 
     private ImportStopped Unreachable(string why) => new(CliFailure.Unreachable(Screen.Safe(
-        $"cannot read from the source {url}: {why.TrimEnd('.')}. Check --from, and for TLS --source-cacert.")));
+        $"cannot read from {role.Name} {url}: {why.TrimEnd('.')}. {role.AddressAdvice}")));
 
     private async Task CheckAsync(HttpResponseMessage response)
     {
@@ -86,10 +108,9 @@ internal sealed class InfluxSource(
         throw response.StatusCode switch
         {
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => new ImportStopped(CliFailure.Usage(
-                $"the source {url} answered with {said}. Name an admin in --from, as in http://NAME@host:8086, and "
-                + $"pass --source-password-file or set {SourceLogin.Variable}.")),
+                $"{role.Name} {url} answered with {said}. {role.LoginAdvice}")),
             >= HttpStatusCode.InternalServerError => new IOException(said),
-            _ => new SourceRefusal($"the source answered with {said}"),
+            _ => new QueryRefusal($"{role.Name} answered with {said}"),
         };
     }
 }
