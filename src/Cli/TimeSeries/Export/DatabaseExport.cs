@@ -36,6 +36,11 @@ internal sealed class DatabaseExport(QueryStream node, ExportChoice choice, Copy
         _measurements =
             Choose("measurement", choice.Measurements, await node.NamesAsync("SHOW MEASUREMENTS", choice.Database));
         _chosenPolicies.Append(choice.Database).ToList().ForEach(CheckContext);
+        foreach (var name in _measurements.Where(LosesBackslashInInflux))
+        {
+            report.Warn($"InfluxDB 1.6 would take the points of measurement '{name}', but never find them again. "
+                + "For it, copy them to a name without a backslash with SELECT INTO");
+        }
     }
 
     public async Task WriteAsync(Stream output)
@@ -65,6 +70,10 @@ internal sealed class DatabaseExport(QueryStream node, ExportChoice choice, Copy
 
         return chosen.Length > 0 ? [.. chosen.Distinct()] : all;
     }
+
+    /// <summary>It removes escapes from a measurement twice.</summary>
+    private static bool LosesBackslashInInflux(string name) =>
+        ", \"=".Any(special => name.Contains($"\\{special}", StringComparison.Ordinal));
 
     /// <summary>The comments that name a database and a policy have no quotes.</summary>
     private void CheckContext(string name)

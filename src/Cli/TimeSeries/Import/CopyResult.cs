@@ -16,6 +16,9 @@ internal sealed class CopyResult(CopyReport report, bool isDryRun)
     /// <summary>Numbers were not sent because their counts and sums are equal. Single points may differ.</summary>
     public bool SkippedByCount { get; set; }
 
+    /// <summary>The source lists a measurement that its queries do not find. It may be empty.</summary>
+    public bool HasUnread { get; set; }
+
     public string Text()
     {
         var table = TextTable.Format(
@@ -25,6 +28,7 @@ internal sealed class CopyResult(CopyReport report, bool isDryRun)
         {
             (true, _, _) => " Nothing was written.",
             (_, true, _) => " The copy is incomplete.",
+            _ when HasUnread => " Some measurements could not be compared: see the warnings.",
             (_, _, false) => " No value is missing.",
             _ => "",
         };

@@ -13,8 +13,8 @@ internal static class AwkwardPoints
     private static readonly double[] Floats = [0, -0.0, 1, 1e21, 1e-7, 0.1 + 0.2, double.MaxValue, double.Epsilon];
     private static readonly long[] Integers = [0, -1, long.MinValue, long.MaxValue, (1L << 53) + 1];
 
-    /// <summary>Without <paramref name="lineBreaks"/> if <c>influx -import</c> is to read them.</summary>
-    public static string Of(int seed, bool lineBreaks)
+    /// <summary><c>influx -import</c> changes line breaks, and influxd loses a measurement with <c>\"</c>.</summary>
+    public static string Of(int seed, bool lineBreaks, bool forInflux)
     {
         var random = new Random(seed);
         T Any<T>(T[] all) => all[random.Next(all.Length)];
@@ -23,7 +23,9 @@ internal static class AwkwardPoints
             .. Enumerable.Range(0, count)
                 .Select(n => string.Create(CultureInfo.InvariantCulture, $"{first}{n}{Any(Pieces)}{Any(Pieces)}")),
         ];
-        var (measurements, tags, values, fields) = (Names('m', 8), Names('t', 4), Names('v', 6), Names('f', 12));
+        var (measurements, tags, values, fields) = (Names('m', 5), Names('t', 4), Names('v', 6), Names('f', 12));
+        measurements[0] += "\\\"";
+        measurements = [.. measurements.Where(name => !forInflux || !name.Contains("\\\"", StringComparison.Ordinal))];
         string[] breaks = lineBreaks ? ["\n", "\r", "\n# DDL\n\n"] : [];
         string[] texts = [.. Pieces, "", "\\", "\t", .. breaks];
         var writer = new LineWriter();

@@ -155,6 +155,16 @@ public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPai
     }
 
     [Fact]
+    public async Task A_measurement_that_the_source_cannot_find_is_not_called_copied()
+    {
+        await pair.FillAsync("hidden", "m v=1 1\nm\\\\=x v=1 1");
+
+        var run = await pair.ImportFromAsync($"http://127.0.0.1:{pair.Source.Port}", "--source-db", "hidden");
+
+        Assert.EndsWith("Some measurements could not be compared: see the warnings.\n", run.Ok().Output);
+    }
+
+    [Fact]
     public async Task The_columns_and_keywords_of_a_newer_source_are_understood()
     {
         await pair.FillAsync("future", "past verbose=1 1");

@@ -23,7 +23,7 @@ public sealed class PointExportTests(PointNode served) : IClassFixture<PointNode
     {
         const string Database = "out; and \"back\"";
         using var influx = await InfluxServer.StartAsync();
-        var expected = await FillAsync(Database, AwkwardPoints.Of(seed: 1, lineBreaks: false));
+        var expected = await FillAsync(Database, AwkwardPoints.Of(seed: 1, lineBreaks: false, forInflux: true));
 
         Assert.Equal("", (await RunAsync(_node, "export", Exported, "--db", Database)).Ok().Error);
         (await Tool.RunAsync("influx", "-port", $"{influx.Client.Port}", "-import", "-path", Exported)).Ok();
@@ -38,7 +38,7 @@ public sealed class PointExportTests(PointNode served) : IClassFixture<PointNode
     public async Task Strings_with_line_breaks_reach_influxd_by_the_way_that_the_warning_names()
     {
         using var influx = await InfluxServer.StartAsync();
-        var expected = await FillAsync("breaks", AwkwardPoints.Of(seed: 2, lineBreaks: true));
+        var expected = await FillAsync("breaks", AwkwardPoints.Of(seed: 2, lineBreaks: true, forInflux: true));
 
         Assert.Contains("`trefoil ts import --from", (await RunAsync(_node, "export", "--db", "breaks")).Ok().Error);
         (await RunAsync(influx.Client, "import", "--from", UrlOf(_node), "--source-db", "breaks")).Ok();
@@ -53,13 +53,15 @@ public sealed class PointExportTests(PointNode served) : IClassFixture<PointNode
     {
         const string Database = "five; \"a=b\"";
         using var cluster = await PointCluster.StartAsync(5, 3, "Quorum");
-        var points = AwkwardPoints.Of(seed: 3, lineBreaks: true) + "n,k=a k=18446744073709551615u 9223372036854775806";
+        var points = AwkwardPoints.Of(seed: 3, lineBreaks: true, forInflux: false)
+            + "n,k=a k=18446744073709551615u 9223372036854775806";
         var expected = await FillAsync(Database, points);
 
         var import = await RunAsync(cluster.Clients[0], "import", "--from", UrlOf(_node), "--source-db", Database);
         Assert.Contains("No value is missing", import.Ok().Output);
         await cluster.Nodes[0].KillAsync();
         var export = (await RunAsync(cluster.Clients[1], "export", "--db", Database)).Ok();
+        Assert.Contains("never find them again", export.Error);
         await DropAsync(Database);
         (await Tool.RunWithInputAsync(export.Output, Tool.Trefoil, "ts", "write", "-", "--url", UrlOf(_node))).Ok();
 
@@ -132,7 +134,7 @@ public sealed class PointExportTests(PointNode served) : IClassFixture<PointNode
     private static string UrlOf(InfluxClient server) => $"http://127.0.0.1:{server.Port}";
 
     private static Task<ToolResult> RunAsync(InfluxClient server, params string[] arguments) =>
-        Tool.QuickVerbAsync(["ts", .. arguments, "--url", UrlOf(server)]);
+        Tool.TrefoilAsync(["ts", .. arguments, "--url", UrlOf(server)]);
 
     private static string Quoted(string name) => $"\"{name.Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
