@@ -1,7 +1,7 @@
 using System.Globalization;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
-using Trefoil.Assertions.Store;
+using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
@@ -72,10 +72,15 @@ internal readonly record struct FeedPosition(
     public FeedPosition Drained(long stableThroughMs) =>
         this with { SentThroughMs = Math.Max(SentThroughMs, stableThroughMs) };
 
-    /// <summary>Whether another node has sent the record of the last arrival. A signature goes by its claim.</summary>
-    public bool WasSent(Record record, AssertionReader reader) => After <= ReplayEnd && SentThroughMs > 0
-        && (record is Record.Signature ? reader.Find(new(record.Id, RecordKind.Assertion)) : record) is { } timed
-        && TimeRules.TimeOf(timed)?.PhysicalMs <= SentThroughMs;
+    /// <summary>The last arrival that this node had so early that every node's clock was before
+    /// <see cref="SentThroughMs"/>.</summary>
+    public ulong LastEarlyArrival(ArrivalTimes times) => After < ReplayEnd ? times.StoredBy(SentThroughMs - SkewMs) : 0;
+
+    /// <summary>Whether another node has sent the record of the last arrival.</summary>
+    /// <param name="record">A signature has no time, and may be much younger than its claim.</param>
+    /// <param name="lastEarly">The <see cref="LastEarlyArrival"/>.</param>
+    public bool WasSent(Record record, ulong lastEarly) => After <= ReplayEnd && SentThroughMs > 0
+        && (TimeRules.TimeOf(record) is { } accepted ? accepted.PhysicalMs <= SentThroughMs : After <= lastEarly);
 
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{Node}-{After}-{SentThroughMs}-{ReplayEnd}")

@@ -98,6 +98,7 @@ internal sealed class LocalFeed(
             ? listed.After(reader, request.Prefix, start.After, PageArrivals)
             : reader.ArrivedAfter(start.After, PageArrivals);
         var (at, bytes, entries) = (start, 0, new List<FeedEntry>());
+        var lastEarly = start.LastEarlyArrival(service.ArrivalTimes);
         foreach (var arrival in arrivals)
         {
             if (bytes >= PageBytes)
@@ -106,7 +107,7 @@ internal sealed class LocalFeed(
             }
 
             at = at with { After = arrival.Number };
-            if (reader.Find(arrival.Key) is { } record && !at.WasSent(record, reader)
+            if (reader.Find(arrival.Key) is { } record && !at.WasSent(record, lastEarly)
                 && IsIn(share, reader, record) && IsWanted(reader, record))
             {
                 entries.Add(new(at, RecordJson.NameOf(record), DataOf(arrival, record, reader)));

@@ -39,7 +39,8 @@ public sealed class AssertionService : IDisposable
         _visible = _last = clock();
         Indexer = new(store, time);
         store.Contested.MayListLatent = () => Level() >= FeatureLevel.ClaimCosts;
-        _pump = new AssertionPump(store, new AssertionPumpOptions(), diskFailed) { Committed = _ => Announce() };
+        NoteArrival(store.LastArrival);
+        _pump = new AssertionPump(store, new AssertionPumpOptions(), diskFailed) { Committed = OnCommitted };
     }
 
     public NodeId Self { get; }
@@ -59,6 +60,8 @@ public sealed class AssertionService : IDisposable
         $"models need feature level {FeatureLevel.Models}: run 'trefoil cluster upgrade'");
 
     internal ContestedIndexer Indexer { get; }
+
+    internal ArrivalTimes ArrivalTimes { get; } = new();
 
     /// <summary>Only the <see cref="Pump"/> may write to it. Disposing it closes it without a flush.</summary>
     internal AssertionStore Store => _store;
@@ -240,6 +243,15 @@ public sealed class AssertionService : IDisposable
         claim.SetAtMicros is null ? null : ChangeProblem("set") ?? SignaturePolicy.CheckUpdate(claim, NowMs);
 
     private HybridTime Next() => _last = _clock();
+
+    private void OnCommitted(ulong lastArrival)
+    {
+        NoteArrival(lastArrival);
+        Announce();
+    }
+
+    /// <summary>The wall clock may have been set back before a start, which the hybrid clock never is.</summary>
+    private void NoteArrival(ulong last) => ArrivalTimes.Note(Math.Max(NowMs, Visible.PhysicalMs), last);
 
     private void Announce() =>
         Interlocked.Exchange(ref _arrived, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
