@@ -24,11 +24,13 @@ public static partial class AssertionEngine
         ArgumentNullException.ThrowIfNull(wanted);
         var changes = new List<KeyChange>();
         Invalid? refusal = null;
+        var dependsOnActs = false;
         var history = wanted.Limits.Page(wanted.Limits.Compared) with { Scope = null };
         var next = reader.Visit(selection, wanted.After, history, key =>
         {
             var own = WithModel(options, key, wanted);
             refusal ??= TooMany(selection, key, wanted.Limits) ?? NoModel(selection, key, own);
+            dependsOnActs |= DependsOnActs(key, options.Lens, times.ToMs);
             if (Difference(key, own, times) is { } change)
             {
                 changes.Add(change);
@@ -36,7 +38,7 @@ public static partial class AssertionEngine
 
             return changes.Count < wanted.Limit;
         }, wanted.Ended);
-        page = new ChangePage(changes, next);
+        page = new ChangePage(changes, next) { DependsOnActs = dependsOnActs };
         return refusal;
     }
 

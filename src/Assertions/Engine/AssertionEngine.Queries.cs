@@ -21,6 +21,7 @@ public static partial class AssertionEngine
         ArgumentNullException.ThrowIfNull(wanted);
         var answers = new List<KeyAnswer>();
         Invalid? refusal = null;
+        var dependsOnActs = false;
         var limits = wanted.Limits.Page(wanted.Limit) with { Scope = ScopeOf(options) };
         var next = reader.Visit(selection, wanted.After, limits, key =>
         {
@@ -28,9 +29,10 @@ public static partial class AssertionEngine
             refusal ??= TooMany(selection, key, wanted.Limits) ?? NoModel(selection, key, own);
             var answer = key.IsComplete && !own.LacksModel ? Resolve(key, own) : null;
             answers.Add(new KeyAnswer(key.Key, answer) { LacksModel = own.LacksModel });
+            dependsOnActs |= options.AsOfMs is { } instant && DependsOnActs(key, options.Lens, instant);
             return true;
         }, wanted.Ended);
-        page = new LensPage(answers, next);
+        page = new LensPage(answers, next) { DependsOnActs = dependsOnActs };
         return refusal;
     }
 
@@ -38,6 +40,12 @@ public static partial class AssertionEngine
     {
         Settles = options.Lens == LensKind.Recency ? claim => CandidateFilter.CountsFully(claim, options) : null,
     };
+
+    /// <summary>An act before the instant may yet be changed, and one after it may have changed an earlier
+    /// one.</summary>
+    private static bool DependsOnActs(KeyCandidates key, LensKind lens, long asOfMs) => key.Claims
+        .Where(claim => claim.Ingested.PhysicalMs <= asOfMs)
+        .Any(claim => claim.Event is not null || (lens == LensKind.Vote && claim.Votes.Count > 0));
 
     private static LensAnswer Resolve(KeyCandidates key, LensOptions options)
     {

@@ -19,4 +19,8 @@ public sealed record KeyChange(ClaimKey Key, LensAnswer? Before, LensAnswer? Aft
 /// <summary>Some of the changes, in the order of subjects, then predicates.</summary>
 /// <param name="Changes">Perhaps none although there are more.</param>
 /// <param name="Next">Where to go on; null at the end.</param>
-public sealed record ChangePage(IReadOnlyList<KeyChange> Changes, ClaimKey? Next);
+public sealed record ChangePage(IReadOnlyList<KeyChange> Changes, ClaimKey? Next)
+{
+    /// <inheritdoc cref="LensPage.DependsOnActs"/>
+    internal bool DependsOnActs { get; init; }
+}

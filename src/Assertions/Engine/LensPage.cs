@@ -15,4 +15,8 @@ public sealed record KeyAnswer(ClaimKey Key, LensAnswer? Answer)
 /// <summary>Some of the answers to a query, in the order of subjects, then predicates.</summary>
 /// <param name="Answers">Perhaps none although there are more.</param>
 /// <param name="Next">Where to go on; null at the end.</param>
-public sealed record LensPage(IReadOnlyList<KeyAnswer> Answers, ClaimKey? Next);
+public sealed record LensPage(IReadOnlyList<KeyAnswer> Answers, ClaimKey? Next)
+{
+    /// <summary>An answer about the past depends on votes or reviews, whose earlier values are not kept.</summary>
+    internal bool DependsOnActs { get; init; }
+}

@@ -55,7 +55,7 @@ internal sealed class DiffRoute(AssertionService service)
 
             json.WriteEndArray();
             var cursor = page.Next is { } next ? QueryCursor.Write(fingerprint, next) : null;
-            QueryRoutes.WriteEnd(json, stable, options with { AsOfMs = times.ToMs }, cursor);
+            QueryRoutes.WriteEnd(json, stable, options with { AsOfMs = times.ToMs }, cursor, page.DependsOnActs);
         });
     }
 

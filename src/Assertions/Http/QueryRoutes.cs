@@ -138,7 +138,8 @@ internal sealed class QueryRoutes(AssertionService service)
             }
 
             json.WriteEndArray();
-            WriteEnd(json, stable, options, page.Next is { } next ? QueryCursor.Write(fingerprint, next) : null);
+            var cursor = page.Next is { } next ? QueryCursor.Write(fingerprint, next) : null;
+            WriteEnd(json, stable, options, cursor, page.DependsOnActs);
         });
     }
 
@@ -173,13 +174,15 @@ internal sealed class QueryRoutes(AssertionService service)
     }
 
     /// <summary>Until when the answer is final, whether that covers the instant asked about, and where to go on.</summary>
-    public static void WriteEnd(Utf8JsonWriter json, long stableThroughMs, LensOptions options, string? next)
+    public static void WriteEnd(
+        Utf8JsonWriter json, long stableThroughMs, LensOptions options, string? next, bool dependsOnActs = false)
     {
         json.WriteNumber("stableThrough", stableThroughMs);
         if (options.AsOfMs is { } instant)
         {
-            // Only the newest model is kept, so learning again changes answers about the past too.
-            json.WriteBoolean("mayChange", instant > stableThroughMs || options.Lens == LensKind.Reliability);
+            // Only the newest model, vote or review is kept, so a new one changes answers about the past too.
+            var lacksHistory = dependsOnActs || options.Lens == LensKind.Reliability;
+            json.WriteBoolean("mayChange", instant > stableThroughMs || lacksHistory);
         }
 
         if (next is not null)

@@ -7,6 +7,9 @@ namespace Trefoil.Cli.Assert;
 /// <summary>get, query, contested and explain.</summary>
 internal static class ReadVerbs
 {
+    public const string NotFinal = "this answer about the past is not final: its time is recent, "
+        + "or it depends on votes, reviews or a model, of which only the latest are kept";
+
     private const int PageSize = 100;
 
     public static async Task<CliFailure?> GetAsync(AssertClient client, string id, bool json, TextWriter output, CancellationToken cancellation)
@@ -94,6 +97,11 @@ internal static class ReadVerbs
             if (failure is not null)
             {
                 return failure;
+            }
+
+            if (page.Said("mayChange") == "true")
+            {
+                client.Warned?.Invoke(NotFinal);
             }
 
             foreach (var answer in page.Each("answers"))

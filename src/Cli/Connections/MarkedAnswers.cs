@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.CommandLine;
 using Trefoil.Cli.Output;
 
@@ -9,13 +10,13 @@ internal static class MarkedAnswers
     public static Option<bool> Quorum() =>
         new("--quorum") { Description = "Fail instead of warning if the answer may miss recent writes." };
 
-    /// <summary>Prints the first warning that it is told, since all pages of an answer have the same.</summary>
+    /// <summary>Prints each warning once, since all pages of an answer have the same.</summary>
     public static Action<string> WarnOnce(TextWriter errors)
     {
-        var hasWarned = false;
+        var shown = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
         return warning =>
         {
-            if (!Interlocked.Exchange(ref hasWarned, true))
+            if (shown.TryAdd(warning, true))
             {
                 errors.WriteLine($"trefoil: warning: {Screen.Safe(warning)}");
             }

@@ -32,8 +32,8 @@ internal sealed record ClaimTool(
     /// <summary>The warning of the call in whose course a request runs. Calls may run at the same time.</summary>
     private static readonly AsyncLocal<StrongBox<string?>> Warning = new();
 
-    /// <summary>A node has marked an answer that the current call has read.</summary>
-    public static void Warn(string warning) => Warning.Value?.Value = warning;
+    /// <summary>A node has marked an answer that the current call has read. The first warning stays.</summary>
+    public static void Warn(string warning) => Warning.Value?.Value ??= warning;
 
     public static string TextOf(JsonNode result) => result.ToJsonString(Readable);
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Claims;
+using Trefoil.Cli.Assert;
 using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Mcp;
@@ -56,7 +57,8 @@ internal sealed class ClaimTools(ClaimClient client)
             [Subject, Predicate with { IsRequired = true }, .. StatementTools.Parameters], _statements.RecordAsync),
         new("set_claim", ToolEffect.Destroys,
             "Store the current value of something that changes. It replaces all that you said before about this subject "
-            + "and predicate, which as_of still shows. The claims of others stay.",
+            + "and predicate, which as_of still shows. The claims of others stay. "
+            + "The value must be valid now; for another period use record_claim.",
             [Subject, Predicate with { IsRequired = true }, .. StatementTools.Parameters], _statements.SetAsync),
         new("vote", ToolEffect.Adds, "Support or oppose a claim. Your last vote on it counts.",
             [Id, new("value", "From -1 (wrong) to 1 (right).") { Type = "number", Range = (-1, 1), IsRequired = true }],
@@ -96,14 +98,22 @@ internal sealed class ClaimTools(ClaimClient client)
         JsonElement given, string? lens, long? validAt, (string, string?)[] more, CancellationToken ended)
     {
         more = [.. more, ("lens", lens ?? "skeptic"), ("validAt", TextOf(validAt)), ("asOf", TextOf(ToolTime.Read(given, "as_of")))];
+        JsonElement page;
         try
         {
-            return await GetAsync("/v1/query", given, [.. more, ("normalize", "on")], ended);
+            page = await GetAsync("/v1/query", given, [.. more, ("normalize", "on")], ended);
         }
         catch (ClaimException error) when (error.Code == "unknown_parameter")
         {
-            return await GetAsync("/v1/query", given, more, ended);
+            page = await GetAsync("/v1/query", given, more, ended);
         }
+
+        if (page.Flag("mayChange"))
+        {
+            ClaimTool.Warn(ReadVerbs.NotFinal);
+        }
+
+        return page;
     }
 
     /// <summary>A node's cursor belongs to one instant, so the tool's cursor carries that instant before a
