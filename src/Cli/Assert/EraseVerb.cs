@@ -41,7 +41,9 @@ internal sealed class EraseVerb
         }
 
         await output.WriteLineAsync(parsed.WantsJson() ? Json(run) : string.Join('\n', Lines(run)));
-        return null;
+        return run.Down.Count == 0 ? null : CliFailure.Failed(
+            $"the erasure is not complete: {Count($"{run.Down.Count}", "node")} may still have the content. "
+            + "Start each, or remove it from the cluster and wipe its disk, and run this again.");
     }
 
     private static string Count(string count, string noun) =>

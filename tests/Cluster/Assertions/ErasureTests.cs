@@ -35,8 +35,11 @@ public sealed class ErasureTests
         await Eventually.Equals(
             "the dry run", "would erase 401 claims of 201 subjects\n",
             async () => (await EraseAsync(up[1], "--dry-run")).Output, FiveMinutes);
-        var output = (await EraseAsync(up[1])).Ok().Output;
+        var erasure = await EraseAsync(up[1]);
+        var output = erasure.Output;
 
+        Assert.Equal(1, erasure.ExitCode);
+        Assert.Contains("the erasure is not complete: 2 nodes may still have the content", erasure.Error);
         Assert.StartsWith("401 claims erased; the content has left 3 nodes", output);
         Assert.All(down, node => Assert.Contains($"{new Uri(node.Api).Authority} is down", output));
         Assert.Empty(await FilesWithAsync(up, Name, Secret));
