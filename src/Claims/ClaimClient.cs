@@ -53,6 +53,9 @@ public sealed class ClaimClient : IDisposable
 
     internal NodeLink Link { get; }
 
+    /// <summary>The public key that it signs with; null if it has none.</summary>
+    internal string? Agent => _options.Key?.Agent;
+
     /// <summary>Stores a claim.</summary>
     public async Task<Receipt> PutAsync(Claim claim, CancellationToken cancellation = default)
     {
@@ -65,10 +68,15 @@ public sealed class ClaimClient : IDisposable
     }
 
     /// <summary>Stores a claim that replaces this agent's earlier ones about its subject and predicate. It needs a
-    /// key.</summary>
+    /// key, and warns if the claim is not valid now.</summary>
     public Task<Receipt> SetAsync(Claim claim, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(claim);
+        if (DatedUpdate.IsOutOfPeriod(claim.ValidFrom, claim.ValidTo, Link.Time))
+        {
+            Link.Warned?.Invoke(DatedUpdate.Warning);
+        }
+
         return _clock.SendAsync(Link.Session.Milliseconds, at => PutAsync(claim with { SetAt = at }, cancellation));
     }
 

@@ -19,7 +19,8 @@ public sealed record ClaimClientOptions
     public bool Quorum { get; init; }
 
     /// <summary>
-    /// Told when an answer may miss recent claims. By default the warning goes to the standard error.
+    /// Told when an answer may miss recent claims, or an update is not valid now. By default the warning goes to the
+    /// standard error.
     /// </summary>
     public Action<string>? OnWarning { get; init; }
 

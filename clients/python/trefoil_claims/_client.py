@@ -6,6 +6,7 @@ import re
 import ssl
 import threading
 import time
+import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import replace
@@ -63,7 +64,14 @@ class ClaimClient:
         return Receipt(stored["id"], stored["created"], stored.get("retracted", False), stored.get("replaced", False))
 
     def set(self, claim: Claim) -> Receipt:
-        """Stores a claim that replaces this agent's earlier ones about its subject and predicate. It needs a key."""
+        """Stores a claim that replaces this agent's earlier ones about its subject and predicate. It needs a key,
+        and warns if the claim is not valid now."""
+        now = time.time_ns() // 1_000_000
+        has_begun = claim.valid_from is None or claim.valid_from <= now
+        has_ended = claim.valid_to is not None and claim.valid_to <= now
+        if has_ended or not has_begun:
+            warnings.warn("this update is not valid now, but replaces all that its author said before; "
+                          "to keep today's value, retract it and use put", RuntimeWarning, stacklevel=2)
         with self._set_lock:
             set_at = self._set_at = max(self._set_at + 1, time.time_ns() // 1000, parse_token(self.session)[0] * 1000)
         try:

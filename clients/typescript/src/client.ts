@@ -124,8 +124,16 @@ export class ClaimClient {
     return receipt(await this.#ask(target("/v1/assertions", { ack: this.#options.ack }), this.#write(claim)));
   }
 
-  /** Stores a claim that replaces this agent's earlier ones about its subject and predicate. It needs a key. */
+  /**
+   * Stores a claim that replaces this agent's earlier ones about its subject and predicate. It needs a key, and warns
+   * if the claim is not valid now.
+   */
   async set(claim: Claim): Promise<Receipt> {
+    const now = Date.now();
+    if (now < (claim.validFrom ?? -Infinity) || now >= (claim.validTo ?? Infinity)) {
+      process.emitWarning("this update is not valid now, but replaces all that its author said before; "
+        + "to keep today's value, retract it and use put", "TrefoilWarning");
+    }
     lastSetAt = Math.max(lastSetAt + 1, Date.now() * 1000, parseToken(this.session).ms * 1000);
     const setAt = lastSetAt;
     try {

@@ -32,6 +32,16 @@ public static partial class AssertionEngine
         return state is not null ? null : Missing(reader, id);
     }
 
+    /// <summary>As <see cref="Find"/>, for a claim that was just posted. If it is redacted, the refusal has the
+    /// remedy.</summary>
+    internal static Invalid? FindPosted(AssertionReader reader, AssertionId id, out ClaimState? state)
+    {
+        var refusal = Find(reader, id, out state);
+        return refusal is { Code: RefusalCodes.Redacted }
+            ? refusal with { Reason = $"{refusal.Reason}; to state it again, give the claim a new nonce" }
+            : refusal;
+    }
+
     /// <summary>What was asserted; or the refusal, as of <see cref="Find"/>. What happened to it since is not read.</summary>
     public static Invalid? FindClaim(AssertionReader reader, AssertionId id, out Assertion? claim)
     {

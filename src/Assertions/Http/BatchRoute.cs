@@ -192,7 +192,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         // A new update may have been replaced before it came.
         if (refusal is null && (!created || line.Posted!.Assertion.SetAtMicros is not null))
         {
-            refusal = AssertionEngine.Find(reader, line.Posted!.Id, out known);
+            refusal = AssertionEngine.FindPosted(reader, line.Posted!.Id, out known);
         }
 
         json.WriteStartObject();

@@ -163,7 +163,7 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
         bool isReplaced;
         using (var reader = service.Read())
         {
-            gone = AssertionEngine.Find(reader, posted.Id, out known);
+            gone = AssertionEngine.FindPosted(reader, posted.Id, out known);
             var mayBeOld = !created || posted.Assertion.SetAtMicros is not null;
             isReplaced = mayBeOld && known is not null && KeyRead.IsReplaced(reader, known);
         }

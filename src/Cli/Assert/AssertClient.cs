@@ -48,7 +48,7 @@ internal sealed class AssertClient : IDisposable
     public bool NeedsQuorum { init => _link.NeedsQuorum = value; }
 
     /// <inheritdoc cref="NodeLink.Warned"/>
-    public Action<string> Warned { init => _link.Warned = value; }
+    public Action<string>? Warned { get => _link.Warned; init => _link.Warned = value; }
 
     private string Shown => Node.GetLeftPart(UriPartial.Authority);
 

@@ -80,6 +80,11 @@ internal static class AssertCommand
                 body = signer.SignClaim(body, updates?.Next());
             }
 
+            if (body is not null && updates is not null && PutVerb.IsOutOfPeriod(body, client.Time))
+            {
+                client.Warned?.Invoke(Claims.DatedUpdate.Warning);
+            }
+
             return body is null
                 ? CliFailure.Usage($"assert {name}: {problem} See `trefoil assert {name} --help`.")
                 : await PutVerb.RunAsync(client, body, parsed.GetValue(json) || parsed.WantsJson(), parsed.InvocationConfiguration.Output, cancellation);
@@ -205,8 +210,10 @@ internal static class AssertCommand
     {
         var prefix = new Option<string?>("--prefix") { Description = "Only subjects under this path, such as drug.", HelpName = "PATH" };
         var retracted = new Option<bool>("--retracted") { Description = "Include retracted claims. Importing them elsewhere makes them active again." };
-        return Make(time, "export", "Export all claims, one JSON object per line, with their signatures. Votes and reviews are not exported.", [prefix, retracted], (parsed, client, cancellation) =>
-            FeedVerbs.ExportAsync(
+        const string About = "Export all claims as JSON lines, the earliest first, with their signatures. "
+            + "Votes and reviews are not exported.";
+        return Make(time, "export", About, [prefix, retracted], (parsed, client, cancellation) =>
+            ExportVerb.RunAsync(
                 client, parsed.GetValue(prefix), parsed.GetValue(retracted), parsed.WantsTable(),
                 parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
     }

@@ -1,9 +1,8 @@
-using System.Text.Json;
 using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>The export and watch verbs, which print past and new arrivals.</summary>
+/// <summary>Reads the feed: what is stored for export, and new arrivals for watch.</summary>
 internal static class FeedVerbs
 {
     private const string PartialNotice = "This node holds only some ranges, and --since counts its own arrivals. "
@@ -14,59 +13,6 @@ internal static class FeedVerbs
 
     /// <summary>A node sends something every 15 seconds, so a longer silence means that it is gone.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(45);
-
-    /// <summary>Prints all claims as submitted, in each node's order of arrival, in a format import reads.</summary>
-    public static async Task<CliFailure?> ExportAsync(
-        AssertClient client, string? prefix, bool withRetracted, bool asTable, TextWriter output, TextWriter error,
-        CancellationToken cancellation)
-    {
-        // Claims precede the acts on them, so the feed is read twice instead of being held in memory. Acts do not name
-        // their subject, so those that are not exported can be counted only if there is no prefix.
-        var (retracted, others, claims, left) = (new HashSet<string>(StringComparer.Ordinal), 0L, 0L, 0L);
-        var rows = new List<string[]>();
-        var failure = await ReadAllAsync(client, prefix, record =>
-        {
-            others += record.Kind is "claim" or "signature" or "retraction" or "model" ? 0 : 1;
-            if (record.Kind == "retraction")
-            {
-                retracted.Add(record.Data.Said("id"));
-            }
-
-            return Task.CompletedTask;
-        }, cancellation);
-        failure ??= await ReadAllAsync(client, prefix, record =>
-        {
-            if (record.Kind != "claim" || record.Data.Member("assertion") is not { ValueKind: JsonValueKind.Object } made)
-            {
-                return Task.CompletedTask;
-            }
-
-            if (!withRetracted && retracted.Contains(record.Data.Said("id")))
-            {
-                left++;
-                return Task.CompletedTask;
-            }
-
-            claims++;
-            if (asTable)
-            {
-                rows.Add([
-                    Screen.Safe(made.Said("subject")), Screen.Safe(made.Said("predicate")),
-                    Screen.Value(made.Member("object")), made.Said("confidence"), record.Data.Said("id")]);
-            }
-
-            return asTable ? Task.CompletedTask : output.WriteLineAsync(made.GetRawText());
-        }, cancellation);
-        await output.WriteAsync(asTable ? TextTable.Format(["SUBJECT", "PREDICATE", "VALUE", "CONFIDENCE", "ID"], rows) : "");
-        await output.FlushAsync(cancellation);
-        if (failure is null)
-        {
-            var acts = $"{(string.IsNullOrEmpty(prefix) ? $"{others} " : "")}votes, reviews and redactions";
-            await error.WriteLineAsync($"{claims} claims exported; not exported: {(withRetracted ? "" : $"{left} retracted, ")}{acts}");
-        }
-
-        return failure;
-    }
 
     /// <summary>Prints one line per arrival, and resumes from its position after a lost connection.</summary>
     public static async Task<CliFailure?> WatchAsync(
@@ -124,24 +70,22 @@ internal static class FeedVerbs
         return Screen.Safe($"{record.Arrival,8}  {record.Kind,-10}  {data.Said("id")}  {what}").TrimEnd();
     }
 
-    /// <summary>Reads all records that are stored. It fails unless the node says that there are no more.</summary>
-    private static async Task<CliFailure?> ReadAllAsync(
-        AssertClient client, string? prefix, Func<FeedEvent, Task> take, CancellationToken cancellation)
+    /// <summary>Reads all records that are stored, until <paramref name="take"/> fails. It also fails unless the node
+    /// says that there are no more.</summary>
+    public static async Task<CliFailure?> ReadAllAsync(
+        AssertClient client, string? prefix, Func<FeedEvent, CliFailure?> take, CancellationToken cancellation)
     {
         var strict = string.IsNullOrEmpty(prefix) ? null : "true";
         (string, string?)[] stored = [("position", "start"), ("follow", "false"), ("prefix", prefix), ("strict", strict)];
-        var end = await FollowAsync(client, stored, async record =>
+        CliFailure? refusal = null;
+        var end = await FollowAsync(client, stored, record =>
         {
-            if (record.Arrival > 0)
-            {
-                await take(record);
-            }
-
-            return record.Kind != FeedEvent.End;
+            refusal = record.Arrival > 0 ? take(record) : null;
+            return Task.FromResult(refusal is null && record.Kind != FeedEvent.End);
         }, cancellation);
         return end is { Failure: { } failure, WasOpen: true }
-            ? failure with { Message = $"{failure.Message} The export is incomplete: run it again." }
-            : end.Failure;
+            ? failure with { Message = $"{failure.Message} Nothing was exported: run it again." }
+            : end.Failure ?? refusal;
     }
 
     /// <summary>Handles events and heartbeats until the callback returns false or the feed ends.</summary>

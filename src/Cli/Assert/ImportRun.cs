@@ -75,6 +75,22 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
         return await SendAsync(cancellation);
     }
 
+    /// <summary>Whether a line was not stored, but may be later. With 504 it was stored, but lacks copies.</summary>
+    private static bool IsPostponed(string result) =>
+        !IsCreated(result) && int.TryParse(JsonElement.Parse(result).Said("status"), out var status)
+        && status is >= 500 and not 504;
+
+    private static bool IsCreated(string result) => result.StartsWith("{\"status\":201", StringComparison.Ordinal);
+
+    private CliFailure Stopped(CliFailure failure, long line)
+    {
+        var rerun = Updates is null ? "duplicates are ignored" : "earlier lines then appear twice in the history";
+        return failure with
+        {
+            Message = $"{failure.Message} Lines from {line} on may not be stored. Run the import again; {rerun}.",
+        };
+    }
+
     private void Add(ClaimLine claim)
     {
         if (!Utf8.IsValid(claim.Json))
@@ -89,6 +105,11 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
         {
             report.Refuse(claim.Line, "the claim names another agent, and --set replaces only the claims of --key");
             return;
+        }
+
+        if (Updates is not null && PutVerb.IsOutOfPeriod(json, client.Time))
+        {
+            report.Warn(claim.Line, nameof(DatedUpdate), DatedUpdate.Warning);
         }
 
         if (DryRun is null)
@@ -118,8 +139,7 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
         var (answer, failure) = await client.SendAsync("/v1/assertions:batch", _batch.WrittenSpan.ToArray(), "application/x-ndjson", cancellation);
         if (failure is not null)
         {
-            var rerun = Updates is null ? "duplicates are ignored" : "earlier lines then appear twice in the history";
-            return failure with { Message = $"{failure.Message} Lines from {_numbers[0]} on may not be stored. Run the import again; {rerun}." };
+            return Stopped(failure, _numbers[0]);
         }
 
         var results = Encoding.UTF8.GetString(answer).Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -133,6 +153,12 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
             Count(number, result);
         }
 
+        // Later batches would overtake such a line, and it would become the latest claim in the next run.
+        if (Array.FindIndex(results, IsPostponed) is >= 0 and var first)
+        {
+            return Stopped(CliFailure.Failed("stopped, to keep the order of the claims."), _numbers[first]);
+        }
+
         _numbers.Clear();
         report.Progress(_bytes += _batch.WrittenCount);
         _batch.ResetWrittenCount();
@@ -142,7 +168,7 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
     private void Count(long number, string result)
     {
         Replaced += result.Contains("\"replaced\":true", StringComparison.Ordinal) ? 1 : 0;
-        if (result.StartsWith("{\"status\":201", StringComparison.Ordinal))
+        if (IsCreated(result))
         {
             Created++;
             return;

@@ -1,3 +1,5 @@
+using Trefoil.Assertions.Model;
+using Trefoil.Claims;
 using Trefoil.Cli.Output;
 using Trefoil.Security;
 
@@ -19,6 +21,11 @@ internal static class PutVerb
         await output.WriteLineAsync(json ? answer.GetRawText() : $"{Screen.Safe(answer.Said("id"))} {note}");
         return null;
     }
+
+    /// <summary>Whether a claim is well formed, but not valid now.</summary>
+    public static bool IsOutOfPeriod(byte[] claim, TimeProvider time) =>
+        AssertionJson.TryRead(claim, out var posted) is null
+        && DatedUpdate.IsOutOfPeriod(posted!.Assertion.ValidFromMs, posted.Assertion.ValidToMs, time);
 
     /// <summary>Reads one claim from a stream. On failure, returns null and the reason.</summary>
     public static (byte[]? Json, string Problem) Read(Stream stream)

@@ -27,26 +27,41 @@ internal sealed class StatementTools(ClaimClient client)
 
     private readonly UpdateClock _clock = new(client.Link.Time);
 
-    /// <summary>Equal content is the same claim, so a statement that is no longer the latest is repeated with a
-    /// nonce.</summary>
+    /// <summary>Equal content is the same claim, so a statement that is no longer the latest, or was erased, is
+    /// repeated with a nonce.</summary>
     public async Task<JsonObject> RecordAsync(JsonElement given, CancellationToken ended)
     {
         var claim = ClaimOf(given);
-        var receipt = await client.PutAsync(claim, ended);
-        if (receipt.Created)
+        if (await PutUnlessErasedAsync(claim, ended) is { Created: true } receipt)
         {
             return Result(receipt);
         }
 
-        var latest = await LatestAsync(claim, ended);
-        return latest is not null && (latest.Claim with { Nonce = null }).ComputeId() == receipt.Id
+        var latest = (await AskAsync(claim, "recency", ended))?.Winner;
+        return latest is not null && IsSame(latest.Claim with { Nonce = null }, claim)
             ? Result(new(latest.Id, Created: false, Retracted: false))
             : Result(await client.PutAsync(claim with { Nonce = $"{_clock.Next()}" }, ended));
     }
 
+    /// <summary>Stores nothing if an equal update is all that the agent says already.</summary>
     public async Task<JsonObject> SetAsync(JsonElement given, CancellationToken ended)
     {
-        var receipt = await client.SetAsync(ClaimOf(given), ended);
+        var claim = ClaimOf(given);
+        if (DatedUpdate.IsOutOfPeriod(claim.ValidFrom, claim.ValidTo, client.Link.Time))
+        {
+            throw new ArgumentException(
+                "this value is not valid now, and set_claim would remove the one that is; "
+                + "use record_claim for a past or future period, and retract to withdraw a claim");
+        }
+
+        var all = (await AskAsync(claim, "all", ended))?.Json.List("claims", json => new StoredClaim(json)) ?? [];
+        if (all.Where(each => each.Claim.Agent == client.Agent).ToList() is [{ Claim.SetAt: not null } own]
+            && IsSame(own.Claim with { SetAt = null }, claim))
+        {
+            return new() { ["id"] = own.Id, ["current"] = true };
+        }
+
+        var receipt = await client.SetAsync(claim, ended);
         return new() { ["id"] = receipt.Id, ["current"] = !receipt.Replaced };
     }
 
@@ -75,12 +90,27 @@ internal sealed class StatementTools(ClaimClient client)
         _ => throw new ArgumentException($"the value is no {type}; pass a value of that type, or leave out type"),
     };
 
-    /// <summary>Null if there is none, or if the agent may write but not read.</summary>
-    private async Task<StoredClaim?> LatestAsync(Claim claim, CancellationToken ended)
+    private bool IsSame(Claim stored, Claim stated) =>
+        stored.ComputeId() == (stated with { Agent = client.Agent }).ComputeId();
+
+    private async Task<Receipt?> PutUnlessErasedAsync(Claim claim, CancellationToken ended)
     {
         try
         {
-            return (await client.AskAsync(claim.Subject, claim.Predicate, "recency", ended))?.Winner;
+            return await client.PutAsync(claim, ended);
+        }
+        catch (ClaimException error) when (error.Code == "redacted")
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Null if there is no claim, or if the agent may write but not read.</summary>
+    private async Task<Answer?> AskAsync(Claim claim, string lens, CancellationToken ended)
+    {
+        try
+        {
+            return await client.AskAsync(claim.Subject, claim.Predicate, lens, ended);
         }
         catch (ClaimException error) when (error.Code is "forbidden" or "too_many_claims")
         {

@@ -67,9 +67,18 @@ public sealed class AssertCommandTests
         Assert.Equal(3, exported.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
         await node.SendAsync("POST", "/v1/votes", Encoding.UTF8.GetBytes($$"""{"id":"{{PainId}}","value":1}"""));
         await node.SendAsync("POST", "/v1/retractions", Encoding.UTF8.GetBytes($$"""{"id":"{{PainId}}"}"""));
-        foreach (var (prefix, said) in ((string, string)[])[("drug/aspirin/dose", "1 claims exported; not exported: 0 retracted, votes, "), ("drug", "2 claims exported; not exported: 1 retracted, votes, "), ("", "2 claims exported; not exported: 1 retracted, 1 votes, ")])
+        (string Flag, string Said)[] summaries =
+        [
+            ("--prefix=drug/aspirin/dose", "1 claims exported; not exported: 0 retracted, 0 votes, 0 reviews\n"),
+            ("--prefix=drug", "2 claims exported; not exported: 1 retracted, 0 votes, 0 reviews\n"),
+            ("--retracted", "3 claims exported; not exported: 0 retracted, 1 votes, 0 reviews\n"),
+        ];
+        foreach (var (flag, said) in summaries)
         {
-            Assert.StartsWith(said, (await Tool.TrefoilAsync("assert", "export", "--prefix", prefix, "--url", url)).Ok().Error, StringComparison.Ordinal);
+            var summary = (await Tool.TrefoilAsync("assert", "export", flag, "--url", url)).Ok().Error;
+            Assert.StartsWith(said, summary, StringComparison.Ordinal);
+            Assert.Equal(
+                flag == "--retracted", summary.Contains("1 retracted claims count again", StringComparison.Ordinal));
         }
 
         var nothing = await Tool.TrefoilAsync("assert", "import", "", "--url", url);

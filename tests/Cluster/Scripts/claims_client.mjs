@@ -74,6 +74,12 @@ Date.now = () => rightClock() + 3_600_000;
 await assert.rejects(client.set({ ...equal, value: 46, confidence: 1 }), /check the clock/);
 Date.now = rightClock;
 assert(!(await client.set({ ...equal, value: 46, confidence: 1 })).replaced);
+const warned = [];
+process.on("warning", (warning) => warned.push(warning.message));
+for (const period of [{ validTo: 1 }, { validFrom: 2 ** 44 }, { validFrom: 1, validTo: 2 ** 44 }]) {
+  await client.set({ ...equal, value: 47, confidence: 1, ...period });
+}
+assert.equal(warned.filter((text) => text.includes("not valid now")).length, 2);
 
 const followed = { subject: "js-feed", predicate: "is", value: "a\u2028b", confidence: 1 };
 const { id } = await client.put(followed);

@@ -1,6 +1,7 @@
 """The installed Python client against the shared vectors and three nodes. The first is dead when stdin closes."""
 import json
 import sys
+import warnings
 from dataclasses import replace
 from pathlib import Path
 from unittest import TestCase, mock
@@ -64,6 +65,11 @@ assert client.put_all([Claim("py-equal", "is", 45, 1, set_at=2)])[0].replaced
 with mock.patch("time.time_ns", return_value=4 * 10**18), raises(ClaimError, "check the clock"):
     client.set(Claim("py-equal", "is", 46, 1))
 assert not client.set(Claim("py-equal", "is", 46, 1)).replaced
+with warnings.catch_warnings(record=True) as warned:
+    warnings.simplefilter("always")
+    for start, end in (None, 1), (2**44, None), (1, 2**44):
+        client.set(Claim("py-equal", "is", 47, 1, valid_from=start, valid_to=end))
+assert sum("not valid now" in str(each.message) for each in warned) == 2
 
 claim_id = client.put(Claim("py-feed", "is", "a\u2028b", 1)).id
 feed = ClaimClient(urls, timeout=90).follow("py-feed", "start")

@@ -1,6 +1,10 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
+using Trefoil.Assertions.Http;
 using Trefoil.Claims;
+using Trefoil.Cli.Assert;
+using Trefoil.Unit.Cli.Input;
 using Trefoil.Unit.Sharding.Ranges;
 using Xunit;
 
@@ -89,6 +93,41 @@ public sealed class WholeAnswerTests
                 ids.Remove(feed.Current.Json.GetProperty("id").GetString()!);
             }
         }
+    }
+
+    [Theory]
+    [InlineData(-60_000, true)]
+    [InlineData(60_000, false)]
+    public async Task A_feed_that_changes_owner_has_a_later_signature_of_an_old_claim(int sentThroughMs, bool hasIt)
+    {
+        await using var cluster = await StartAsync();
+        var signed = SigningKey.Generate().Sign(new Claim("s/0", "p", 1, 1));
+        using var client = new ClaimClient([$"http://127.0.0.1:{cluster.PortOf(2)}"], new() { Ack = "all" });
+        await client.PutAsync(signed with { Signature = null }, Ended); // Its time is in 1970.
+        await client.PutAsync(signed, Ended);
+
+        var position = FeedPosition.Replaying(cluster.ServiceOf(1).NowMs + sentThroughMs);
+        var (_, body) = await cluster.AskAsync(1, $"/v1/feed?position={position}&follow=false");
+
+        Assert.Equal(hasIt ? [signed.ComputeId()] : [], IdsIn(body));
+        Assert.Equal(hasIt, body.Contains("event: signature\n", StringComparison.Ordinal));
+        Assert.EndsWith("event: end\ndata: {}\n\n", body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_import_stops_after_a_batch_with_claims_whose_owners_are_away()
+    {
+        await using var cluster = await ServedCluster.StartAsync(new RangeCluster(2, [1], [2]));
+        await cluster.StopAsync(2);
+        var lines = Enumerable.Range(0, ImportRun.BatchLines + 100).Select(n => Claim($"s/{n}"));
+        var file = Encoding.UTF8.GetBytes(string.Join('\n', lines));
+
+        var run = await FileRun.OfAsync("assert import", file, $"--url http://127.0.0.1:{cluster.PortOf(1)}");
+
+        var stored = cluster.ServiceOf(1).Counts.Claims;
+        Assert.Equal(1, run.Code);
+        Assert.Equal($"{stored} stored, 0 known already, {ImportRun.BatchLines - stored} refused\n", run.Output);
+        Assert.Contains("stopped, to keep the order of the claims. Lines from ", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
