@@ -218,13 +218,6 @@ internal sealed class Dispatcher(
             return false;
         }
 
-        if (Repetitions.Refuse(outer.Client, spec))
-        {
-            // The script cannot stop halfway, so only this command is left out.
-            inner.Reply.Integer(0);
-            return true;
-        }
-
         inner.Timer.Start();
         _runner.RunLocked(inner, spec);
         RecordStatistics(inner, spec, mark: 0, sharesClock: false);

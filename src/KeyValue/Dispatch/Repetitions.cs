@@ -3,6 +3,8 @@ using Trefoil.KeyValue.Commands;
 namespace Trefoil.KeyValue.Dispatch;
 
 /// <summary>Keeps a command that acts outside the log from running twice. No receipt tells whether it has run.</summary>
+/// <remarks>Not inside a script, which cannot stop halfway: its message may go out twice, but its writes never commit
+/// without it.</remarks>
 internal static class Repetitions
 {
     /// <summary>True if the command must not run, and its client is to be closed without a reply.</summary>

@@ -15,6 +15,7 @@ namespace Trefoil.Unit.KeyValue.Relay;
 public sealed class ExactlyOnceTests
 {
     private const string Script = "return{redis.call('INCR','n'),redis.call('INCR','m')}";
+    private const string Announcing = "return(redis.call('PUBLISH','c',redis.call('INCR','n')))";
 
     public static TheoryData<string> Pipelines =>
     [
@@ -221,7 +222,6 @@ public sealed class ExactlyOnceTests
     [Theory]
     [InlineData("PUBLISH c m")]
     [InlineData("MULTI|INCR n|PUBLISH c m|EXEC")]
-    [InlineData("EVAL return(redis.call('PUBLISH','c','m')) 0")]
     [InlineData("CLIENT PAUSE 1")]
     public void An_effect_outside_the_log_is_not_repeated(string pipeline)
     {
@@ -232,6 +232,21 @@ public sealed class ExactlyOnceTests
 
         Assert.False(cut.FailOver());
         Assert.Equal(("", 0L), (subscriber.Send(""), cut.Primary.Keys.Count));
+    }
+
+    [Theory]
+    [InlineData($"EVAL {Announcing} 0", ":1\r\n")]
+    [InlineData($"MULTI|EVAL {Announcing} 0|EXEC", "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n")]
+    public void A_repeated_script_writes_once_and_publishes(string pipeline, string replies)
+    {
+        using var cut = new CutFailover();
+        using var subscriber = cut.Next.Session.Another();
+        subscriber.Call("SUBSCRIBE c");
+        cut.Send(pipeline.Split('|'));
+
+        Assert.True(cut.FailOver());
+        Assert.Equal(replies + "$1\r\n1\r\n", cut.Call("GET n"));
+        Assert.Equal("*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n1\r\n", subscriber.Send(""));
     }
 
     [Fact]
