@@ -60,7 +60,7 @@ public sealed class NodeHost : IAsyncDisposable
         NodeConfig config, ILoggerFactory logs, TimeProvider time, CancellationToken cancellation)
     {
         var log = logs.CreateLogger("trefoil");
-        foreach (var note in config.Notes)
+        foreach (var note in config.Notes.Append(config.DurabilityNote).OfType<string>())
         {
             NodeLog.ConfigurationNote(log, note);
         }

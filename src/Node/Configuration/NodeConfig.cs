@@ -182,9 +182,17 @@ public sealed record NodeConfig
     /// <summary>As under <c>trefoil start</c>: by default, key writes are acknowledged once synced.</summary>
     internal bool PrefersDurable { get; init; }
 
-    private bool DefaultsToDurable =>
-        PrefersDurable && AppendOnly && ReplicationMode != "asynchronous"
-        && Parameters.GetValueOrDefault("appendfsync") is null or "always";
+    /// <summary>A warning if only <c>appendfsync</c> keeps a new cluster from being durable; otherwise null.</summary>
+    internal string? DurabilityNote => CanBeDurable && SyncsLater && !Parameters.ContainsKey("replication-ack")
+        ? $"appendfsync = {AppendFsync} lowers replication_ack from durable to received if this node founds a cluster, "
+            + "so a power failure can lose acknowledged keys. Set replication_ack to choose, or remove appendfsync"
+        : null;
+
+    private bool DefaultsToDurable => CanBeDurable && !SyncsLater;
+
+    private bool CanBeDurable => PrefersDurable && AppendOnly && ReplicationMode != "asynchronous";
+
+    private bool SyncsLater => Parameters.GetValueOrDefault("appendfsync") is not (null or "always");
 
     internal long QueryBufferBytes => ToNumber(this["client-query-buffer-limit"]);
 

@@ -16,6 +16,22 @@ public sealed class DurableDefaultTests
         Assert.Equal("received", new NodeConfig { Placement = "auto" }.ReplicationAck);
     }
 
+    [Theory]
+    [InlineData("everysec")]
+    [InlineData("no")]
+    public void An_appendfsync_that_lowers_the_default_is_warned_of_unless_the_acknowledgement_is_chosen(string policy)
+    {
+        var lowered = Start with { AppendFsync = policy };
+        NodeConfig[] quiet =
+        [
+            Start, Start with { AppendFsync = "always" }, new NodeConfig { AppendFsync = policy },
+            lowered with { ReplicationAck = "received" }, lowered with { ReplicationAck = "durable" },
+        ];
+
+        Assert.StartsWith($"appendfsync = {policy} lowers replication_ack", lowered.DurabilityNote);
+        Assert.All(quiet, config => Assert.Null(config.DurabilityNote));
+    }
+
     [Fact]
     public void Settings_about_durability_keep_their_meaning()
     {
