@@ -56,6 +56,9 @@ public ref partial struct RdbReader
                     && (type is RdbType.RedisHashAbsolute or RdbType.RedisHashRelative
                         ? TryElements(2, 3)
                         : TryPacked(PackedForm.Listpack));
+            case >= RdbType.RedisTemplatePacked and <= RdbType.RedisTemplateShared when Dialect == RdbDialect.Redis:
+                kind = RdbKind.Hash;
+                return TryBeginTemplated();
             case RdbType.SortedSetZiplist or RdbType.SortedSetListpack:
                 kind = RdbKind.SortedSet;
                 return TryPacked(type == RdbType.SortedSetZiplist ? PackedForm.Ziplist : PackedForm.Listpack);
@@ -114,6 +117,11 @@ public ref partial struct RdbReader
     {
         field = value = default;
         expireAtMs = NoExpiry;
+        if (IsTemplated)
+        {
+            return TryNextTemplated(out field, out value);
+        }
+
         var expires = _type >= RdbType.HashExpiring;
         var expiryLeads = expires && !_inPacked && Dialect == RdbDialect.Redis;
         var has = (!expiryLeads || (_left > 0 && TryLeadingExpiry(out expireAtMs)))

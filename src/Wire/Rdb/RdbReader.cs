@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using Trefoil.Primitives;
 
 namespace Trefoil.Wire.Rdb;
 
@@ -37,6 +38,7 @@ public ref partial struct RdbReader
     private byte[] _first = [];
     private byte[] _second = [];
     private ulong _earliestMs;
+    private ByteReader _names;
 
     /// <summary>Reads what is in memory.</summary>
     public RdbReader(ReadOnlySpan<byte> bytes)
@@ -63,6 +65,9 @@ public ref partial struct RdbReader
 
     /// <summary>What type numbers from 22 on mean. It follows from the version of the file or payload.</summary>
     internal RdbDialect Dialect { get; set; }
+
+    /// <summary>The templates that the file has defined so far, by their ids; null if none.</summary>
+    internal Dictionary<ulong, HashTemplate>? Templates { get; set; }
 
     /// <summary>What values had that was read and given to nobody, for the operator; null if nothing.</summary>
     internal string? LeftOut { get; set; }

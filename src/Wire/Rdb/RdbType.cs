@@ -34,11 +34,23 @@ public static class RdbType
 
     /// <summary>Redis' hashes with field expiry since 7.4. The earliest expiry comes first.</summary>
     internal const byte RedisHashRelative = 24, RedisHashListpack = 25;
+
+    /// <summary>Redis 8.10's hashes with a template and a listpack of values. A shared template is elsewhere.</summary>
+    internal const byte RedisTemplatePacked = 29, RedisTemplatePackedShared = 30;
+
+    /// <summary>The last of them. It and type 31 have their values as plain strings.</summary>
+    internal const byte RedisTemplateShared = 32;
+
+    /// <summary>Whether the value means nothing without the templates of its file.</summary>
+    internal static bool NeedsTemplate(byte type) => type is RedisTemplatePackedShared or RedisTemplateShared;
 }
 
 /// <summary>Bytes that stand in a file where a value's type could: they say something else.</summary>
 public static class RdbOpcode
 {
+    /// <summary>Redis 8.10: field names for the hashes that follow.</summary>
+    internal const byte HashTemplate = 242;
+
     public const byte Function = 245;
     public const byte ModuleAux = 247;
 

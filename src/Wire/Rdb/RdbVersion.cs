@@ -22,8 +22,8 @@ internal static class RdbVersion
     /// <summary>Redis 7.2: the first with the stream form that is written here.</summary>
     public const int Streams = 11;
 
-    /// <summary>Redis 8.8.</summary>
-    public const int NewestRedis = 14;
+    /// <summary>Redis 8.10.</summary>
+    public const int NewestRedis = 15;
 
     /// <summary>Valkey 9: the first of its own, and the first with hash field expiry.</summary>
     public const int FieldExpiry = 80;
@@ -62,7 +62,11 @@ internal static class RdbVersion
         return int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out version);
     }
 
+    /// <summary>What to do with another server's data of a version that is not known.</summary>
+    public static string TooNewRemedy =>
+        "If no later release of Trefoil reads it, copy the keys with a tool that uses ordinary commands.";
+
     /// <summary>Names a version that is not known.</summary>
     public static string TooNew(int version) =>
-        $"RDB version {version} (newer than Redis 8.8's {NewestRedis} or Valkey 9.1's {NewestValkey})";
+        $"RDB version {version} (newer than Redis 8.10's {NewestRedis} or Valkey 9.1's {NewestValkey})";
 }

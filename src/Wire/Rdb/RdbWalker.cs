@@ -83,7 +83,7 @@ internal sealed class RdbWalker
                 case RdbOpcode.Function:
                     return rdb.TryString(out text) ? RdbItem.Function : RdbItem.Failure;
                 default:
-                    if (type < KeyMetadataOrSlotImport || !TryOpcode(ref rdb, type))
+                    if (type < RdbOpcode.HashTemplate || !TryOpcode(ref rdb, type))
                     {
                         return Key(ref rdb, type);
                     }
@@ -168,6 +168,9 @@ internal sealed class RdbWalker
                 return true;
             case RdbOpcode.ModuleAux:
                 Note($"the global data of module type {RdbForeign.SkipModuleData(ref rdb)} is left out");
+                return true;
+            case RdbOpcode.HashTemplate when rdb.Dialect == RdbDialect.Redis:
+                rdb.DefineTemplate();
                 return true;
             case KeyMetadataOrSlotImport when rdb.Dialect == RdbDialect.Redis:
                 Note($"the module metadata {RdbForeign.SkipKeyMetadata(ref rdb, out _)} on keys is left out");

@@ -13,11 +13,14 @@ internal readonly record struct StoredValue(int Version, byte Type, long Offset,
     /// <summary>Redis' hashes with field expiry are its types 22 to 25, and Valkey's is 22.</summary>
     public bool HasFieldExpiry => Type is >= RdbType.HashExpiring and <= RdbType.RedisHashListpack;
 
+    /// <summary>Those of its file.</summary>
+    public Dictionary<ulong, HashTemplate>? Templates { get; init; }
+
     public RdbReader Open()
     {
         var (offset, read) = (Offset, Read);
         var rdb = new RdbFile(Length, (at, into) => read(offset + at, into)).OpenPart();
-        rdb.Dialect = RdbVersion.DialectOf(Version);
+        (rdb.Dialect, rdb.Templates) = (RdbVersion.DialectOf(Version), Templates);
         return rdb;
     }
 }
@@ -118,11 +121,35 @@ internal sealed class KeyLoader(
 
     private static byte[] PayloadOf(StoredValue value)
     {
+        if (RdbType.NeedsTemplate(value.Type))
+        {
+            return PlainHashOf(value);
+        }
+
         var payload = new byte[1 + value.Length + DumpPayload.FooterBytes];
         payload[0] = value.Type;
         value.Read(value.Offset, payload.AsSpan(1, (int)value.Length));
         DumpPayload.Seal(payload, value.Version);
         return payload;
+    }
+
+    private static byte[] PlainHashOf(StoredValue value)
+    {
+        using var fields = new RdbWriter();
+        var rdb = value.Open();
+        var count = 0UL;
+        for (rdb.TryBegin(value.Type, out _); rdb.TryNextField(out var field, out var text); count++)
+        {
+            fields.String(field);
+            fields.String(text);
+        }
+
+        using var payload = new RdbWriter();
+        payload.Byte(RdbType.Hash);
+        payload.Count(count);
+        payload.Raw(fields.Written);
+        DumpPayload.Seal(payload);
+        return payload.Written.ToArray();
     }
 
     private void Count(Tally tally) => report.Add(tally, _isRecopying ? 0 : 1);

@@ -28,6 +28,8 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
     /// <summary>For a Trefoil snapshot: the lowest RDB version that supports all its key types.</summary>
     public int LeastVersion { get; private set; } = RdbVersion.Plain;
 
+    public SnapshotMark Mark { get; } = new();
+
     public static string NameOfLibrary(string code) => Encoding.Latin1.GetString(
         Catalog.KeyOfLibrary(Encoding.Latin1.GetBytes(code)) ?? Tables.FunctionPrefix)[Tables.FunctionPrefix.Length..];
 
@@ -44,6 +46,10 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
             if (item == RdbItem.Function)
             {
                 Libraries.Add(Encoding.Latin1.GetString(text));
+            }
+            else if (item == RdbItem.Aux)
+            {
+                Mark.Note(walker.Name, text);
             }
 
             var type = item == RdbItem.Key ? ValuePieces.Skip(ref rdb, walker.Type) : walker.ForeignType;
@@ -93,7 +99,7 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
                 && Place(walker, plan, report) is { } database && plan.ProblemOf(database) is null)
             {
                 var value = new StoredValue(source.Version, walker.Type, start, rdb.Offset - start, Read);
-                add(database, walker.Name.ToArray(), value, walker.ExpireAtMs);
+                add(database, walker.Name.ToArray(), value with { Templates = rdb.Templates }, walker.ExpireAtMs);
             }
         }
 
@@ -131,7 +137,7 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
         if (source.Finish(ref rdb) is { } problem)
         {
             throw new ImportStopped(
-                source.IsTooNew ? $"{name} has {problem}, which this release cannot read. Upgrade Trefoil."
+                source.IsTooNew ? $"{name} has {problem}, which this release cannot read. {RdbVersion.TooNewRemedy}"
                 : source.Version == 0 ? $"{name} is not an RDB file. If it is compressed, unpack it first."
                 : source.IsIntact() ? $"{name} is intact, but cannot be imported: {problem}."
                 : $"{name} is damaged or incomplete: {problem}.");

@@ -50,6 +50,22 @@ public sealed class ImportFileTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(1)]
+    [InlineData(2 << 20)]
+    public async Task Hashes_of_Redis_8_10_get_the_names_of_their_template(int textBytes)
+    {
+        File.WriteAllBytes(_scratch, TemplateSamples.File(textBytes: textBytes));
+
+        var (code, said) = await ImportAsync(_scratch);
+
+        Assert.Equal((0, "keys: 3 stored, 0 expired, 0 refused, 0 existing; libraries of functions: 0"), (code, said));
+        Assert.Equal("*[$17,$one,$name,$ann]", await _client.CallAsync("HGETALL", "packed"));
+        Assert.Equal(":4102444800000", await _client.CallAsync("PEXPIRETIME", "packed"));
+        Assert.Equal("$2", await _client.CallAsync("HGET", "plain", "17"));
+        Assert.Equal($":{textBytes}", await _client.CallAsync("HSTRLEN", "plain", "name"));
+    }
+
+    [Theory]
     [InlineData("aof-base")]
     [InlineData("aof-preamble")]
     public async Task The_base_of_an_append_only_file_is_refused_because_it_lacks_the_later_writes(string field)
@@ -125,13 +141,13 @@ public sealed class ImportFileTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(8, "has RDB version 15 (newer than Redis 8.8's 14")]
+    [InlineData(8, "has RDB version 16 (newer than Redis 8.10's 15 or Valkey 9.1's 80), which this release")]
     [InlineData(0, "is not an RDB file")]
     [InlineData(-1, "is damaged or incomplete: its checksum is wrong. Nothing was written.")]
     public async Task A_file_that_cannot_be_read_says_why_and_writes_nothing(int changed, string reason)
     {
         var bytes = RdbSamples.Read("redis-8.8");
-        bytes[changed < 0 ? ^1 : changed]++;
+        bytes[changed < 0 ? ^1 : changed] += 2;
         await File.WriteAllBytesAsync(_scratch, bytes, TestContext.Current.CancellationToken);
 
         var (code, said) = await ImportAsync(_scratch, "--source-db", "0");

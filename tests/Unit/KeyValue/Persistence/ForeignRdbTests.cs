@@ -60,7 +60,7 @@ public sealed class ForeignRdbTests
     }
 
     [Theory]
-    [InlineData("REDIS0015")]
+    [InlineData("REDIS0016")]
     [InlineData("VALKEY081")]
     public void A_newer_file_is_said_to_be_newer(string header) =>
         Assert.Contains(
@@ -82,6 +82,32 @@ public sealed class ForeignRdbTests
 
         Assert.Equal(reply + "\r\n",
             session.Call("RESTORE", "k", "0", Encoding.Latin1.GetString(Convert.FromHexString(payload))));
+    }
+
+    [Theory]
+    [InlineData(29, 0)]
+    [InlineData(29, 1)]
+    [InlineData(31, 0)]
+    [InlineData(31, 1)]
+    public void Restore_takes_a_hash_with_a_template_only_if_each_field_has_one_value(byte type, ulong form)
+    {
+        using var session = new RespSession();
+        string Restore(params string[] values) =>
+            session.Call("RESTORE", "k", "0", TemplateSamples.Payload(type, form, values));
+
+        Assert.Equal("-ERR Bad data format\r\n", Restore("a"));
+        Assert.Equal("-ERR Bad data format\r\n", Restore("a", "b", "c"));
+        Assert.Equal("+OK\r\n", Restore("a", "b"));
+        Assert.Equal("*4\r\n$2\r\n17\r\n$1\r\na\r\n$4\r\nname\r\n$1\r\nb\r\n", session.Call("HGETALL k"));
+    }
+
+    [Fact]
+    public void A_file_with_templates_loads_unless_a_hash_names_an_unknown_one()
+    {
+        var keys = new Keyspace();
+
+        Assert.Equal((null, 3), (Load(TemplateSamples.File(), keys).Refusal, keys.Count));
+        Assert.Contains("template is missing", Load(TemplateSamples.File(usedId: 8), new Keyspace()).Refusal);
     }
 
     [Theory]
