@@ -60,6 +60,26 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         return Parse(await link.AskAsync(primary, KeyCallNames.Changes, request, cancellation), place);
     }
 
+    /// <summary>As <see cref="ReadShardAsync"/>, but gives up on a primary that is silent.</summary>
+    public async Task<ShardStep> AskAsync(
+        Topology topology, NodeRecord primary, LogPlace place, int maxBytes, CancellationToken cancellation)
+    {
+        var patience = _patience.GetValueOrDefault(primary.Id, Patience);
+        using var timeout = new CancellationTokenSource(topology.HasSlots(primary) ? patience : Patience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        try
+        {
+            var step = await ReadShardAsync(link, topology, primary, place, maxBytes, either.Token);
+            _patience.TryRemove(primary.Id, out _);
+            return step;
+        }
+        catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
+        {
+            _patience[primary.Id] = patience * 2 < LongestPatience ? patience * 2 : LongestPatience;
+            throw new BackupFailure($"Node {primary.Id} does not answer.", error) { IsTransient = true };
+        }
+    }
+
     private static Cursor Parse(ReadOnlySpan<byte> bytes)
     {
         var reader = new ByteReader(bytes);
@@ -132,25 +152,6 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
             steps.Where(step => !step.IsIdle).Select(step => step.Place.ThroughMs).DefaultIfEmpty().Min(),
             steps.Any(step => step.HasMore),
             gaps is [] ? null : new ArchiveGap(gaps.Min(gap => gap.FromMs), gaps.Max(gap => gap.ToMs), gaps[0].Reason));
-    }
-
-    private async Task<ShardStep> AskAsync(
-        Topology topology, NodeRecord primary, LogPlace place, int maxBytes, CancellationToken cancellation)
-    {
-        var patience = _patience.GetValueOrDefault(primary.Id, Patience);
-        using var timeout = new CancellationTokenSource(topology.HasSlots(primary) ? patience : Patience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
-        try
-        {
-            var step = await ReadShardAsync(link, topology, primary, place, maxBytes, either.Token);
-            _patience.TryRemove(primary.Id, out _);
-            return step;
-        }
-        catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
-        {
-            _patience[primary.Id] = patience * 2 < LongestPatience ? patience * 2 : LongestPatience;
-            throw new BackupFailure($"Node {primary.Id} does not answer.", error) { IsTransient = true };
-        }
     }
 
     private sealed record Cursor(ClusterId Cluster, ulong Version, long ReadMs, List<LogPlace> Places);

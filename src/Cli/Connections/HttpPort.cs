@@ -56,7 +56,7 @@ internal sealed record HttpPort(string Setting, string Field, string DefaultUrl)
 
     /// <summary>Asks <see cref="ServerAccess.Node"/> for the port. The host stays as the user gave it.</summary>
     public async Task<(Uri? Url, CliFailure? Failure)> FindAsync(
-        ServerAccess access, TimeProvider time, CancellationToken cancellation)
+        ServerAccess access, TimeProvider time, CancellationToken cancellation, string remedy = "Pass --url.")
     {
         await using var calls = new NodeCalls(time, access);
         var reply = await calls.LookAsync(access.Node, cancellation, "TREFOIL.PEER");
@@ -68,6 +68,6 @@ internal sealed record HttpPort(string Setting, string Field, string DefaultUrl)
         var value = (reply.Items ?? []).Chunk(2).FirstOrDefault(pair => pair[0].Text == Field)?[^1].Text;
         return ushort.TryParse(value, out var port) && port > 0
             ? (new UriBuilder("http", access.Node.Host, port).Uri, null)
-            : (null, CliFailure.Usage($"{access.Node} does not name its {Setting}; it may be a gateway. Pass --url."));
+            : (null, CliFailure.Usage($"{access.Node} does not name its {Setting}; it may be a gateway. {remedy}"));
     }
 }

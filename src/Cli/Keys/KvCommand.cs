@@ -35,7 +35,7 @@ internal static class KvCommand
         };
         var command = new Command(Name, "Run key-value commands, following redirects. Exits 1 on an error reply.")
         {
-            words, database, local, ImportCommand.Build(time), ExportCommand.Build(time),
+            words, database, local, ImportCommand.Build(time), ExportVerb.Build(time),
         };
         ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
         {

@@ -14,7 +14,7 @@ internal static class Unserved
     public static IReadOnlyList<(string Reason, string[] Names)> Commands { get; } =
     [
         ("Trefoil has no modules. Use Lua scripts or FUNCTION LOAD", ["module|load", "module|loadex", "module|unload"]),
-        ("Redis servers cannot replicate from Trefoil. Copy the keys with 'trefoil kv export' or SYNC",
+        ("Redis servers cannot replicate from Trefoil. Use 'trefoil kv export', with --follow for a live copy, or SYNC",
             ["psync", "replconf"]),
         ("It is internal to Valkey's slot migration. Use CLUSTER MIGRATESLOTS", ["cluster|syncslots"]),
     ];

@@ -19,7 +19,7 @@ public sealed class ExportTests(SharedClusters clusters) : SharedClusterTest(clu
         using var source = await ImportSource.StartAsync("valkey-9.1");
         var cluster = Clusters.Sharded;
         source.Write(1000);
-        source.WriteLarge();
+        ImportSource.WriteLarge(source.Client);
         source.Client.Call("FUNCTION", "LOAD", Library);
         (await Tool.TrefoilAsync("kv", "import", source.Url, "--node", $"127.0.0.1:{cluster.Resp(1)}")).Ok();
 

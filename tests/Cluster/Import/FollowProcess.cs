@@ -3,19 +3,19 @@ using Xunit;
 
 namespace Trefoil.Cluster.Import;
 
-/// <summary>A running <c>trefoil kv import --follow</c>.</summary>
-internal sealed class FollowProcess(string url, int target, params string[] flags) : IDisposable
+/// <summary>A running <c>trefoil kv import --follow</c>, or such an export.</summary>
+internal sealed class FollowProcess(string url, int node, string verb = "import") : IDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
 
     private readonly ChildProcess _process = ChildProcess.Start(
-        Tool.Trefoil, ["kv", "import", url, "--follow", "--node", $"127.0.0.1:{target}", .. flags]);
+        Tool.Trefoil, ["kv", verb, url, "--follow", "--node", $"127.0.0.1:{node}"]);
 
     public string Said => _process.Errors;
 
     /// <summary>Returns once it has said so, and does <paramref name="meanwhile"/> until then.</summary>
     public Task SaysAsync(string text, Action? meanwhile = null) => Eventually.See(
-        "the import", text,
+        $"the {verb}", text,
         () =>
         {
             meanwhile?.Invoke();

@@ -107,7 +107,7 @@ internal sealed class ImportSource : IDisposable
     /// <summary>
     /// A value of each type that is sent in pieces, with expiries and a group whose pending entry is deleted.
     /// </summary>
-    public void WriteLarge()
+    public static void WriteLarge(KeyClient client)
     {
         const string Script = """
             local key, text = KEYS[1], {}
@@ -128,7 +128,7 @@ internal sealed class ImportSource : IDisposable
             redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', 3, 'STREAMS', key .. 'x', '>')
             return redis.call('XDEL', key .. 'x', '2-1', '600-1')
             """;
-        Assert.Equal("2", KeyClient.Show(Client.Call("EVAL", Script, "1", "{large}")));
+        Assert.Equal("2", KeyClient.Show(client.Call("EVAL", Script, "1", "{large}")));
     }
 
     public List<string> Contents() => [.. _clients.SelectMany(client => client.Contents())];

@@ -154,7 +154,7 @@ public sealed class LiveImportTests
     private static async Task FollowAsync(ImportSource source, int entry, int reader, int databases, Func<Task> disturb)
     {
         source.Write(1000);
-        source.WriteLarge();
+        ImportSource.WriteLarge(source.Client);
         source.Ports.ToList().ForEach(port => ImportSource.Call(port, "FUNCTION", "LOAD", Library));
         using var import = new FollowProcess(source.Url, entry);
         await import.SaysAsync("caught up", () => source.Write(100));

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Connections;
@@ -10,35 +9,11 @@ using Trefoil.Wire.Rdb;
 
 namespace Trefoil.Cli.Keys.Export;
 
-/// <summary><c>trefoil kv export</c>: takes a snapshot of each primary, as an import does, and merges them.</summary>
+/// <summary>An export to a file: takes a snapshot of each primary, as an import does, and merges them.</summary>
 internal sealed class ExportCommand(string path, ServerAccess access, ImportReport report, TimeProvider time) : IDisposable
 {
     private readonly ImportPlan _plan = new() { SpoolDirectory = Path.GetDirectoryName(Path.GetFullPath(path))! };
     private readonly List<Snapshot> _snapshots = [];
-
-    public static Command Build(TimeProvider time)
-    {
-        var file = new Argument<string>("file") { Description = "The RDB file to write, such as dump.rdb." };
-        var force = new Option<bool>("--force") { Description = "Replace the file if it exists." };
-        var command = new Command("export", "Write all keys and functions to one RDB file that Valkey loads.") { file, force };
-        ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
-        {
-            if (access.OneDatabase is { } narrowed)
-            {
-                return narrowed;
-            }
-
-            var path = parsed.GetRequiredValue(file);
-            if (Problem(path, parsed.GetValue(force)) is { } problem)
-            {
-                return CliFailure.Usage(problem);
-            }
-
-            using var export = new ExportCommand(path, access, new(parsed.InvocationConfiguration.Error, time), time);
-            return await export.RunAsync(parsed.InvocationConfiguration.Output, parsed.WantsJson(), cancellation);
-        });
-        return command;
-    }
 
     public void Dispose()
     {
@@ -49,20 +24,7 @@ internal sealed class ExportCommand(string path, ServerAccess access, ImportRepo
         }
     }
 
-    private static string? Problem(string path, bool replaces) =>
-        path is "" or "-" || Directory.Exists(path) ? $"'{path}' is not a file name. Name one, such as dump.rdb."
-        : !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))) ? $"the directory of '{path}' does not exist."
-        : File.Exists(path) && !replaces ? $"'{path}' exists. Pass --force to replace it."
-        : null;
-
-    private static string Readers(int version) => version switch
-    {
-        RdbVersion.Plain => "Valkey, and Redis from 7.0",
-        RdbVersion.Streams => "Valkey, and Redis from 7.2",
-        _ => "Valkey from 9.0",
-    };
-
-    private async Task<CliFailure?> RunAsync(TextWriter output, bool wantsJson, CancellationToken cancellation)
+    public async Task<CliFailure?> RunAsync(TextWriter output, bool wantsJson, CancellationToken cancellation)
     {
         try
         {
@@ -93,6 +55,13 @@ internal sealed class ExportCommand(string path, ServerAccess access, ImportRepo
             return CliFailure.Failed($"'{path}' was not written: {error.Message}");
         }
     }
+
+    private static string Readers(int version) => version switch
+    {
+        RdbVersion.Plain => "Valkey, and Redis from 7.0",
+        RdbVersion.Streams => "Valkey, and Redis from 7.2",
+        _ => "Valkey from 9.0",
+    };
 
     /// <summary>Valkey rejects a file that contains a library twice.</summary>
     private static List<string> OnePerName(List<string> libraries) =>

@@ -25,6 +25,9 @@ internal sealed class ValuePieces(byte[] key, Func<List<RespCommand>, bool> tryS
 
     public static byte[] Text(long number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
+    public static byte[] Score(double score) => Encoding.ASCII.GetBytes(
+        double.IsInfinity(score) ? (score > 0 ? "inf" : "-inf") : score.ToString("R", CultureInfo.InvariantCulture));
+
     public static RespCommand Command(string name, params ReadOnlySpan<ReadOnlyMemory<byte>> arguments) =>
         new([Encoding.ASCII.GetBytes(name), .. arguments]);
 
@@ -113,9 +116,7 @@ internal sealed class ValuePieces(byte[] key, Func<List<RespCommand>, bool> tryS
                 Add(kind == RdbKind.List ? "RPUSH" : "SADD", element);
                 break;
             case RdbKind.SortedSet when rdb.TryNextMember(out var member, out var score):
-                var digits = double.IsInfinity(score) ? (score > 0 ? "inf" : "-inf")
-                    : score.ToString("R", CultureInfo.InvariantCulture);
-                Add("ZADD", Encoding.ASCII.GetBytes(digits), member);
+                Add("ZADD", Score(score), member);
                 break;
             case RdbKind.Hash when rdb.TryNextField(out var field, out var value, out var expireAtMs):
                 AddField(field, value, expireAtMs, nowMs);
