@@ -37,13 +37,9 @@ internal sealed class ExportVerb(TimeProvider time)
         return command;
     }
 
-    private static string? Problem(string path, bool replaces) =>
-        RedisUrl.IsUrl(path) ? "a server as the target needs --follow. Without it, name a file, such as dump.rdb."
-        : path is "" or "-" || Directory.Exists(path) ? $"'{path}' is not a file name. Name one, such as dump.rdb."
-        : !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path)))
-            ? $"the directory of '{path}' does not exist."
-        : File.Exists(path) && !replaces ? $"'{path}' exists. Pass --force to replace it."
-        : null;
+    private static string? Problem(string path, bool replaces) => RedisUrl.IsUrl(path)
+        ? "a server as the target needs --follow. Without it, name a file, such as dump.rdb."
+        : OutputFile.Problem(path, replaces, "dump.rdb");
 
     private async Task<CliFailure?> WriteAsync(ParseResult parsed, ServerAccess access, CancellationToken cancellation)
     {

@@ -68,7 +68,8 @@ public sealed class BadInputTests
     [InlineData("/write?db=db&rp=none", "404 {\"error\":\"retention policy not found: none\"}")]
     [InlineData("/write?db=db&precision=d", "400 {\"error\":\"invalid precision \\\"d\\\": it is ns, u, ms, s, m or h\"}")]
     [InlineData("/write?db=db&consistency=most", "400 {\"error\":\"invalid consistency level: it is any, one, quorum or all\"}")]
-    [InlineData("/api/v2/write?org=o", "400 {\"error\":\"bucket is required: database/policy, or database\"}")]
+    [InlineData("/api/v2/write?org=o", "400 {\"error\":\"bucket is required: database/policy, or database\","
+        + "\"code\":\"invalid\",\"message\":\"bucket is required: database/policy, or database\"}")]
     [InlineData("/api/v2/write?org=o&bucket=db/autogen", "204")]
     public async Task A_write_names_what_is_there(string target, string answer)
     {

@@ -37,7 +37,9 @@ internal static partial class LineGrammar
     private static string? Point(Match line)
     {
         IEnumerable<string> All(string group) => line.Groups[group].Captures.Select(capture => capture.Value);
-        List<string> Names(string group) => [.. All(group).Select(name => Show(Unescape(name, @"\\([ ,=])")))];
+        List<string> Names(string group, string escape = @"\\([ ,=])") =>
+            [.. All(group).Select(name => Show(Unescape(name, escape)))];
+        const string AlsoQuotes = @"\\([ ,=""])";
 
         var values = All("value").Select(Value).ToList();
         var time = All("time").Select(Whole).SingleOrDefault();
@@ -45,9 +47,9 @@ internal static partial class LineGrammar
         return values.Contains(null) || BigInteger.Abs(time) >= long.MaxValue || keys.Distinct().Count() < keys.Count
             ? null
             : LinePoint.Write(
-                Show(Unescape(line.Groups["name"].Value, @"\\([ ,])")),
+                Show(Unescape(line.Groups["name"].Value, AlsoQuotes)),
                 keys.Zip(Names("tag"), LinePoint.Pair),
-                Names("field").Zip(values, (name, value) => LinePoint.Pair(name, value!)),
+                Names("field", AlsoQuotes).Zip(values, (name, value) => LinePoint.Pair(name, value!)),
                 (long)time);
     }
 
