@@ -67,6 +67,9 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn)
     /// <summary>The last Promised effect; null before the first.</summary>
     public TimeSpan? ToldPromised { get; set; }
 
+    /// <summary>The next round sends heartbeats, even if none is due.</summary>
+    public bool IsHeartbeatAwaited { get; set; }
+
     public bool Serving { get; set; }
 
     /// <summary>The gate is open although the epoch is not acknowledged yet, for reads of what is known to be.</summary>

@@ -232,7 +232,15 @@ public sealed partial class ReplicaNode
         {
             TendFollowers(lead, effects);
         }
+        else if (lead.IsHeartbeatAwaited)
+        {
+            foreach (var follower in lead.Followers.Where(follower => follower.State == FollowerState.Online))
+            {
+                SendHeartbeat(lead, follower, effects);
+            }
+        }
 
+        lead.IsHeartbeatAwaited = false;
         _log.Retain(OldestNeeded(lead)); // First: a follower may still need what was kept for its snapshot.
         TendTransfers(lead, effects);
         _writer = _writer.Length > KeptWriterBytes ? new ByteWriter(4096) : _writer;

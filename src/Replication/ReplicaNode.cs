@@ -125,6 +125,9 @@ public sealed partial class ReplicaNode
             case ReplicaInput.CopiesAwaited:
                 _lead?.Batching.AllNeededUntil = _now + ReplicaInput.CopiesAwaited.Duration;
                 break;
+            case ReplicaInput.HeartbeatAwaited:
+                _lead?.IsHeartbeatAwaited = true;
+                break;
             case ReplicaInput.Settings settings:
                 (_own.Ack, _own.KeepsMark) = (settings.Ack, settings.KeepsMark);
                 _promises.AreOn = settings.HasPromises && _config.UsesPromises;

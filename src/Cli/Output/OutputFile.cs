@@ -1,8 +1,21 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace Trefoil.Cli.Output;
 
 /// <summary>The file that an export writes.</summary>
 internal static class OutputFile
 {
+    /// <summary>For bytes, whatever the locale. The console's own stream would hide that a pipe has closed.</summary>
+    public static Stream OpenStdout()
+    {
+        var direct = OperatingSystem.IsWindows() || !Console.IsOutputRedirected
+            ? null
+            : new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0);
+
+        // A FileStream would not move the position in a file that the shell shares with later commands.
+        return direct is { CanSeek: false } ? direct : Console.OpenStandardOutput();
+    }
+
     /// <summary>Why it cannot be written; null if it can.</summary>
     public static string? Problem(string path, bool replaces, string example) => path switch
     {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Replication;
 
@@ -82,6 +83,19 @@ public sealed class ServingGate
 
     /// <summary>No successor was promoted before this time, if the lease is valid. Earlier replies are fresh.</summary>
     internal long FreshUntil => Math.Max(Volatile.Read(ref _replicasPromise), Volatile.Read(ref _leaderPromise));
+
+    /// <summary>A reply relies on no clock, and waits until a quorum has answered a later heartbeat.</summary>
+    internal bool ConfirmsReplies { get; set; }
+
+    /// <summary>Called on any thread when a reply begins to wait for such a heartbeat.</summary>
+    internal Action Unconfirmed { get; set; } = () => { };
+
+    /// <summary>Replies that were made before this time may be sent.</summary>
+    internal long SendableUntil => !ConfirmsReplies ? FreshUntil : Volatile.Read(ref _replicasPromise) switch
+    {
+        Forever => Forever,
+        var promised => promised - FailoverTimes.Promise.Ticks, // when the heartbeat was sent
+    };
 
     /// <summary>Whether promises hold now.</summary>
     internal bool IsFresh => Now < FreshUntil;
@@ -174,7 +188,7 @@ public sealed class ServingGate
     internal void PromisedByLeader(long untilBootTicks) => Promise(ref _leaderPromise, untilBootTicks);
 
     /// <summary>Called while the gate is closed, no command runs and every record is acknowledged.</summary>
-    internal void Drain() => _drainedTerm = HoldsLease && IsFresh ? _term : 0;
+    internal void Drain() => _drainedTerm = HoldsLease && Now < SendableUntil ? _term : 0;
 
     /// <summary>Retries all parked commands after the slot map has changed.</summary>
     internal void Recheck() => WakeWaiters();
@@ -207,7 +221,7 @@ public sealed class ServingGate
 
     private void Promise(ref long promise, long until)
     {
-        var before = FreshUntil;
+        var before = SendableUntil;
         Interlocked.Exchange(ref promise, until);
         if (before <= _clock() && until > before)
         {

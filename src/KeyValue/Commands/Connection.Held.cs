@@ -47,7 +47,7 @@ public sealed partial class Connection
         var (now, freshUntil) = (0L, long.MaxValue);
         if (_term != 0 && _term != gate.DrainedTerm)
         {
-            (now, freshUntil) = (gate.Now, gate.FreshUntil);
+            (now, freshUntil) = (gate.Now, gate.SendableUntil);
             if (_term != gate.Term)
             {
                 return Output.Length == 0 ? 0 : Deposed;
@@ -82,6 +82,10 @@ public sealed partial class Connection
         {
             _held = (Output.Length, _needed, now);
             (_wait, _laterReplies) = ((_member.Time.GetTimestamp(), _laterReplies), 0);
+            if (gate.ConfirmsReplies && now >= freshUntil && _held.Bytes > 0)
+            {
+                gate.Unconfirmed();
+            }
         }
 
         return _held.Lsn <= releasedLsn && _held.MadeAt < freshUntil ? _held.Bytes : 0;

@@ -154,6 +154,9 @@ public static class ConfigKeys
             30, 20_000, c => c.ElectionTimeoutMs, (c, v) => c with { ElectionTimeoutMs = v }),
         new Number("lease_ms", "Length of a primary's lease, which some failovers wait for. Fixed when a cluster is founded.",
             300, 60_000, c => c.LeaseMs, (c, v) => c with { LeaseMs = v }),
+        new Flagged(
+            "confirm_reads", "Confirm each read of keys with the replicas, for a virtual machine that may be paused.",
+            c => c.ConfirmReads, (c, v) => c with { ConfirmReads = v }),
     ];
 
     private static ConfigKey[] Http() =>

@@ -91,6 +91,9 @@ public sealed record NodeConfig
     /// <summary>How long a primary may serve without renewing its lease, in a cluster that this node founds.</summary>
     public int LeaseMs { get; init; } = ClusterLease.DefaultMs;
 
+    /// <summary>As a primary, it confirms each reply with its replicas instead of relying on its clock.</summary>
+    internal bool ConfirmReads { get; init; }
+
     /// <summary>A static cluster map to use instead of SWIM and Raft; empty for none.</summary>
     public string ClusterFile { get; init; } = "";
 

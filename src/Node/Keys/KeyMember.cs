@@ -103,6 +103,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         var (control, name, log) = (node.Control!, node.Config.ClusterName, node.Log);
         var migrations = SlotMigrations.Start(server, start.Hosted, control, name, log, Fatal);
         stops.Push(Shutdown.Step(migrations.Dispose));
+        server.Gate.ConfirmsReplies = node.Config.ConfirmReads;
         var replication = ShardReplication.Start(server, start, control, name, log, migrations, Fatal);
         control.Roles[start.Hosted] = replication;
         stops.Push(Shutdown.Step(() =>

@@ -32,6 +32,7 @@ public sealed class SharedOptionsTests
         ["backup restore"] = "--from x",
         ["ts set-shards"] = "readonly 0",
         ["ts import"] = "--from http://NODE",
+        ["ts export"] = "--db x",
         ["mcp"] = "--read-only",
         ["assert learn"] = "--prefix x",
         ["assert forget"] = "--prefix x",

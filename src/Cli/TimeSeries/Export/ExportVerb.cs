@@ -94,8 +94,7 @@ internal sealed class ExportVerb(Terminal terminal)
             outcome = path == Stdout ? " The output is incomplete." : $" '{path}' was not written.";
             if (path == Stdout)
             {
-                // Console.Out would convert to the locale's encoding, and write each line by itself.
-                await export.WriteAsync(new BufferedStream(Console.OpenStandardOutput(), BufferBytes));
+                await export.WriteAsync(new BufferedStream(OutputFile.OpenStdout(), BufferBytes));
             }
             else
             {

@@ -129,6 +129,11 @@ public sealed class PointExportTests(PointNode served) : IClassFixture<PointNode
         Assert.Equal(Points, JsonElement.Parse(run.Ok().Output).GetProperty("values").GetInt32());
         Assert.InRange(new FileInfo(Exported).Length, 2L * HeapBytes, long.MaxValue);
         Assert.Equal(Points, File.ReadLines(Exported).Distinct().Count(line => line[0] == 't'));
+
+        var cut = await Tool.RunAsync(
+            "bash", "-c", "set -o pipefail; \"$0\" ts export --db large --url \"$1\" | true", Tool.Trefoil, UrlOf(_node));
+        Assert.Equal(1, cut.ExitCode);
+        Assert.Contains("The output is incomplete", cut.Error);
     }
 
     private static string UrlOf(InfluxClient server) => $"http://127.0.0.1:{server.Port}";

@@ -2,6 +2,8 @@ using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
+using Trefoil.Replication;
+using Trefoil.Sharding;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -67,6 +69,37 @@ public sealed class ServingGateTests
         Assert.Equal([10, 10], [client.Sendable(), client.Sendable()]);
         var bucket = Assert.Single(server.Statistics.Waits.Read(), bucket => bucket.Count > 0);
         Assert.Equal((2, 40_000_000), (bucket.Count, bucket.Nanos));
+    }
+
+    /// <summary>To a machine whose clock stood still during a pause, its lease and promises seem to hold.</summary>
+    [Fact]
+    public void A_confirmed_read_waits_for_a_later_heartbeat_whatever_the_clock_says()
+    {
+        using var primary = Copy.Open(new Trefoil.Storage.MemoryDisk());
+        var (gate, client, start) = (primary.Server.Gate, primary.Session.Client, 0);
+        primary.Lead(new ClusterId(1, 1), 1);
+        primary.Server.Member.CommitLog();
+        void AnswerHeartbeat() => gate.PromisedByReplicas(ServingGate.BootTicks() + FailoverTimes.Promise.Ticks);
+        var later = ServingGate.BootTicks() + TimeSpan.TicksPerHour;
+        gate.Lease(later);
+        gate.PromisedByLeader(later);
+        AnswerHeartbeat();
+        var read = "GET a\r\n"u8.ToArray();
+        primary.Session.Loop.Run(read, ref start, read.Length);
+        Assert.Equal(5, client.Sendable());
+
+        gate.ConfirmsReplies = true;
+        var changed = gate.Changed;
+        Assert.Equal([0, 0], [client.Sendable(), client.Sendable()]);
+        Assert.Single(primary.Inputs.OfType<ReplicaInput.HeartbeatAwaited>());
+        gate.Drain();
+        Assert.Equal(0, client.Sendable());
+
+        var asked = ServingGate.BootTicks();
+        SpinWait.SpinUntil(() => ServingGate.BootTicks() > asked);
+        AnswerHeartbeat();
+        Assert.True(changed.IsCompleted);
+        Assert.Equal(5, client.Sendable());
     }
 
     [Fact]
