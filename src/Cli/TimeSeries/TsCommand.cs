@@ -42,7 +42,7 @@ internal static class TsCommand
 
     private static Command Export(TimeProvider time, Terminal terminal)
     {
-        const string Description = "Write the points of a database as line protocol, for `ts write` or `influx -import`.";
+        const string Description = "Write a database's points as line protocol, for `ts write` or `influx -import`.";
         var verb = new ExportVerb(terminal);
         return Make(time, "export", Description, verb.Symbols, verb.RunAsync);
     }

@@ -42,7 +42,9 @@ internal sealed class CheckpointWriter(
     /// <summary>Says that the input before the last command is answered, while that command waits.</summary>
     public void Waiting()
     {
-        if (journal is null || client.Running is not null || _toldOfCommand == input.CommandStart)
+        // SYNC counts as answered once its first line is sent, and a checkpoint must not go back behind that.
+        var hasBegunReply = client.Running is not null || client.Streaming is not null;
+        if (journal is null || hasBegunReply || _toldOfCommand == input.CommandStart)
         {
             return;
         }

@@ -24,7 +24,8 @@ internal static class ForeignStatements
         var series = new ResultSeries(
             "config-data", ["max-fields-per-measurement", "max-series-per-database", "max-values-per-tag"]);
         series.Add(
-            Shown(options.MaxFieldsPerMeasurement), Shown(options.MaxSeriesPerDatabase), Shown(options.MaxValuesPerTag));
+            Shown(options.MaxFieldsPerMeasurement), Shown(options.MaxSeriesPerDatabase),
+            Shown(options.MaxValuesPerTag));
         return series;
     }
 

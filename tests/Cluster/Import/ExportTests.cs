@@ -1,5 +1,6 @@
 using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
 using Trefoil.Cluster.Sharing;
 using Xunit;
 
@@ -53,6 +54,22 @@ public sealed class ExportTests(SharedClusters clusters) : SharedClusterTest(clu
         using var loadedFirst = new KeyClient(redis.Port);
         using var loadedOther = new KeyClient(redis.Port, 3);
         Assert.Equal(["0 a 4000000000000 string 1", "3 a -1 list [x,y]"], loadedFirst.Contents().Concat(loadedOther.Contents()));
+    }
+
+    [Fact]
+    public async Task A_node_that_relays_to_the_primary_gives_the_whole_snapshot()
+    {
+        await using var cluster = await StandaloneCluster.StartAsync();
+        var port = (await cluster.ReplicaAsync()).Port;
+        using var client = new KeyClient(port);
+        ImportSource.WriteLarge(client);
+
+        (await ExportAsync(port)).Ok();
+
+        using var valkey = await LoadAsync("valkey-server");
+        using var loaded = new KeyClient(valkey.Port);
+        Assert.NotEmpty(loaded.Contents());
+        Assert.Equal(client.Contents().Order(StringComparer.Ordinal), loaded.Contents().Order(StringComparer.Ordinal));
     }
 
     [Fact]

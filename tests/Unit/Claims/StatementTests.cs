@@ -121,7 +121,12 @@ public sealed class StatementTests : IAsyncLifetime
         tool,
         new
         {
-            subject = "ann", predicate = "employer", value, confidence = 1, source = "chat", valid_from = from,
+            subject = "ann",
+            predicate = "employer",
+            value,
+            confidence = 1,
+            source = "chat",
+            valid_from = from,
             valid_to = to,
         });
 

@@ -104,7 +104,7 @@ public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPai
         Assert.Equal(1004, Total((await pair.ImportAsync("again", "--all")).Ok(), "sent"));
     }
 
-    /// <summary>The numbers of a small period are compared one by one, and those of a large one by their sums.</summary>
+    /// <summary>Few numbers are compared one by one, and many by their sums.</summary>
     [Theory]
     [InlineData(100, "No value is missing.")]
     [InlineData(11_000, "not compared one by one")]

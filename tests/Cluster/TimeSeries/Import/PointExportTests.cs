@@ -130,8 +130,8 @@ public sealed class PointExportTests(PointNode served) : IClassFixture<PointNode
         Assert.InRange(new FileInfo(Exported).Length, 2L * HeapBytes, long.MaxValue);
         Assert.Equal(Points, File.ReadLines(Exported).Distinct().Count(line => line[0] == 't'));
 
-        var cut = await Tool.RunAsync(
-            "bash", "-c", "set -o pipefail; \"$0\" ts export --db large --url \"$1\" | true", Tool.Trefoil, UrlOf(_node));
+        const string IntoClosedPipe = "set -o pipefail; \"$0\" ts export --db large --url \"$1\" | true";
+        var cut = await Tool.RunAsync("bash", "-c", IntoClosedPipe, Tool.Trefoil, UrlOf(_node));
         Assert.Equal(1, cut.ExitCode);
         Assert.Contains("The output is incomplete", cut.Error);
     }
