@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 
 namespace Trefoil.Claims;
 
@@ -58,8 +59,9 @@ internal sealed class NodeLink(HttpClient http, IReadOnlyList<Uri> addresses, Ti
         RetryAsync(target, null, static (response, _) => Task.FromResult(response), cancellation);
 
     /// <summary>Whether it is a connection's failure. A connect timeout surfaces as a cancellation.</summary>
+    /// <remarks>HttpClient throws a bare SocketException if a connection is reset just after it was made.</remarks>
     public static bool IsBroken(Exception error) =>
-        error is HttpRequestException or IOException or OperationCanceledException;
+        error is HttpRequestException or IOException or SocketException or OperationCanceledException;
 
     private async Task<T> RetryAsync<T>(
         string target, Payload? body, Func<HttpResponseMessage, CancellationToken, Task<T>> read,

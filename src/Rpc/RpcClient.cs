@@ -182,6 +182,7 @@ public sealed class RpcClient : IDisposable
         {
             await socket.ConnectAsync(context.DnsEndPoint, ended);
             PeerSockets.FailWhenSilent(socket);
+            _ = socket.RemoteEndPoint; // Caches it, for the reason that TlsDialer gives.
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch

@@ -7,6 +7,7 @@ internal sealed class HeapTrimmer : IDisposable
 {
     private const long MinGrowth = 128 << 20;
     private const long MaxSmallObjects = 64 << 20;
+    private const long MaxSmallObjectsUnderLoad = 96 << 20;
     private const long MaxCompacted = 128 << 20;
     private const long MinResidentGrowth = 16 << 20;
     private const long QuietBytes = 32 << 20;
@@ -23,6 +24,9 @@ internal sealed class HeapTrimmer : IDisposable
 
     private static long Size => Math.Max(GC.GetGCMemoryInfo().TotalCommittedBytes, GC.GetTotalMemory(false));
 
+    private static long SmallObjects =>
+        GC.GetGCMemoryInfo().GenerationInfo[..Generations].ToArray().Sum(each => each.SizeAfterBytes);
+
     public void Dispose() => _timer.Dispose();
 
     private void Tick()
@@ -33,11 +37,13 @@ internal sealed class HeapTrimmer : IDisposable
     }
 
     /// <summary>Left alone, the collector lets old garbage grow to several times the live data.</summary>
+    /// <remarks>Among many small objects, such as a million series, it would pause for an election timeout.</remarks>
     private static void CollectUnderLoad()
     {
         var last = FullCollections.Select(GC.GetGCMemoryInfo).MaxBy(collection => collection.Index);
         var live = last.HeapSizeBytes - last.FragmentedBytes;
-        if (GC.GetTotalMemory(false) - live > Math.Max(MinGrowth, live / 4))
+        var hasGrown = GC.GetTotalMemory(false) - live > Math.Max(MinGrowth, live / 4);
+        if (hasGrown && SmallObjects < MaxSmallObjectsUnderLoad)
         {
             Priorities.Run(WorkPriority.Critical, CollectInBackground); // Keys wait for its beginning.
         }
@@ -66,7 +72,7 @@ internal sealed class HeapTrimmer : IDisposable
         var before = _allocated;
         _allocated = GC.GetTotalAllocatedBytes();
         _trimmedSize = Math.Min(_trimmedSize, Size);
-        var small = GC.GetGCMemoryInfo().GenerationInfo[..Generations].ToArray().Sum(each => each.SizeAfterBytes);
+        var small = SmallObjects;
         if (_allocated - before >= QuietBytes || Size - _trimmedSize <= MinGrowth || small >= MaxSmallObjects)
         {
             return;

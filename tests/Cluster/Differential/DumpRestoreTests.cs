@@ -101,7 +101,7 @@ public sealed class DumpRestoreTests : IAsyncLifetime
             ["RESTORE", "k", "0", good, "IDLETIME", "1", "FREQ", "1"], ["RESTORE", "k", "0", "short"], ["RESTORE", "k", "0", good[..^1] + "x"],
             ["RESTORE", "k", "0", Latin1(Seal([0, 40, 65]))], ["RESTORE", "k", "0", Latin1(Seal([200, 0]))], ["RESTORE", "k", "0", module],
             ["RESTORE", "k", "0", Latin1(Seal([4, 0]))],
-            ["RESTORE", "k", "0", Latin1(Seal([]))], ["RESTORE", "k", "0", Latin1(Seal([0, 1, 65], version: 15))], ["EXISTS", "k"],
+            ["RESTORE", "k", "0", Latin1(Seal([]))], ["RESTORE", "k", "0", Latin1(Seal([0, 1, 65], version: 16))], ["EXISTS", "k"],
             ["RESTORE", "k", "0", Latin1(Seal([0, 1, 65], version: 1))], ["GET", "k"], ["TTL", "k"],
             ["RESTORE", "string", "100000", good, "replace", "idletime", "5"], ["GET", "string"],
             ["RESTORE", "hash", "1", good, "ABSTTL", "REPLACE"], ["EXISTS", "hash"], ["RESTORE", "past", "1", good, "ABSTTL"], ["EXISTS", "past"],

@@ -64,7 +64,7 @@ internal sealed partial class ExampleShell : IDisposable
                     {string.Join(' ', PatientTimings.ForNode())} ;;
                 'assert keygen'*) ;;
                 assert*) set -- "$@" --url http://127.0.0.1:{_ports["18180"]} ;;
-                'ts query'* | 'ts write'*) set -- "$@" --url http://127.0.0.1:{_ports["8086"]} ;;
+                'ts query'* | 'ts write'* | 'ts export'*) set -- "$@" --url http://127.0.0.1:{_ports["8086"]} ;;
                 kv* | bench*) set -- "$@" --node 127.0.0.1:{_ports["6379"]} ;;
                 cluster*--node* | user*--node* | cert* | backup*--node* | backup*--from*) ;;
                 *) echo "the test cannot map the ports of: trefoil $*" >&2; exit 2 ;;

@@ -90,8 +90,10 @@ internal sealed class MachineClient(NetworkCluster cluster, int node) : IDisposa
             var text = await response.Content.ReadAsStringAsync();
             return new((int)response.StatusCode, text, response.Headers.Contains("X-Trefoil-Warning"));
         }
-        catch (Exception error) when (error is HttpRequestException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception error) when (
+            error is HttpRequestException or SocketException or OperationCanceledException or ObjectDisposedException)
         {
+            // HttpClient throws a bare SocketException if a new connection is reset before it has read the address.
             return new(0, error.Message, IsMarked: false);
         }
     }

@@ -358,6 +358,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         "/v1/keys/value" => pattern + "?key=k",
         Buckets => Buckets + "?name=d",
         OneBucket => Buckets + "/d%2Fp",
+        Organizations => Organizations + "?org=o",
         _ when isInflux => pattern + "?db=d&bucket=d&q=SHOW+SERIES",
         _ => pattern.Replace("{id}", new string('0', 64), StringComparison.Ordinal)
             .Replace("{path}", "a", StringComparison.Ordinal),

@@ -25,6 +25,17 @@ public sealed class RetryTests
     }
 
     [Fact]
+    public async Task A_connection_that_is_reset_at_once_is_retried()
+    {
+        using var nodes = new Script("reset", $"201 {Stored}");
+        using var client = nodes.Client();
+
+        await client.PutAsync(Sky, Token);
+
+        Assert.Equal(["a", "b"], nodes.Hosts);
+    }
+
+    [Fact]
     public async Task A_node_that_hangs_costs_one_attempt()
     {
         using var nodes = new Script("hang", $"201 {Stored}");
@@ -137,6 +148,7 @@ public sealed class RetryTests
             Bodies.Add(request.Content is { } content ? await content.ReadAsStringAsync(ended) : "");
             await (answer == "hang" ? new TaskCompletionSource().Task.WaitAsync(ended) : Task.CompletedTask);
             return answer == "refuse" ? throw new HttpRequestException("refused")
+                : answer == "reset" ? throw new System.Net.Sockets.SocketException()
                 : new(Enum.Parse<HttpStatusCode>(answer[..3])) { Content = new StringContent(answer[4..]) };
         }
     }
