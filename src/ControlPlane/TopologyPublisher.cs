@@ -13,13 +13,16 @@ internal sealed class TopologyPublisher(LocalMember local)
 
     public bool IsBehind => !ReferenceEquals(_published, local.Topology);
 
-    /// <summary>Read barriers rely on a node never returning to owners older than those that it has reported.</summary>
+    /// <summary>Read barriers rely on a node never returning to owners older than those that it has reported, and a
+    /// switchover on its never returning to an older role.</summary>
     public void Publish()
     {
         var topology = local.Topology;
         var hasSameOwners =
             IsSame(topology.Ranges, _published?.Ranges) && IsSame(topology.TimeSeries, _published?.TimeSeries);
-        if (!hasSameOwners && !local.IsLone && FeatureLevel.Of(topology) >= FeatureLevel.ReadBarriers)
+        var hasNewOwners = !hasSameOwners && !local.IsLone && FeatureLevel.Of(topology) >= FeatureLevel.ReadBarriers;
+        var hasNewRole = ClusterRole.Of(topology).Generation != ClusterRole.Of(_published ?? Topology.Empty).Generation;
+        if (hasNewOwners || hasNewRole)
         {
             local.SaveTopology(durable: true);
         }

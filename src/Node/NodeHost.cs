@@ -234,6 +234,7 @@ public sealed class NodeHost : IAsyncDisposable
         return (new(config, log, time, stops, control.Source, control.Disk, control.Random)
         {
             Control = control,
+            Role = new(control.Source, control.Stored),
             Security = security,
         }, null);
     }

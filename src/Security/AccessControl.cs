@@ -148,14 +148,29 @@ internal sealed class AccessControl
     /// <summary>As <see cref="ChangeAsync"/>; <paramref name="start"/> picks the user to change, or null to refuse.</summary>
     public Task<string?> EditAsync(
         string name, Func<User?, User?> start, IReadOnlyList<string> rules, CancellationToken cancellation) =>
-        (UserRules.NameProblem(name) ?? (name == User.DefaultName && NodePassword is null
-            ? "Nodes log in to each other as the default user. Give the cluster a secret or certs_dir before you change it"
-            : null)) is { } problem
+        EditProblem(name) is { } problem
             ? Task.FromResult<string?>(problem)
             : Task.Run(() => Writer(name, stored =>
                 start(stored) is not { } user ? (null, stored is null ? "user not found" : "user already exists")
                 : UserRules.Apply(user, rules, out var wrong) is not { } next ? (null, wrong)
                 : (next, CommandProblem(next)), cancellation), cancellation);
+
+    /// <summary>Why no user of this name can be stored; null if one can.</summary>
+    public string? EditProblem(string name) =>
+        UserRules.NameProblem(name) ?? (name == User.DefaultName && NodePassword is null
+            ? "Nodes log in to each other as the default user. Give the cluster a secret or certs_dir before you change it"
+            : null);
+
+    /// <summary>Whether a caller's password or token would still be an administrator's if its user were replaced or,
+    /// for null, removed. It may have to hash the password.</summary>
+    public bool StaysAdmin(Caller caller, User? replacement)
+    {
+        var table = new UserTable(replacement is null ? [] : [replacement], _users.RequirePass);
+        var credential = _verified.TryGetValue(caller.Credential, out var digest)
+            ? replacement?.Passwords.FirstOrDefault(hash => hash == caller.Credential || PasswordHash.Matches(hash, digest))
+            : null;
+        return table.Resolve(caller.Name, credential ?? caller.Credential) is { IsAdmin: true };
+    }
 
     /// <summary>Removes a user from every node. Returns the problem, if any.</summary>
     public Task<string?> DeleteAsync(string name, CancellationToken cancellation) => name == User.DefaultName

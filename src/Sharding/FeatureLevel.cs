@@ -129,6 +129,9 @@ internal static class FeatureLevel
     /// <summary>Log records that move a value between tables without its contents.</summary>
     public const int KeyMoves = 5;
 
+    /// <summary>A cluster's role, and a standby's position in its source's log of keys.</summary>
+    public const int Standby = 5;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 5;
 

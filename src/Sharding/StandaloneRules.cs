@@ -84,6 +84,11 @@ internal static class StandaloneRules
             return (topology, TopologyRules.Unchanged);
         }
 
+        if (!ClusterRole.Of(topology).IsActive)
+        {
+            return (topology, new CommandResult.Refused(ClusterRole.NotSharded));
+        }
+
         var request = (topology.Version + 1).ToString(CultureInfo.InvariantCulture);
         var next = With(topology, new(PlacementSettings.StandaloneKey, Closing), new(RequestKey, request), new(RefusalKey, ""));
         return next.Settings.Count > Topology.MaxSettings

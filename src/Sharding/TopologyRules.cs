@@ -320,7 +320,7 @@ internal static class TopologyRules
 
         if ((RangeSettings.Problem(set.Key, set.Value) ?? PointSettings.Problem(set.Key, set.Value)
             ?? FeatureLevel.Problem(topology, set) ?? UserSettings.Problem(topology, set)
-            ?? KeyMemberRules.Problem(topology, set)) is { } problem)
+            ?? KeyMemberRules.Problem(topology, set) ?? ClusterRole.ProblemOf(topology, set)) is { } problem)
         {
             return Refuse(topology, problem);
         }

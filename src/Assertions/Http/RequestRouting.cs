@@ -47,9 +47,14 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
 
         var stall = cluster.Disk.Enter(exchange.Context, out var entry);
         using var entered = entry;
+        using var write = route.IsWrite ? service.Role.BeginWrite() : default;
         if ((stall ?? cluster.NotJoined()) is { } reason)
         {
             await exchange.RefuseAsync(new Invalid(ProblemCodes.Starting, "", reason));
+        }
+        else if ((write.Refusal ?? service.Role.ReadRefusal()) is { } role)
+        {
+            await exchange.RefuseAsync(new Invalid(ProblemCodes.NotActive, "", role));
         }
         else if (exchange.Context.Request.Headers[Passage.Header] is [{ } passed])
         {

@@ -44,6 +44,10 @@ internal sealed record Route(
     /// <summary>It returns claims, so it passes a read barrier and takes the parameter <c>quorum</c>.</summary>
     public bool IsRead => Method == "GET" && Need is Need.ReadClaims or Need.AdminClaims;
 
+    /// <summary>It stores records, so only an active cluster serves it.</summary>
+    public bool IsWrite { get; init; } =
+        Method == "POST" && Need is Need.WriteClaims or Need.ReviewClaims or Need.AdminClaims;
+
     /// <inheritdoc cref="RouteRule.IsBulk"/>
     public bool IsBulk { get; init; }
 

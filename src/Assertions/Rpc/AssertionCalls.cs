@@ -35,6 +35,12 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             return Refused(invalid);
         }
 
+        using var write = service.Role.BeginWrite();
+        if (write.Refusal is { } role)
+        {
+            return new GrpcStatus(GrpcCode.Unavailable, role);
+        }
+
         var map = cluster?.Map;
         var range = map?.RangeOf(ClaimFields.Read(body.Span).Subject);
         if (range?.IsOwnedBy(service.Self) == false && !request.PassedOn)

@@ -5,6 +5,7 @@ using Trefoil.Assertions.Reliability;
 using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc.Barriers;
@@ -50,6 +51,8 @@ public sealed class AssertionService : IDisposable
 
     /// <summary>The cluster's <see cref="FeatureLevel"/>.</summary>
     internal Func<int> Level { get; init; } = static () => FeatureLevel.Newest;
+
+    internal RoleGate Role { get; init; } = new();
 
     /// <summary>Whether the disk is hung, in which case reading the clock would block.</summary>
     internal Func<bool> DiskHangs { get; init; } = static () => false;
@@ -124,7 +127,8 @@ public sealed class AssertionService : IDisposable
     }
 
     /// <summary>History through this time (Unix ms) is final: no owner will accept anything older.</summary>
-    public long StableThroughMs => Math.Min(AcceptedThroughMs, OthersThroughMs);
+    /// <remarks>It is 0 unless the cluster is active, because a standby takes its source's claims with their times.</remarks>
+    public long StableThroughMs => Role.WriteRefusal() is null ? Math.Min(AcceptedThroughMs, OthersThroughMs) : 0;
 
     /// <summary>The time through which this node has all that other owners accepted. Set by repair.</summary>
     public long OthersThroughMs { get => Interlocked.Read(ref _othersThroughMs); set => Interlocked.Exchange(ref _othersThroughMs, value); }

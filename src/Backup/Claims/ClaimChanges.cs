@@ -57,7 +57,8 @@ internal sealed class ClaimChanges(IClusterLink link, TimeProvider time, int pag
 
         // The stores were read after the census, so they have the hints that it no longer saw.
         _returned = Encode(positions.Where(each => census.Topology.Find(each.Key) is not null));
-        return new ChangeBatch(records, _returned, hasMore || shortage is not null ? 0 : Math.Max(0, census.ThroughMs), hasMore);
+        var throughMs = hasMore || shortage is not null ? 0 : Math.Max(0, census.ThroughMs);
+        return new ChangeBatch(records, _returned, throughMs, hasMore) { IsPartial = !census.IsWhole };
     }
 
     private static byte[] Encode(IEnumerable<KeyValuePair<NodeId, ReadOnlyMemory<byte>>> positions)

@@ -9,6 +9,8 @@ namespace Trefoil.Backup.Keys;
 /// <summary>The client side of <see cref="KeyCallNames"/>.</summary>
 internal static class KeyMessages
 {
+    public const int MaxRequestBytes = 4 << 20;
+
     public static ByteWriter Request(int capacity = 256)
     {
         var request = new ByteWriter(capacity);
@@ -20,11 +22,31 @@ internal static class KeyMessages
     public static async Task<ReadOnlyMemory<byte>> AskAsync(
         this IClusterLink link, NodeRecord node, string call, ByteWriter request, CancellationToken cancellation)
     {
-        var path = call is KeyCallNames.Import or KeyCallNames.Stage ? "/v1/restore/" : "/v1/backup/";
+        var path = call is KeyCallNames.Import or KeyCallNames.Stage or KeyCallNames.Apply ? "/v1/restore/" : "/v1/backup/";
         path += KeyCallNames.At(call, node.IsHosted ? node.Id : NodeId.None);
         var answer = await link.CallAsync(node, path, request.WrittenMemory, cancellation);
         RequireAnswer(answer is [KeyCallNames.Version, ..]);
         return answer.AsMemory(1);
+    }
+
+    /// <summary>The request that carries frames. If they are too long for one, they first go into a file on the node.</summary>
+    public static async Task<ByteWriter> CarryAsync(
+        this IClusterLink link, NodeRecord node, ReadOnlyMemory<byte> frames, CancellationToken cancellation)
+    {
+        var id = 0UL;
+        for (var offset = 0; frames.Length > MaxRequestBytes && offset < frames.Length; offset += MaxRequestBytes)
+        {
+            var piece = Request(MaxRequestBytes + 32);
+            piece.Varint(id);
+            piece.Varint((ulong)offset);
+            piece.Raw(frames.Span.Slice(offset, Math.Min(MaxRequestBytes, frames.Length - offset)));
+            id = NumberIn(await link.AskAsync(node, KeyCallNames.Stage, piece, cancellation));
+        }
+
+        var request = Request(id == 0 ? frames.Length + 16 : 16);
+        request.Varint(id);
+        request.Raw(id == 0 ? frames.Span : default);
+        return request;
     }
 
     public static ulong NumberIn(ReadOnlyMemory<byte> answer)

@@ -31,6 +31,11 @@ internal sealed class KeyTally(long? horizonMs)
         var keys = 0;
         while (reader.Next())
         {
+            if (reader.Slot == Tables.Catalog && reader.Key.SequenceEqual(SourcePosition.Key))
+            {
+                continue;
+            }
+
             if (reader.Kind == EffectKind.SetExpiry)
             {
                 _expireAtMs = reader.ExpireAtMs;

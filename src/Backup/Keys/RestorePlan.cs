@@ -32,6 +32,11 @@ internal sealed class RestorePlan(IRestoreSource source) : IDisposable
     /// <summary>Indexed by table. If two sources have the same key, the first wins.</summary>
     public SlotSource[][] Sources { get; } = new SlotSource[Tables.Count][];
 
+    /// <summary>The shard with the keys of a standalone cluster, and the last record that its backup has.</summary>
+    public (NodeId Shard, LogPosition End) OnlyShard => _shards
+        .Where(shard => shard.Value.Slots[0].Role == SlotRole.Owner).Select(shard => (shard.Key, shard.Value.BackupEnd))
+        .First();
+
     public async Task ReadAsync(CancellationToken cancellation)
     {
         var stored = source.Parts.ToDictionary(part => part.Name);

@@ -44,6 +44,10 @@ internal sealed class ShardHistory(int number)
 
     public int Number => number;
 
+    /// <summary>The last record that the backup of a standalone cluster has.</summary>
+    public LogPosition BackupEnd => Slots.Select(slot => slot.Run?.Section).OfType<SlotSection>()
+        .Select(section => new LogPosition(section.Epoch, section.Positions[^1])).Aggregate(_backupEnd, LogPosition.Later);
+
     public ShardSlot[] Slots { get; } = new ShardSlot[Tables.Count];
 
     /// <summary>In the order of the log.</summary>

@@ -14,7 +14,7 @@ namespace Trefoil.Backup.Keys;
 internal sealed class SlotSender(IClusterLink link, long horizonMs, Action<long> stored, CancellationToken cancellation)
 {
     private const int BatchBytes = 1 << 20;
-    private const int MaxRequestBytes = 4 << 20;
+    private const int MaxRequestBytes = KeyMessages.MaxRequestBytes;
 
     private readonly KeyTally _tally = new(horizonMs);
     private readonly EffectWriter _clear = new();
@@ -90,11 +90,7 @@ internal sealed class SlotSender(IClusterLink link, long horizonMs, Action<long>
             end++;
         }
 
-        var frames = _frames.WrittenMemory[start..StartOf(end)];
-        var staged = frames.Length > MaxRequestBytes ? await StageAsync(owner, frames) : 0;
-        var request = KeyMessages.Request(staged == 0 ? frames.Length + 16 : 16);
-        request.Varint(staged);
-        request.Raw(staged == 0 ? frames.Span : default);
+        var request = await link.CarryAsync(owner, _frames.WrittenMemory[start..StartOf(end)], cancellation);
         try
         {
             var count = KeyMessages.NumberIn(await link.AskAsync(owner, KeyCallNames.Import, request, cancellation));
@@ -106,20 +102,5 @@ internal sealed class SlotSender(IClusterLink link, long horizonMs, Action<long>
             IsBroken = true;
             throw new BackupFailure(failure.Message, failure);
         }
-    }
-
-    private async Task<ulong> StageAsync(NodeRecord owner, ReadOnlyMemory<byte> frame)
-    {
-        var id = 0UL;
-        for (var offset = 0; offset < frame.Length; offset += MaxRequestBytes)
-        {
-            var request = KeyMessages.Request(MaxRequestBytes + 32);
-            request.Varint(id);
-            request.Varint((ulong)offset);
-            request.Raw(frame.Span.Slice(offset, Math.Min(MaxRequestBytes, frame.Length - offset)));
-            id = KeyMessages.NumberIn(await link.AskAsync(owner, KeyCallNames.Stage, request, cancellation));
-        }
-
-        return id;
     }
 }

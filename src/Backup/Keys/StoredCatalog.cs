@@ -44,7 +44,10 @@ internal sealed class StoredCatalog
         {
             KeyMessages.RequireStored(reader.Kind == EffectKind.SetString
                 && (!reader.Key.SequenceEqual(DatabaseLayout.Key) || DatabaseLayout.TryRead(reader.Bytes, out _layout)));
-            _entries.Add((reader.Key.ToArray(), reader.Bytes.ToArray()));
+            if (!reader.Key.SequenceEqual(SourcePosition.Key))
+            {
+                _entries.Add((reader.Key.ToArray(), reader.Bytes.ToArray()));
+            }
         }
 
         KeyMessages.RequireStored(!reader.Failed);

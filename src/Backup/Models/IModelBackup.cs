@@ -47,7 +47,11 @@ internal readonly record struct ModelDigest(long Items, UInt128 Hash);
 /// <param name="Gap">Changes that can no longer be read; null if there are none.</param>
 internal sealed record ChangeBatch(
     IReadOnlyList<ReadOnlyMemory<byte>> Records, ReadOnlyMemory<byte> Cursor, long ThroughMs, bool HasMore,
-    ArchiveGap? Gap = null);
+    ArchiveGap? Gap = null)
+{
+    /// <summary>A node did not answer, and may have changes that no client saw acknowledged.</summary>
+    public bool IsPartial { get; init; }
+}
 
 /// <summary>Changes between these Unix times may be missing. Only a backup that begins later covers them.</summary>
 internal sealed record ArchiveGap(long FromMs, long ToMs, string Reason);

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Trefoil.Backup.Models;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Schema;
@@ -15,7 +14,6 @@ namespace Trefoil.Backup.Points;
 /// </remarks>
 internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModelBackup
 {
-    private const string SchemaPart = "schema";
     private const int FieldsPerCall = 1000;
 
     private readonly PointNodes _nodes = new(link, time);
@@ -72,7 +70,7 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
 
         // Last, so that it has the database and the type of every value that was read.
         var schema = await _nodes.SchemaAsync(cancellation);
-        await using var last = snapshot.Begin(SchemaPart);
+        await using var last = snapshot.Begin(StoredPoints.SchemaPart);
         foreach (var newest in schema.Records)
         {
             var record = newest is SchemaRecord.KeepQuery query
@@ -91,7 +89,7 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
 
     public async Task<ModelDigest> RestoreAsync(IRestoreSource source, CancellationToken cancellation)
     {
-        var (layout, schema) = await ReadSchemaAsync(source, cancellation);
+        var (layout, schema) = await StoredPoints.ReadSchemaAsync(source, cancellation);
         var changes = new ChangeSorter(layout, source.Scratch);
         await foreach (var record in source.ReadChangesAsync(cancellation))
         {
@@ -106,8 +104,8 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
         var (visible, digest) = (new VisiblePoints(schema), new PointDigest(schema, source.HorizonMs));
         await RestoreSchemaAsync(schema, visible.Fields, cancellation);
         await using var sender = new PointSender(_nodes, source.Restored, cancellation);
-        await foreach (
-            var (_, record) in PointMerge.Of([ReadPointsAsync(source, layout, cancellation), .. changes.Streams()]))
+        var stored = StoredPoints.ReadAsync(source, layout, cancellation);
+        await foreach (var (_, record) in PointMerge.Of([stored, .. changes.Streams()]))
         {
             cancellation.ThrowIfCancellationRequested();
             if (visible.Filter(record) is { } policy)
@@ -176,44 +174,6 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
         writer.UInt64(sum.Digest);
         writer.Varint((ulong)sum.Count);
     });
-
-    private static async Task<(PointLayout, MergedSchema)> ReadSchemaAsync(
-        IRestoreSource source, CancellationToken cancellation)
-    {
-        if (source.Parts.FirstOrDefault(part => part.Name == SchemaPart) is not { } part
-            || !BackupMessage.TryRead(part.Note.Span, PointLayout.Read, out var layout)
-            || source.Parts.Select(each => each.Name)
-                .Except(Enumerable.Range(0, layout.Shards * layout.Periods).Select(layout.NameOf)).Count() > 1)
-        {
-            throw Unreadable("The backup");
-        }
-
-        var schema = new MergedSchema();
-        await foreach (var bytes in source.ReadAsync(part, cancellation))
-        {
-            (BackupMessage.TryRead(bytes.Span, BackupMessage.ReadSchema, out var records) ? records : throw Unreadable("The backup"))
-                .ForEach(schema.Add);
-        }
-
-        return (layout, schema);
-    }
-
-    private static async IAsyncEnumerable<PlacedRecord> ReadPointsAsync(
-        IRestoreSource source, PointLayout layout, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        var (parts, record) = (source.Parts.ToDictionary(part => part.Name), new SeriesRecord());
-        foreach (var number in Enumerable.Range(0, layout.Shards * layout.Periods))
-        {
-            if (parts.TryGetValue(layout.NameOf(number), out var part))
-            {
-                await foreach (var bytes in source.ReadAsync(part, cancellation))
-                {
-                    yield return record.TryRead(bytes.Span) ? new(number, record) : throw Unreadable(
-                        $"The part {part.Name}");
-                }
-            }
-        }
-    }
 
     private async Task RestoreSchemaAsync(
         MergedSchema schema, IEnumerable<SchemaRecord> fields, CancellationToken cancellation)

@@ -42,7 +42,10 @@ internal static class PointChanges
         var records = pages.SelectMany(page => page.Records).OrderBy(ChangeRecord.TimeOf).Distinct(SameChange);
         return new(
             [.. records.Select(record => (ReadOnlyMemory<byte>)record)], BackupMessage.Write(cursor.Write), cursor.ThroughMs,
-            pages.Exists(page => page.HasMore), gap);
+            pages.Exists(page => page.HasMore), gap)
+        {
+            IsPartial = topology.Machines.Where(topology.HasPointsOn).Except(answers.Select(answer => answer.Node)).Any(),
+        };
     }
 
     private static ReadOnlySpan<byte> BodyOf(byte[]? record) =>

@@ -55,11 +55,12 @@ internal sealed class SettingsBackup(IClusterLink link, TimeProvider time) : IMo
             }
         }
 
-        var settings = (newest is { Length: > sizeof(long) } ? PortableSettings.Decode(newest.AsSpan(sizeof(long))) : null)
-            ?? throw Unreadable();
-        await new ClusterState(link).WriteAsync([.. settings, new(PortableSettings.RestoreKey, "")], cancellation);
+        await new ClusterState(link).WriteAsync([.. Decode(newest), new(PortableSettings.RestoreKey, "")], cancellation);
         return default;
     }
+
+    public static List<Setting> Decode(ReadOnlySpan<byte> record) =>
+        (record.Length > sizeof(long) ? PortableSettings.Decode(record[sizeof(long)..]) : null) ?? throw Unreadable();
 
     private static BackupFailure Unreadable() =>
         new("the backup's users and settings have an unknown format. Use the version of trefoil that wrote them.");

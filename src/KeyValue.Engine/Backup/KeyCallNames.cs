@@ -32,6 +32,14 @@ internal static class KeyCallNames
     /// <summary>File id (0: new), offset, bytes → file id. For a record too long for one request.</summary>
     public const string Stage = "keys/stage";
 
+    /// <summary>Id of a staged file with the frames (0: none), frames of <see cref="ChangeRecord"/>s → the LSN of the
+    /// source's log that the standby has reached.</summary>
+    public const string Apply = "keys/apply";
+
+    /// <summary>Minimum topology version → the epoch and LSN of the log's end, once running commands have finished and
+    /// no failover can undo it.</summary>
+    public const string End = "keys/end";
+
     /// <summary>The name of a call to a hosted key member, or to the node itself if that is none.</summary>
     public static string At(string call, NodeId hosted) => hosted.IsNone ? call : $"{call}/{hosted}";
 

@@ -9,7 +9,8 @@ internal static class Tables
 {
     public const int Databases = Sharding.StandaloneRules.Databases;
 
-    /// <summary>Function libraries and the layout, as strings. Its keys are not counted, evicted or flushed.</summary>
+    /// <summary>Function libraries, the layout and a standby's position, as strings. Its keys are not counted, evicted
+    /// or flushed.</summary>
     public const int Catalog = HashSlot.Count;
 
     public const int Count = Catalog + Databases;

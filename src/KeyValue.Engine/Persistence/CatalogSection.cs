@@ -1,17 +1,23 @@
 using System.Globalization;
+using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Persistence;
 
-/// <summary>The catalog in a snapshot: its LSN and the layout as metadata, and libraries in Redis' format.</summary>
+/// <summary>The catalog in a snapshot: its LSN, the layout and a standby's position as metadata, and libraries in
+/// Redis' format.</summary>
 /// <remarks>Readers that do not understand it skip it entirely.</remarks>
 internal sealed record CatalogSection(ulong Lsn, DatabaseLayout Layout, List<byte[]> Libraries)
 {
     public static ReadOnlySpan<byte> LsnField => "trefoil-catalog"u8;
 
     public static ReadOnlySpan<byte> LayoutField => "trefoil-databases"u8;
+
+    public static ReadOnlySpan<byte> PositionField => "trefoil-standby"u8;
+
+    public SourcePosition? Position { get; init; }
 
     public static CatalogSection Of(Keyspace keys)
     {
@@ -25,7 +31,10 @@ internal sealed record CatalogSection(ulong Lsn, DatabaseLayout Layout, List<byt
             var libraries = catalog.Entries().Where(entry => entry.Key.StartsWith(Tables.FunctionPrefix))
                 .Select(entry => entry.Text(new byte[IntegerText.MaxLength]).ToArray());
             return new(catalog.LastLsn, Catalog.LayoutOf(catalog), [.. libraries.Order(Comparer<byte[]>.Create(
-                static (left, right) => left.AsSpan().SequenceCompareTo(right)))]);
+                static (left, right) => left.AsSpan().SequenceCompareTo(right)))])
+            {
+                Position = Catalog.PositionOf(catalog),
+            };
         }
     }
 
@@ -39,6 +48,11 @@ internal sealed record CatalogSection(ulong Lsn, DatabaseLayout Layout, List<byt
         if (!Layout.IsIdentity)
         {
             rdb.Aux(LayoutField, Layout.ToBytes());
+        }
+
+        if (Position is not null)
+        {
+            rdb.Aux(PositionField, Position.ToBytes());
         }
 
         foreach (var code in Libraries)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
+using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Memory;
 using Trefoil.KeyValue.Store;
@@ -247,6 +248,7 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
         var isLsn = name.SequenceEqual("trefoil-lsn"u8);
         var isHistory = name.SequenceEqual("trefoil-epochs"u8);
         var (isCatalog, isLayout) = (name.SequenceEqual(CatalogSection.LsnField), name.SequenceEqual(CatalogSection.LayoutField));
+        var isPosition = name.SequenceEqual(CatalogSection.PositionField);
         _shipped |= name.SequenceEqual("trefoil-shipped"u8);
         var text = isSlot || isLsn || isHistory || isCatalog ? Encoding.ASCII.GetString(value) : "";
         if (isSlot)
@@ -262,7 +264,11 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
         {
             Catalog.SetLayout(keys.Table(Tables.Catalog), _layout);
         }
-        else if (isCatalog || isLayout || (isLsn && !TryNumber(text, out _lsn))
+        else if (isPosition && SourcePosition.TryRead(value) is { } position)
+        {
+            Catalog.SetPosition(keys.Table(Tables.Catalog), position);
+        }
+        else if (isCatalog || isLayout || isPosition || (isLsn && !TryNumber(text, out _lsn))
             || (isHistory && !EpochHistory.TryParse(text, out _history)))
         {
             rdb.Fail("an invalid Trefoil metadata field");

@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Memory;
 
@@ -24,6 +25,14 @@ internal static class Catalog
             catalog.SetString(DatabaseLayout.Key, layout.ToBytes(), Entry.NoExpiry);
         }
     }
+
+    public static SourcePosition? PositionOf(SlotTable catalog) =>
+        catalog.Look(SourcePosition.Key, 0) is { IsString: true, IsInteger: false } entry
+            ? SourcePosition.TryRead(entry.Text(default))
+            : null;
+
+    public static void SetPosition(SlotTable catalog, SourcePosition position) =>
+        catalog.SetString(SourcePosition.Key, position.ToBytes(), Entry.NoExpiry);
 
     /// <summary>The key of a library, from the <c>name=</c> in its first line; null if there is none.</summary>
     public static byte[]? KeyOfLibrary(ReadOnlySpan<byte> code)

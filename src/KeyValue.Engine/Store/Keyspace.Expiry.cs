@@ -26,7 +26,7 @@ public sealed partial class Keyspace
         time ??= TimeProvider.System;
         var start = time.GetTimestamp();
         var removed = 0;
-        if (IsFollowing)
+        if (IsPassive)
         {
             return 0;
         }
@@ -51,7 +51,7 @@ public sealed partial class Keyspace
                 }
 
                 removed += gone;
-                if (IsFollowing || time.GetElapsedTime(start) >= budget)
+                if (IsPassive || time.GetElapsedTime(start) >= budget)
                 {
                     // Mass expiry in one slot must not starve the others.
                     _expirySlot = (_expirySlot + 1) % Tables.Count;

@@ -49,6 +49,12 @@ public sealed partial class Keyspace
     /// <summary>Expired keys and fields are hidden, but removed only by a write to them.</summary>
     internal bool KeepsExpired => IsInImportMode || DoubtedExpiries is not null;
 
+    /// <summary>The error for a client's write while the cluster is not active; otherwise null.</summary>
+    internal string? WriteRefusal { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Another node or cluster decides which keys expire or are evicted. Expired ones are only hidden.</summary>
+    internal bool IsPassive => IsFollowing || WriteRefusal is not null;
+
     /// <summary>Must be taken before locking more than one table.</summary>
     internal SlotLocks Locks { get; }
 

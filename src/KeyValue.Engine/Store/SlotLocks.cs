@@ -29,6 +29,9 @@ internal sealed class SlotLocks(Keyspace keys)
     /// <summary>Whether several tables' effects may share a record. If not, each table gets its own.</summary>
     public bool IsAtomic { get; private set; }
 
+    /// <summary><see cref="Keyspace.WriteRefusal"/> when the hold began, so that a script runs whole or not at all.</summary>
+    public string? WriteRefusal { get; private set; }
+
     /// <summary>In the order in which they were joined.</summary>
     public IReadOnlyList<SlotTable> Joined => _joined;
 
@@ -58,7 +61,7 @@ internal sealed class SlotLocks(Keyspace keys)
         Monitor.Enter(this);
         if (_depth++ == 0)
         {
-            (IsAtomic, WrittenLsn) = (keys.IsStandalone, 0);
+            (IsAtomic, WriteRefusal, WrittenLsn) = (keys.IsStandalone, keys.WriteRefusal, 0);
         }
 
         return new Hold(this);

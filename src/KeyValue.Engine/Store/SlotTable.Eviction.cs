@@ -54,7 +54,7 @@ public sealed partial class SlotTable
     internal bool Evict(EvictionPolicy policy, EvictionPool.Candidate candidate, long nextBest)
     {
         var found = _index.FindByHash(candidate.Hash);
-        if (!found.Found || _owner.IsFollowing || IsQuiet)
+        if (!found.Found || _owner.IsPassive || IsQuiet)
         {
             return false;
         }
@@ -77,7 +77,7 @@ public sealed partial class SlotTable
     /// <summary>Evicts a random key; false if none exists or may be evicted.</summary>
     internal bool EvictAny(EvictionPolicy policy, Prng random)
     {
-        if (_owner.IsFollowing || IsQuiet)
+        if (_owner.IsPassive || IsQuiet)
         {
             return false;
         }

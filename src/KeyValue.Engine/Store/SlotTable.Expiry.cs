@@ -60,7 +60,7 @@ public sealed partial class SlotTable
     /// count.</summary>
     internal int RemoveExpired(long nowMs, int limit)
     {
-        if (_owner.IsFollowing || IsQuiet)
+        if (_owner.IsPassive || IsQuiet)
         {
             return 0;
         }

@@ -76,7 +76,7 @@ public sealed partial class SlotTable
     internal int ExpireFields(HashValue hash, long nowMs, int limit = Keyspace.ExpiredPerTurn)
     {
         var (nextMs, removed) = (hash.NextExpiryMs, 0);
-        if (nextMs > nowMs || _owner.IsFollowing || IsQuiet
+        if (nextMs > nowMs || _owner.IsPassive || IsQuiet
             || (_owner.KeepsExpired && ImportMode.Expired != ExpiredKeys.Removed))
         {
             return 0;

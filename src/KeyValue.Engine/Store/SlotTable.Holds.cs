@@ -84,6 +84,28 @@ public sealed partial class SlotTable
         return true;
     }
 
+    /// <summary>Applies one effect of another cluster, and adds it unchanged to the open record. False if it does not
+    /// fit this table's keys.</summary>
+    internal bool Repeat(ref EffectReader effect)
+    {
+        var unread = effect;
+        _isImporting = true;
+        try
+        {
+            if (!Apply(ref effect))
+            {
+                return false;
+            }
+        }
+        finally
+        {
+            _isImporting = false;
+        }
+
+        BeginEffect(effect.Kind, effect.Key)?.Arguments(unread.Arguments());
+        return true;
+    }
+
     internal void RecordClear()
     {
         if (BeginEffect(EffectKind.ClearSlot, default) is not null)

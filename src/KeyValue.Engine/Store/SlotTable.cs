@@ -269,7 +269,7 @@ public sealed partial class SlotTable
             }
 
             // A replica only hides the key until the primary removes it. It is also hidden during slot migration.
-            if (!_owner.IsFollowing && !IsQuiet)
+            if (!_owner.IsPassive && !IsQuiet)
             {
                 Tracking?.Changed(key, Database, isExpiry: true);
                 Expire(found);

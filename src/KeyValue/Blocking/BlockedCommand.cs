@@ -90,6 +90,9 @@ internal class BlockedCommand(Connection client, BlockedCommands all, Action<Res
     /// <summary>The error to reply with if this node can no longer serve the wait; otherwise null.</summary>
     public virtual string? Redirection() => null;
 
+    /// <summary>The error that ends it because the cluster takes no writes any more; null if it may go on.</summary>
+    public virtual string? Refusal() => null;
+
     /// <summary>Replaces arguments whose meaning depends on when the command began.</summary>
     protected virtual QueuedCommand Rewrite(QueuedCommand command) => command;
 

@@ -47,6 +47,12 @@ internal sealed class BlockedCommands(BusyScripts busy, KeysInFlight inFlight)
     {
         foreach (var (blocked, _) in _waiting)
         {
+            if (blocked.Refusal() is { } refusal)
+            {
+                blocked.End(reply => reply.Error(refusal));
+                continue;
+            }
+
             if (blocked.Redirection() is not { } error)
             {
                 continue;

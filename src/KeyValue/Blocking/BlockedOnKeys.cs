@@ -75,6 +75,8 @@ internal abstract class BlockedOnKeys(Connection client, BlockedCommands all, by
 
     public override string? Redirection() => MayReadReplica ? null : Member.Redirection(HashSlot.Of(keys[0]));
 
+    public override string? Refusal() => Writes ? _store.WriteRefusal : null;
+
     /// <summary>The table that currently holds a key of the command's database.</summary>
     protected int SlotOf(byte[] key) => _store.SlotOf(_database, key);
 

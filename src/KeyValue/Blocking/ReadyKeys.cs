@@ -103,7 +103,7 @@ internal static class ReadyKeys
                 {
                     isComplete = false;
                 }
-                else if (!hasLeft && blocked.IsReady(key, entry) && blocked.TryClaim())
+                else if (!hasLeft && blocked.Refusal() is null && blocked.IsReady(key, entry) && blocked.TryClaim())
                 {
                     Serve(table, locks, blocked, key, nowMs, term);
                     blocked.Forget(table);

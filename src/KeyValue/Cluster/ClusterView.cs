@@ -19,6 +19,7 @@ internal sealed class ClusterView
         Self = self;
         _self = topology.PositionOf(self);
         IsStandalone = topology.IsStandalone();
+        Role = ClusterRole.Of(topology);
         IsClosing = topology.SettingOf(PlacementSettings.StandaloneKey) == StandaloneRules.Closing;
     }
 
@@ -28,6 +29,11 @@ internal sealed class ClusterView
 
     /// <summary>Clients see one plain Redis server: commands span slots, and there are sixteen databases.</summary>
     public bool IsStandalone { get; }
+
+    public ClusterRole Role { get; }
+
+    /// <summary>The error for a client's write while the cluster is not active; otherwise null.</summary>
+    public string? WriteRefusal => Role.WriteRefusal is { } reason ? $"READONLY You can't write here, {reason}" : null;
 
     /// <summary>Standalone mode is about to end: only database 0 takes writes.</summary>
     public bool IsClosing { get; }

@@ -21,7 +21,7 @@ internal sealed class ShardMember : IDisposable
         (Replication, Moves, Published) = (new(time), new(time), new(this));
         HasSystemTimestamps = time == TimeProvider.System;
         _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
-        (store.Hidden, store.IsStandalone) = (_view.Hidden, _view.IsStandalone);
+        (store.Hidden, store.IsStandalone, store.WriteRefusal) = (_view.Hidden, _view.IsStandalone, _view.WriteRefusal);
         (HoldsCopy, FullMap) = (_view.IsReplica, _view.Topology);
         Group.Add(this);
     }
@@ -159,7 +159,7 @@ internal sealed class ShardMember : IDisposable
             }
 
             Store.Log?.Timeline?.Viewed(view.Topology, view.Self, Store.LastLsn);
-            (Store.Hidden, Store.IsStandalone) = (view.Hidden, view.IsStandalone);
+            (Store.Hidden, Store.IsStandalone, Store.WriteRefusal) = (view.Hidden, view.IsStandalone, view.WriteRefusal);
             ViewChanging?.Invoke(view.Topology);
             HoldsCopy = view.IsReplica || (HoldsCopy && view.Topology.SlotCountOf(view.Self) == 0);
             if (view.Topology.ShardOf(view.Self) is { IsElecting: true } shard)

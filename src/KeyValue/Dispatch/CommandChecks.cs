@@ -34,7 +34,7 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         return child;
     }
 
-    /// <summary>Checks arity, login, permissions, and writes while this node is offered to another cluster.</summary>
+    /// <summary>Checks arity, login, permissions, and whether the cluster takes this kind of command now.</summary>
     public bool Refuse(CommandContext context, CommandSpec spec)
     {
         if (!spec.AcceptsArity(context.Count) || spec.Handler is null)
@@ -54,7 +54,7 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
             return true;
         }
 
-        return RefuseWrite(context, spec);
+        return RefuseWrite(context, spec) || (context.Store.WriteRefusal is not null && RefuseRead(context, spec));
     }
 
     /// <summary>Limits a RESP2 subscriber to subscription commands, because it cannot distinguish replies from
@@ -78,14 +78,20 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
 
     public static bool RefuseWrite(CommandContext context, CommandSpec spec)
     {
-        if (!spec.Has(CommandFlags.Write) || context.Cluster.AcceptsWrites)
+        if (!spec.Has(CommandFlags.Write) || WriteRefusal(context) is not { } refusal)
         {
             return false;
         }
 
-        context.Reply.Error(context.Cluster.RefusalReason ?? "CLUSTERDOWN The cluster is down");
+        context.Reply.Error(refusal);
         return true;
     }
+
+    /// <summary>Null unless this node is offered to another cluster, or its cluster is not active.</summary>
+    public static string? WriteRefusal(CommandContext context) =>
+        !context.Cluster.AcceptsWrites ? context.Cluster.RefusalReason ?? "CLUSTERDOWN The cluster is down"
+        : context.Locks is { } held ? held.WriteRefusal
+        : context.Store.WriteRefusal;
 
     /// <summary>Called when memory is full. Evicts, and if that fails, refuses commands that may grow.</summary>
     public bool RefuseGrowth(CommandContext context, CommandSpec spec)
@@ -117,6 +123,18 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         }
 
         context.Reply.Error(refusal);
+        return true;
+    }
+
+    private static bool RefuseRead(CommandContext context, CommandSpec spec)
+    {
+        var readsKeys = spec.Has(CommandFlags.ReadOnly) || spec.Reach == CommandReach.Script || spec.Name == "sync";
+        if (!readsKeys || context.Member.View.Role.ReadRefusal is not { } reason)
+        {
+            return false;
+        }
+
+        context.Reply.Error($"LOADING You can't read here, {reason}");
         return true;
     }
 

@@ -215,7 +215,7 @@ internal sealed class TransactionRunner(
         }
 
         if ((run.IsStandalone && !context.Locks!.IsAtomic ? NestedRouter.NowSharded
-            : run.Writes ? member.Cluster.RefusalReason : null) is { } reason)
+            : run.Writes ? CommandChecks.WriteRefusal(context) : null) is { } reason)
         {
             context.Reply.Error($"EXECABORT Transaction discarded because of: {reason}");
             return false;

@@ -158,7 +158,8 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
         : OutputBudget.DefaultLimit;
 
     private bool CanEvict =>
-        member.Settings.MaxMemoryPolicy != EvictionPolicy.NoEviction && !member.Store.IsInImportMode;
+        member.Settings.MaxMemoryPolicy != EvictionPolicy.NoEviction && !member.Store.IsInImportMode
+        && member.Store.WriteRefusal is null;
 
     /// <summary>Redis' scale: linear up to half a millisecond, then 15% more per step. Later commands and the tick
     /// evict whatever remains when the budget runs out.</summary>

@@ -177,10 +177,10 @@ internal sealed class Transfer(ShardMember member, Migrations migrations, Migrat
         using var hold = locks.Enter();
         var landing = keys.GetRange(_landed, count);
         landing.ForEach(key => locks.Join(key.Slot).Recheck());
-        if (delete.Count > 0 && member.Store.IsFollowing)
+        if (delete.Count > 0 && member.Store.IsPassive)
         {
-            // Another node is now the primary and has the keys. Keep them, as when the outcome is unknown.
-            _error ??= "READONLY You can't write against a read only replica.";
+            // Another node or cluster is now in charge of the keys. Keep them, as when the outcome is unknown.
+            _error ??= member.Store.WriteRefusal ?? "READONLY You can't write against a read only replica.";
             delete = [];
         }
 

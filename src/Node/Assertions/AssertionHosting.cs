@@ -86,6 +86,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
 
         stops.Push(clock.DisposeAsync);
         clock.Register(node.Status.Clock, ModelStore.Claims);
+        clock.FloorMs = () => node.Role.Current.ClockMs;
         var options = new AssertionStoreOptions { Salt = (uint)random.Next() };
         var store = ModelStore.Claims.TryRead(() => AssertionStore.Open(disk, Log, _ordered, options), out var failure);
         if (store is not StoreOpenResult.Opened { Store: var recovered, Report: var report })
@@ -98,6 +99,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             Signatures = new(_config.Security.RequiresSignatures),
             DiskHangs = () => node.Status.Disk.Stall is not null,
             WallClock = SteadyClock.WallOf(time),
+            Role = node.Role.Gate,
 
             // The nodes of a static cluster share no assertions.
             Level = () => FeatureLevel.Of(source.Topology, source is StaticClusterSource),
@@ -138,7 +140,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         Index(stops);
         port.Api.Open(_service, _cluster); // only now does the cluster know that this node must catch up
         new ClaimReads(_service, _ordered, () => _hints.Pending).AddTo(node.Backup);
-        new ClaimRestore(_service, _cluster, clock.Observe).AddTo(node.Backup);
+        new ClaimRestore(_service, _cluster, clock.Observe) { AwaitsAll = () => node.Role.Current.Kind != RoleKind.Standby }
+            .AddTo(node.Backup);
         NodeLog.AssertionsReady(
             _log, new HostPort(_config.Bind, _config.ApiPort).ToString(), _service.Counts.Claims, _service.Counts.Records,
             (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);

@@ -29,6 +29,9 @@ internal sealed class ClockFile : IAsyncDisposable
     private ClockFile(IDisk disk, string path, TimeProvider time, HybridClock clock, Action<IOException> diskFailed) =>
         (_disk, _path, _time, _clock, _diskFailed) = (disk, path, time, clock, diskFailed);
 
+    /// <summary>Every reading is later than this Unix time. A promoted standby has writes of other clocks up to it.</summary>
+    public Func<long> FloorMs { get; set; } = static () => 0;
+
     /// <summary>Reads the bound back; null, and why, if the file is not what was written.</summary>
     /// <param name="disk">The data directory.</param>
     /// <param name="self">Whose readings they are.</param>
@@ -85,6 +88,7 @@ internal sealed class ClockFile : IAsyncDisposable
             lock (_gate)
             {
                 var wallMs = _ignoresWall() ? 0 : _time.GetUtcNow().ToUnixTimeMilliseconds();
+                wallMs = FloorMs() is > 0 and var floorMs ? Math.Max(wallMs, floorMs + 1) : wallMs;
                 var isRead = _clock.TryRead(wallMs, out var reading);
                 if (_writing.IsCompleted && (!isRead || (reading.PhysicalMs >= _writeAtMs && !_isStopping)))
                 {

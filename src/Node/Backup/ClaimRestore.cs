@@ -16,6 +16,9 @@ internal sealed class ClaimRestore(AssertionService service, AssertionCluster cl
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>False while a quorum is enough: a standby must not fall behind because one of its nodes is slow.</summary>
+    public Func<bool> AwaitsAll { get; init; } = static () => true;
+
     public void AddTo(BackupCalls calls) => calls.Writes[ClaimMessages.Merge] = MergeAsync;
 
     private static BackupRefusal TooFewCopies() =>
@@ -79,7 +82,7 @@ internal sealed class ClaimRestore(AssertionService service, AssertionCluster cl
             return;
         }
 
-        var level = CanReach(AckLevel.All) ? AckLevel.All : AckLevel.Quorum;
+        var level = AwaitsAll() && CanReach(AckLevel.All) ? AckLevel.All : AckLevel.Quorum;
         if (writes.Exists(write => cluster.RoomProblem(map, level, write.Range) is not null))
         {
             throw BackupRefusal.DiskFull();

@@ -25,6 +25,9 @@ internal sealed class KeyCalls : IDisposable
         calls.Reads[Name(KeyCallNames.Export)] = export.CopyAsync;
         calls.Reads[Name(KeyCallNames.Held)] = export.ReadHeldAsync;
         calls.Reads[Name(KeyCallNames.Changes)] = _feed.ReadAsync;
+        var following = new KeyFollowing(server, restore);
+        calls.Reads[Name(KeyCallNames.End)] = following.EndAsync;
+        calls.Follows[Name(KeyCallNames.Apply)] = following.ApplyAsync;
         calls.Writes[Name(KeyCallNames.Import)] = restore.ImportAsync;
         calls.Writes[Name(KeyCallNames.Stage)] = (request, _) => Task.FromResult(restore.Stage(request));
 
@@ -64,6 +67,7 @@ internal sealed class KeyCalls : IDisposable
         {
             _calls.Reads.TryRemove(name, out _);
             _calls.Writes.TryRemove(name, out _);
+            _calls.Follows.TryRemove(name, out _);
         }
 
         _feed.Dispose();

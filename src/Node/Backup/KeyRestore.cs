@@ -26,9 +26,12 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
     /// <summary>A pending entry takes at least 4 bytes in a record, and about 60 in the store.</summary>
     private const int PendingGrowth = 16;
 
+    private const int StandbyMarginBytes = 16 << 20;
+
     public async Task<ReadOnlyMemory<byte>> ImportAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
-        var records = Parse(request);
+        var records = FramesOf(request).ConvertAll(Check);
+        KeyCalls.Require(records.Count > 0);
         var term = new KeyTerm(server);
         var stored = 0;
         while (stored < records.Count && TryStore(records[stored], term))
@@ -59,6 +62,47 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         var answer = KeyCalls.Answer();
         answer.Varint(id);
         return answer.WrittenMemory;
+    }
+
+    /// <summary>The frames of a request that has a staged file's id, or 0 and the frames themselves.</summary>
+    public List<ReadOnlyMemory<byte>> FramesOf(ReadOnlyMemory<byte> request)
+    {
+        var reader = KeyCalls.Open(request.Span);
+        var staged = reader.Varint();
+        KeyCalls.Require(!reader.Failed && (staged == 0 || reader.Ended));
+        List<ReadOnlyMemory<byte>> frames = [];
+        for (var rest = staged == 0 ? request[^reader.Remaining..] : TakeStaged(staged); !rest.IsEmpty;)
+        {
+            var frame = new ByteReader(rest.Span);
+            var length = frame.UInt32();
+            KeyCalls.Require(!frame.Failed && length <= frame.Remaining);
+            frames.Add(rest.Slice(sizeof(uint), (int)length));
+            rest = rest[(sizeof(uint) + (int)length)..];
+        }
+
+        return frames;
+    }
+
+    /// <summary>Refuses before the memory limit is reached, since past it restored keys may be evicted.</summary>
+    /// <remarks>A standby evicts nothing. It may exceed the limit a little, as its source does before it evicts.</remarks>
+    public void RequireRoom(long bytes)
+    {
+        var limit = server.Member.MaxMemory;
+        var margin = server.Member.View.Role.Follows ? (limit / 8) + StandbyMarginBytes : 0;
+        if (bytes > 0 && limit > 0 && server.Memory.Used + bytes > limit + margin)
+        {
+            throw new BackupRefusal(
+                InvalidCodes.BodyTooLarge,
+                $"the keys do not fit in maxmemory ({limit} bytes): raise it or add shards, and restore again");
+        }
+    }
+
+    public void RequireDisk(long bytes)
+    {
+        if (server.Disk.Refusal(grows: true, bytes) is not null)
+        {
+            throw BackupRefusal.DiskFull();
+        }
     }
 
     /// <summary>Runs every check that does not need the store.</summary>
@@ -117,25 +161,6 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
             throw BackupRefusal.Malformed(
                 $"functions need feature level {FeatureLevel.Standalone}: run 'trefoil cluster upgrade', and restore again");
         }
-    }
-
-    private List<Checked> Parse(ReadOnlyMemory<byte> request)
-    {
-        var reader = KeyCalls.Open(request.Span);
-        var staged = reader.Varint();
-        KeyCalls.Require(!reader.Failed && (staged == 0 || reader.Ended));
-        var frames = staged == 0 ? request[^reader.Remaining..] : TakeStaged(staged);
-        var records = new List<Checked>();
-        while (!frames.IsEmpty || records.Count == 0)
-        {
-            var frame = new ByteReader(frames.Span);
-            var length = frame.UInt32();
-            KeyCalls.Require(!frame.Failed && length <= frame.Remaining);
-            records.Add(Check(frames.Slice(sizeof(uint), (int)length)));
-            frames = frames[(sizeof(uint) + (int)length)..];
-        }
-
-        return records;
     }
 
     private byte[] TakeStaged(ulong id)
@@ -219,25 +244,6 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
                 throw BackupRefusal.Malformed(
                     $"a key of slot {record.Slot} has another type: stop the clients that write, and restore again");
             }
-        }
-    }
-
-    /// <summary>Refuses before the memory limit is reached, since past it restored keys may be evicted.</summary>
-    private void RequireRoom(long bytes)
-    {
-        if (bytes > 0 && server.Member.MaxMemory is > 0 and var limit && server.Memory.Used + bytes > limit)
-        {
-            throw new BackupRefusal(
-                InvalidCodes.BodyTooLarge,
-                $"the keys do not fit in maxmemory ({limit} bytes): raise it or add shards, and restore again");
-        }
-    }
-
-    private void RequireDisk(long bytes)
-    {
-        if (server.Disk.Refusal(grows: true, bytes) is not null)
-        {
-            throw BackupRefusal.DiskFull();
         }
     }
 

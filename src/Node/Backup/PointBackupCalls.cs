@@ -1,6 +1,7 @@
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Export;
@@ -42,6 +43,13 @@ internal sealed class PointBackupCalls(
         writes["points/queries"] = Call(BackupMessage.ReadSchema, (queries, _) => restore.CreateQueriesAsync(queries));
         writes["points/write"] = Call(PointRestore.ReadWrite, (write, _) => restore.WriteAsync(write));
         writes["points/groups"] = Call(PointRestore.ReadGroups, (write, _) => restore.WriteAsync(write));
+
+        var (follows, following) = (node.Backup.Follows, new PointFollowing(node, api, service));
+        reads["points/settle"] = Call(NoBody, (_, _) => following.SettleAsync());
+        follows["points/apply-schema"] = (request, _, ended) =>
+            Call(BackupMessage.ReadSchema, (records, _) => following.MergeSchemaAsync(records))(request, ended);
+        follows["points/apply"] = (request, role, ended) => Call(
+            PointFollowing.ReadWrites, (all, _) => following.WriteAsync(all, role.Kind == RoleKind.Copying))(request, ended);
     }
 
     /// <summary>Refuses new calls, cancels the running ones and waits for them.</summary>

@@ -14,7 +14,7 @@ namespace Trefoil.Node.Backup;
 internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service, TimeProvider time)
 {
     /// <summary>How long a write waits for owners beyond the quorum, so that a restore does not outrun them.</summary>
-    private static readonly TimeSpan Straggling = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Straggling = TimeSpan.FromSeconds(1);
 
     /// <summary>Reads the database and policy names as strings, then a <see cref="PointBatch"/>.</summary>
     public static Points ReadWrite(ref ByteReader reader)
@@ -135,19 +135,30 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
             result = await service.WriteAsync(database, policy, batch);
         }
 
-        return result switch
+        RequireStored(result);
+        return BackupMessage.Write();
+    }
+
+    /// <summary>Refuses the call unless every point that has not expired was stored.</summary>
+    public static void RequireStored(WriteResult result)
+    {
+        var refusal = result switch
         {
             WriteResult.Stored { Refused: > 0, Refusals: [] } =>
-                throw BackupRefusal.Malformed("field type conflict: stop the target's clients, and restore again"),
+                BackupRefusal.Malformed("field type conflict: stop the target's clients, and restore again"),
             WriteResult.Stored stored =>
                 stored.Refusals.FirstOrDefault(refusal => refusal.Kind != RefusalKind.TooOld).Error is { } error
-                    ? throw BackupRefusal.Malformed($"{error}. The target's limits must be at least those of the source.")
-                    : BackupMessage.Write(),
-            WriteResult.NoDatabase or WriteResult.NoPolicy => throw UnknownPolicy(),
-            WriteResult.TooFewCopies(var copies, var reason) => throw BackupRefusal.Busy($"{copies.Message}: {reason}"),
-            WriteResult.NoRoom => throw BackupRefusal.DiskFull(),
-            _ => throw BackupRefusal.Busy("the write queue is full, or the node is shutting down"),
+                    ? BackupRefusal.Malformed($"{error}. The target's limits must be at least those of the source.")
+                    : null,
+            WriteResult.NoDatabase or WriteResult.NoPolicy => UnknownPolicy(),
+            WriteResult.TooFewCopies(var copies, var reason) => BackupRefusal.Busy($"{copies.Message}: {reason}"),
+            WriteResult.NoRoom => BackupRefusal.DiskFull(),
+            _ => BackupRefusal.Busy("the write queue is full, or the node is shutting down"),
         };
+        if (refusal is not null)
+        {
+            throw refusal;
+        }
     }
 
     private static BackupRefusal UnknownPolicy() =>

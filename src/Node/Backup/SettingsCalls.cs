@@ -22,6 +22,52 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
         node.Backup.Writes["cluster/settings"] = RestoreAsync;
     }
 
+    public static BackupRefusal NotConfirmed(string key, CommandResult result) => new(
+        ProblemCodes.NotAgreed,
+        $"storing the setting {key} was not confirmed: {(result as CommandResult.Refused)?.Error ?? Refusals.OutcomeUnknown}");
+
+    public async Task RestoreAsync(List<Setting> settings, CancellationToken cancellation)
+    {
+        foreach (var setting in settings.OrderBy(OrderOf))
+        {
+            var (key, value) = setting;
+            if (node.Control is null)
+            {
+                // A static cluster's users and settings come from its files.
+                _mark = key == PortableSettings.RestoreKey ? value : _mark;
+            }
+            else if (UserSettings.IsUser(setting))
+            {
+                await RestoreUserAsync(key[UserSettings.Prefix.Length..], value, cancellation);
+            }
+            else if (!PortableSettings.Weakens(node.Cluster.Topology, setting))
+            {
+                await SetAsync(key, value, cancellation);
+            }
+        }
+    }
+
+    /// <summary>An empty value removes the setting.</summary>
+    public async Task SetAsync(string key, string value, CancellationToken cancellation)
+    {
+        if ((node.Cluster.Topology.SettingOf(key) ?? "") == value)
+        {
+            return;
+        }
+
+        var problem = ConfigTable.All.FirstOrDefault(parameter => parameter.ClusterKey == key)?.Check(keys, value);
+        if (problem is not null)
+        {
+            throw BackupRefusal.Malformed($"the setting {key} cannot be restored: {problem}");
+        }
+
+        var result = await node.Cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, key, value), cancellation);
+        if (result is not CommandResult.Done)
+        {
+            throw NotConfirmed(key, result);
+        }
+    }
+
     private static Task<ReadOnlyMemory<byte>> Answer(byte[] bytes) => Task.FromResult<ReadOnlyMemory<byte>>(bytes);
 
     /// <summary>The default user may lock clients out, so it follows the others. The restore mark is last.</summary>
@@ -36,25 +82,7 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
             throw BackupRefusal.Malformed("the settings are malformed, or from a newer version");
         }
 
-        foreach (var setting in settings.OrderBy(OrderOf))
-        {
-            var (key, value) = setting;
-            if (node.Control is null)
-            {
-                // A static cluster's users and settings come from its files.
-                _mark = key == PortableSettings.RestoreKey ? value : _mark;
-            }
-            else if (UserSettings.IsUser(setting))
-            {
-                await RestoreUserAsync(key[UserSettings.Prefix.Length..], value, cancellation);
-            }
-            else if ((node.Cluster.Topology.SettingOf(key) ?? "") != value
-                && !PortableSettings.Weakens(node.Cluster.Topology, setting))
-            {
-                await SetAsync(key, value, cancellation);
-            }
-        }
-
+        await RestoreAsync(settings, cancellation);
         return node.Control is null && settings.Any(UserSettings.IsUser)
             ? throw BackupRefusal.Malformed(
                 "all data is restored, but not the backup's users: a static cluster takes them from users_file")
@@ -69,22 +97,6 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
             throw new BackupRefusal(
                 isTransient ? ProblemCodes.NotAgreed : ProblemCodes.MalformedRequest,
                 $"user '{name}' cannot be restored: {problem}");
-        }
-    }
-
-    private async Task SetAsync(string key, string value, CancellationToken cancellation)
-    {
-        var problem = ConfigTable.All.FirstOrDefault(parameter => parameter.ClusterKey == key)?.Check(keys, value);
-        if (problem is not null)
-        {
-            throw BackupRefusal.Malformed($"the setting {key} cannot be restored: {problem}");
-        }
-
-        var result = await node.Cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, key, value), cancellation);
-        if (result is not CommandResult.Done)
-        {
-            var reason = (result as CommandResult.Refused)?.Error ?? Refusals.OutcomeUnknown;
-            throw new BackupRefusal(ProblemCodes.NotAgreed, $"storing the setting {key} was not confirmed: {reason}");
         }
     }
 }

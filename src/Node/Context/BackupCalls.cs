@@ -8,6 +8,7 @@ using Trefoil.KeyValue.Server;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Storage;
 
 namespace Trefoil.Node.Context;
@@ -15,6 +16,10 @@ namespace Trefoil.Node.Context;
 /// <summary>Handles one call of <c>trefoil backup</c>. The request is valid until the task completes.</summary>
 /// <exception cref="BackupRefusal">The call is invalid, or this node cannot serve it now.</exception>
 internal delegate Task<ReadOnlyMemory<byte>> BackupCall(ReadOnlyMemory<byte> request, CancellationToken cancellation);
+
+/// <summary>A <see cref="BackupCall"/> of a follower, whose generation was found to be that of the role.</summary>
+internal delegate Task<ReadOnlyMemory<byte>> StandbyCall(
+    ReadOnlyMemory<byte> request, ClusterRole role, CancellationToken cancellation);
 
 /// <summary>Ends a <see cref="BackupCall"/> with one of the <see cref="ProblemCodes"/>.</summary>
 /// <remarks>The client repeats the call after 409, 421, 429 and 503.</remarks>
@@ -27,6 +32,8 @@ internal sealed class BackupRefusal(string code, string detail) : Exception(deta
     public static BackupRefusal NotOwner(string detail) => new(ProblemCodes.StaleRoute, detail);
 
     public static BackupRefusal Busy(string detail) => new(ProblemCodes.Busy, detail);
+
+    public static BackupRefusal Fenced() => Malformed("the cluster's role has changed since this call was made");
 
     /// <summary>Not a 503, because waiting frees no space.</summary>
     public static BackupRefusal DiskFull() =>
@@ -48,6 +55,9 @@ internal sealed class BackupCalls
     /// <inheritdoc cref="Reads"/>
     public ConcurrentDictionary<string, BackupCall> Writes { get; } = [];
 
+    /// <summary>Writes that only a standby takes.</summary>
+    public ConcurrentDictionary<string, StandbyCall> Follows { get; } = [];
+
     public BackupMetrics Metrics { get; } = new();
 
     /// <summary>Serves the routes. The data models must have started.</summary>
@@ -55,8 +65,45 @@ internal sealed class BackupCalls
     {
         new SettingsCalls(node, keys).Register();
         Reads["cluster/report"] = Metrics.ReportAsync;
-        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, keys.Guard, exchange, Reads);
-        node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(node, keys.Guard, exchange, Writes);
+        var roles = new RoleCalls(node, keys);
+        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, keys.Guard, exchange, FindRead(exchange));
+        node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(
+            node, keys.Guard, exchange,
+            roles.Find(exchange.Variable, exchange.Identity.Caller) ?? FindWrite(exchange, node.Role.Current));
+    }
+
+    /// <summary>Only a follower writes to a cluster that is not active, and only in the generation that it names.</summary>
+    private static BackupRefusal? FenceOf(Exchange exchange, ClusterRole role)
+    {
+        if (exchange.Parameter("generation") is not { } text)
+        {
+            return role.WriteRefusal is { } refusal ? BackupRefusal.Malformed(refusal) : null;
+        }
+
+        return !ulong.TryParse(text.Span, out var named) ? BackupRefusal.Malformed("the generation is not a number")
+            : named > role.Generation ? BackupRefusal.Busy("this node has not learned of the cluster's role yet")
+            : named < role.Generation || !role.Follows ? BackupRefusal.Fenced()
+            : null;
+    }
+
+    private BackupCall? FindRead(Exchange exchange)
+    {
+        // Reading keys takes slot locks, and commands would wait for a background thread that holds one.
+        var call = Reads.GetValueOrDefault(exchange.Variable);
+        return call is null || exchange.Variable.StartsWith("keys/", StringComparison.Ordinal) ? call
+            : (request, ended) => DedicatedThreads.Background.RunAsync(() => call(request, ended));
+    }
+
+    private BackupCall? FindWrite(Exchange exchange, ClusterRole role)
+    {
+        if (FenceOf(exchange, role) is { } refusal)
+        {
+            return (_, _) => throw refusal;
+        }
+
+        return !Follows.TryGetValue(exchange.Variable, out var call) ? Writes.GetValueOrDefault(exchange.Variable)
+            : role.Follows ? (request, ended) => call(request, role, ended)
+            : (_, _) => throw BackupRefusal.Malformed("only a standby takes this call");
     }
 
     /// <summary>A <c>requirepass</c> from CONFIG SET leaves the API port open, but must still guard the keys.</summary>
@@ -65,8 +112,7 @@ internal sealed class BackupCalls
             Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false)?.Secret,
             exchange.Identity.Address);
 
-    private async Task AnswerAsync(
-        NodeContext node, Guard guard, Exchange exchange, ConcurrentDictionary<string, BackupCall> calls)
+    private async Task AnswerAsync(NodeContext node, Guard guard, Exchange exchange, BackupCall? call)
     {
         if (!IsAdmitted(guard, exchange))
         {
@@ -74,7 +120,7 @@ internal sealed class BackupCalls
             return;
         }
 
-        if (!calls.TryGetValue(exchange.Variable, out var call))
+        if (call is null)
         {
             if (exchange.Variable.Split('/') is ["keys", _, _])
             {
@@ -95,11 +141,7 @@ internal sealed class BackupCalls
 
         try
         {
-            // Reading keys takes slot locks, and commands would wait for a background thread that holds one.
-            var isBackground = calls == Reads && !exchange.Variable.StartsWith("keys/", StringComparison.Ordinal);
-            var answer = await (isBackground
-                ? DedicatedThreads.Background.RunAsync(() => call(request, exchange.Aborted))
-                : call(request, exchange.Aborted));
+            var answer = await call(request, exchange.Aborted);
             exchange.Context.Response.Headers.CacheControl = "no-store";
             await exchange.AnswerAsync(200, "application/octet-stream", answer);
         }

@@ -26,6 +26,8 @@ internal sealed record NodeContext(
 {
     public NodeStatus Status { get; } = new(Cluster, Config, Time);
 
+    public NodeRole Role { get; init; } = new(Cluster, Topology.Empty);
+
     public Probes Probes { get; } = new();
 
     public Vitals Vitals { get; } = new();

@@ -27,9 +27,10 @@ internal static class ContinuousHosting
             View = () =>
             {
                 var now = map();
+                var mayWrite = api.Obstacle is null && !service.IsClockDoubted() && node.Role.Current.IsActive;
                 return new RunnerView(
                     now.Self, [.. now.Nodes.Select(each => each.Id).Where(id => id == now.Self || isUp(id))],
-                    api.Obstacle is null && !service.IsClockDoubted() && (now.Nodes.Count == 1 || hasCaughtUp()));
+                    mayWrite && (now.Nodes.Count == 1 || hasCaughtUp()));
             },
             Cluster = () => api.Coordinator is null ? null : (map(), peers),
             Name = () => api.Coordinator is not null && map().Find(node.Cluster.Self) is { } self

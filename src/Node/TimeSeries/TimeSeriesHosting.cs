@@ -189,6 +189,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
 
         _stops.Push(clock.DisposeAsync);
         clock.Register(node.Status.Clock, ModelStore.Points);
+        clock.FloorMs = () => node.Role.Current.ClockMs;
         if (PointReplication.HintProblem(node) is { } problem)
         {
             return StartFailure.Failed(problem);
@@ -254,6 +255,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             IsClockDoubted = () => node.Status.Clock.Doubt is not null,
             ClockRefusal = node.Status.Clock.AdmitPoints,
             QuorumClockRefusal = () => node.Status.Clock.BlockingDoubt,
+            Role = node.Role.Gate,
             Shards = shards,
             Barriers = _barriers,
         };
@@ -261,7 +263,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         service.Pump.Room = new(node.Status.Room.Disk);
         return service;
 
-        long RetentionMs() => node.Status.Clock.Doubt is null ? time.GetUtcNow().ToUnixTimeMilliseconds() : 0;
+        long RetentionMs() =>
+            node.Status.Clock.Doubt is null ? node.Role.RetentionMs(time.GetUtcNow().ToUnixTimeMilliseconds()) : 0;
     }
 
     /// <summary>Creates what calls other nodes.</summary>

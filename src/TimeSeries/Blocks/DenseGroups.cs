@@ -21,8 +21,8 @@ internal static class DenseGroups
     /// <summary>All points of a batch that is known to be well-formed.</summary>
     public static PointBatch Points(ReadOnlyMemory<byte> groups) => Read(groups, StoredBlock.MaxRows)!;
 
-    /// <summary>The groups at some ascending places, or all for null, with a new version for their values.</summary>
-    public static byte[] Stamped(ReadOnlyMemory<byte> groups, List<int>? places, ulong version)
+    /// <summary>The groups at some ascending places, or all for null, with a new version unless that is null.</summary>
+    public static byte[] Stamped(ReadOnlyMemory<byte> groups, List<int>? places, ulong? version)
     {
         var (group, writer) = (_reader ??= new(), _writer ??= new());
         group.Open(groups);
@@ -34,9 +34,15 @@ internal static class DenseGroups
                 continue;
             }
 
+            if (version is null)
+            {
+                writer.Copy(group);
+                continue;
+            }
+
             foreach (var column in group.Rows.Columns)
             {
-                column.Stamp(group.Rows.Count, version);
+                column.Stamp(group.Rows.Count, version.Value);
             }
 
             writer.Add(group.Key, group.Rows, 0, group.Rows.Count);

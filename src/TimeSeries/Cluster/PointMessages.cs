@@ -34,9 +34,10 @@ internal static class PointMessages
         new() { Database = database, RetentionPolicy = policy, Version = version, Points = UnsafeByteOperations.UnsafeWrap(batch.Memory) };
 
     /// <summary>Replaces the points of a part by the <see cref="DenseGroups"/> that they stand for.</summary>
-    public static PointWrite WithGroups(PointWrite write, BatchPart part, ReadOnlyMemory<byte> groups)
+    public static PointWrite WithGroups(PointWrite write, BatchPart part, ReadOnlyMemory<byte> groups, bool keepsVersions)
     {
-        write.Points = UnsafeByteOperations.UnsafeWrap(DenseGroups.Stamped(groups, part.Places, write.Version));
+        var version = keepsVersions ? (ulong?)null : write.Version;
+        write.Points = UnsafeByteOperations.UnsafeWrap(DenseGroups.Stamped(groups, part.Places, version));
         return write;
     }
 

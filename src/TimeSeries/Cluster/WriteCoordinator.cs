@@ -70,9 +70,53 @@ public sealed class WriteCoordinator
         string database, string policy, PointBatch batch, ReadOnlyMemory<byte> groups, TimeSpan within) =>
         Write(new(database, policy, batch, null, within) { Groups = groups });
 
-    private PendingWrite Write(Request request) => _service.ClockRefusal() is { } doubt
-        ? PendingWrite.Of(TooFewCopies(new(0, _router().MinCopies), doubt))
-        : Prepare(request);
+    /// <summary>Writes what a standby's source has stored, with its versions. The source has applied the limits, and
+    /// its schema has the types. For groups, the arguments are as in <see cref="Restore"/> with their highest version.</summary>
+    internal PendingWrite Repeat(VersionedPoints stored, PointBatch batch, TimeSpan within)
+    {
+        var hasGroups = GroupBatch.Is(stored.Points.Span);
+        return Prepare(new(stored.Database, stored.Policy, batch, Consistency.Quorum, within)
+        {
+            Groups = hasGroups ? stored.Points : default,
+            Version = stored.Version,
+            IsFromSource = true,
+            Conflicts = hasGroups ? [] : MarkedIn(stored.Points.Span),
+        });
+    }
+
+    /// <summary>The points that the source's store has refused, or had a later value for.</summary>
+    private static List<PointRefusal> MarkedIn(ReadOnlySpan<byte> points)
+    {
+        List<PointRefusal> marked = [];
+        var reader = new PointReader(points);
+        for (var point = 0; reader.MoveNext(); point++)
+        {
+            if (reader.IsRefused)
+            {
+                marked.Add(new(point, default, ""));
+            }
+        }
+
+        return marked;
+    }
+
+    private PendingWrite Write(Request request)
+    {
+        var counted = _service.Role.BeginWrite();
+        var released = Task.CompletedTask;
+        try
+        {
+            var write = (counted.Refusal ?? _service.ClockRefusal()) is { } reason
+                ? PendingWrite.Of(TooFewCopies(new(0, _router().MinCopies), reason))
+                : Prepare(request);
+            released = write.Released;
+            return write;
+        }
+        finally
+        {
+            released.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(counted.Dispose);
+        }
+    }
 
     /// <summary>Whether a write of this consistency needs more than one node.</summary>
     internal bool NeedsPeer(Consistency? level) => _router() is var router
@@ -88,6 +132,14 @@ public sealed class WriteCoordinator
         }
 
         var fence = request.Fence ?? new(_service.Store, target, request.NamedPolicy);
+        if (request.IsFromSource)
+        {
+            var groups = GroupsOf(_router());
+            var parts = new BatchSplitter(groups).Split(request.Batch, request.Conflicts);
+            request = request with { Policy = target.Settings.Name, Fence = fence, HasAcceptedTypes = true };
+            return Refusal(groups.Router, parts, request.Level) ?? Send(request, groups, parts, refusals: []);
+        }
+
         var types = new NewFields(target, _service.Store.MaxFields);
         var fields = types.Find(request.Batch);
         var mayMeetOtherTypes = _service.Store.Position is not null && _router().MinCopies == 1;
@@ -170,7 +222,8 @@ public sealed class WriteCoordinator
     private PendingWrite Send(
         Request request, OwnerGroups groups, IReadOnlyList<BatchPart> parts, List<PointRefusal> refusals)
     {
-        request = request with { Version = _clock().Packed, SentAt = _paths.Time.GetTimestamp() };
+        var version = request.IsFromSource ? request.Version : _clock().Packed;
+        request = request with { Version = version, SentAt = _paths.Time.GetTimestamp() };
         var writes = Begin(request, groups, parts);
         var done = DecideAsync(request, writes, refusals);
         return new PendingWrite(done, Task.WhenAll(writes.Select(write => write.Settled).Append(done)))
@@ -184,11 +237,19 @@ public sealed class WriteCoordinator
         var router = groups.Router;
         var hintsSuffice = LevelOf(router, request.Level) == Consistency.Any && router.MinCopies <= 1;
         var paths = hintsSuffice && KeepOnlyCopy is { } keep ? _paths with { Keep = keep } : _paths;
+        if (request is { IsFromSource: true, Groups.IsEmpty: false })
+        {
+            // A hint has one version for all of its points, so these are left to anti-entropy repair.
+            paths = paths with { Keep = static (_, _) => Task.FromResult(false) };
+        }
+
         var writes = parts.Select(part =>
         {
             var tag = _service.Barriers?.NewTag(router.Ownership, [.. part.Owners.Owners, .. part.Owners.Joining]);
             var message = PointMessages.Write(request.Database, request.Policy, request.Version, part.Batch);
-            message = request.Groups.IsEmpty ? message : PointMessages.WithGroups(message, part, request.Groups);
+            message.HasAcceptedTypes = request.IsFromSource;
+            message = request.Groups.IsEmpty ? message
+                : PointMessages.WithGroups(message, part, request.Groups, keepsVersions: request.IsFromSource);
             var quorum = QuorumOf(router, part.Owners, request.Level, IsUp, request.Within);
             return new PartWrite(paths, router.Self, part, PointMessages.Tagged(message, tag), quorum)
             {
@@ -329,6 +390,7 @@ public sealed class WriteCoordinator
 
     private async Task<PointAnswer> StoreAsync(BatchPart part, Messages.PointWrite write)
     {
+        part.Batch.HasAcceptedTypes |= write.HasAcceptedTypes;
         var result = GroupBatch.Is(write.Points.Span)
             ? await _service.Pump.MergeGroupsAsync(PointMessages.Read(write))
             : await _service.Pump.MergeAsync(write.Database, write.RetentionPolicy, part.Batch, write.Version);
@@ -351,6 +413,9 @@ public sealed class WriteCoordinator
         public ReadOnlyMemory<byte> Groups { get; init; }
 
         public bool IsRestored { get; } = Batch.IsRestored;
+
+        /// <summary>It comes from a standby's source, with its <see cref="Version"/>.</summary>
+        public bool IsFromSource { get; init; }
 
         public bool IsRepeated { get; init; }
 

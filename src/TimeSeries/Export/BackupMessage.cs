@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Export;
 
@@ -36,6 +37,19 @@ internal static class BackupMessage
 
         return items;
     }
+
+    /// <summary>The database and the policy as texts, the version as u64, and the points after a varint length.</summary>
+    public static void WritePoints(ByteWriter writer, VersionedPoints points)
+    {
+        writer.Text(points.Database);
+        writer.Text(points.Policy);
+        writer.UInt64(points.Version);
+        writer.Bytes(points.Points.Span);
+    }
+
+    public static VersionedPoints ReadPoints(ref ByteReader reader) => new(
+        reader.Text(CatalogRecord.MaxName), reader.Text(CatalogRecord.MaxName), reader.UInt64(),
+        reader.Bytes(int.MaxValue).ToArray());
 
     /// <summary>Each record in the format of <see cref="SchemaCodec"/>, after a varint length.</summary>
     public static void WriteSchema(ByteWriter writer, IEnumerable<SchemaRecord> records)

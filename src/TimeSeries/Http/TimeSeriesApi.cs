@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Trefoil.Http;
 using Trefoil.Storage;
 using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Service;
 
 namespace Trefoil.TimeSeries.Http;
@@ -96,6 +97,11 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         (_metrics.Service, _metrics.Coordinator) = (service, coordinator);
         service.Queries.Sink = async (database, policy, batch) =>
         {
+            if (service.Role.WriteRefusal() is { } role)
+            {
+                throw new QueryFailure(role);
+            }
+
             var result = await (coordinator?.Write(database, policy, batch, null, WriteRoute.Deadline).Done
                 ?? service.WriteAsync(database, policy, batch));
             _metrics.Count(result, (result as Store.WriteResult.Stored)?.Refused ?? 0);
@@ -250,7 +256,11 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
             return new Refusal(StatusCodes.Status503ServiceUnavailable, obstacle);
         }
 
-        return await ServeAsync(_opened!, context, identity, path);
+        var role = _opened!.Service.Role;
+        var refusal = identity.Rule.Writes ? role.WriteRefusal() : role.ReadRefusal();
+        return refusal is not null && path != "/ping"
+            ? new Refusal(StatusCodes.Status503ServiceUnavailable, refusal)
+            : await ServeAsync(_opened, context, identity, path);
     }
 
     private static async Task<Refusal?> ServeAsync(

@@ -1,3 +1,4 @@
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Rpc.Barriers;
@@ -70,6 +71,8 @@ public sealed class TimeSeriesService : IDisposable
     /// <summary>Why a write that needs another node anyway is refused meanwhile; null if it is not.</summary>
     internal Func<string?> QuorumClockRefusal { get; init; } = static () => null;
 
+    internal RoleGate Role { get; init; } = new();
+
     internal TimeProvider Time => _time;
 
     /// <summary>The wall clock: nanoseconds since 1970.</summary>
@@ -81,6 +84,12 @@ public sealed class TimeSeriesService : IDisposable
     /// <summary>Makes a change on all reachable nodes, in a managed cluster only if a majority commits it.</summary>
     public async Task<ChangeResult> ChangeAsync(StoreChange change)
     {
+        using var write = change is StoreChange.Repeat ? default : Role.BeginWrite();
+        if (write.Refusal is { } role)
+        {
+            return new ChangeResult.Refused(role);
+        }
+
         if (Shards is not null && ClosedShards.Refusal(Shards(), change) is { } closed)
         {
             return new ChangeResult.Refused(closed);

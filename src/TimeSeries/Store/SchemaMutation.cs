@@ -33,6 +33,7 @@ internal sealed class SchemaMutation(Catalog catalog, ChangePlanner planner, int
             StoreChange.Delete { FromNs: var from, ToNs: var to } when from > to => (new ChangeResult.Done(), []),
             StoreChange.Delete delete => Delete(delete, at),
             StoreChange.KeepFields keep => (new ChangeResult.Done(), Say(keep, at)),
+            StoreChange.Repeat repeat => (new ChangeResult.Done(), [.. repeat.Records]),
             StoreChange.CreateQuery create => Create(create, at),
             StoreChange.DropQuery drop => (new ChangeResult.Done(),
                 catalog.Find(drop.Database) is null ? [] : [new SchemaRecord.DropQuery(drop.Database, drop.Name, at)]),

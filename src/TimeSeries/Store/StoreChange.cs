@@ -13,7 +13,8 @@ public abstract record StoreChange
     /// <summary>What it creates must not override what nodes have that could not be asked.</summary>
     internal bool IsProvisional { get; init; }
 
-    internal bool RemovesPoints => this is DropDatabase or DropPolicy or DropMeasurement or DropSeries or Delete;
+    internal bool RemovesPoints => this is DropDatabase or DropPolicy or DropMeasurement or DropSeries or Delete
+        || (this is Repeat repeat && repeat.Records.Any(record => record.IsDrop));
 
     /// <summary>Makes a database with one policy, its default. One that is there already is left as it is.</summary>
     public sealed record CreateDatabase(string Name, RetentionPolicy? Policy = null) : StoreChange;
@@ -48,6 +49,9 @@ public abstract record StoreChange
 
     /// <summary>Adds a continuous query whose runs begin after a time; an equal one is left as it is.</summary>
     internal sealed record CreateQuery(string Database, string Name, string Text, long DoneNs) : StoreChange;
+
+    /// <summary>Merges records of a standby's source, with their times. Only in a store with shards.</summary>
+    internal sealed record Repeat(IReadOnlyList<SchemaRecord> Records) : StoreChange;
 
     /// <summary>Takes a continuous query away; nothing happens if it is not there.</summary>
     internal sealed record DropQuery(string Database, string Name) : StoreChange;

@@ -1,4 +1,5 @@
 using Trefoil.Cli.Keys.Import;
+using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.KeyValue.Values;
@@ -172,6 +173,9 @@ internal sealed class RecordCommands(ValkeyTarget target, DatabaseLayout layout)
         var isLayout = effect.Key.SequenceEqual(DatabaseLayout.Key);
         switch (effect.Kind)
         {
+            case var _ when effect.Key.SequenceEqual(SourcePosition.Key):
+                effect.Arguments();
+                break;
             case EffectKind.SetString when isLayout:
                 effect.Number();
                 Arrange(DatabaseLayout.TryRead(effect.Bytes(), out var next) ? next : throw Unreadable());

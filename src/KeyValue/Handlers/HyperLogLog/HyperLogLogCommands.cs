@@ -96,7 +96,7 @@ internal static class HyperLogLogCommands
 
     /// <summary>The cached count is part of the value and is logged, so it is skipped if writes are refused.</summary>
     private static bool MayCache(CommandContext context) =>
-        context.Member is { Store.IsFollowing: false, Gate.MayRun: true, Cluster.AcceptsWrites: true } member
+        context.Member is { Store.IsPassive: false, Gate.MayRun: true, Cluster.AcceptsWrites: true } member
         && new ReplicationChecks(member).WriteRefusal(member.View) is null;
 
     private static void Merge(CommandContext context)

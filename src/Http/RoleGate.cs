@@ -1,0 +1,38 @@
+namespace Trefoil.Http;
+
+/// <summary>Refuses what a cluster's role does not allow, and counts the clients' writes in progress. Thread-safe.</summary>
+/// <remarks>A write is counted before it reads the role. So once the role refuses writes and none is counted, no
+/// further write can be stored.</remarks>
+internal sealed class RoleGate
+{
+    private int _writes;
+
+    /// <summary>Why clients cannot write; null if they can.</summary>
+    public Func<string?> WriteRefusal { get; init; } = static () => null;
+
+    /// <summary>Why clients cannot read; null if they can.</summary>
+    public Func<string?> ReadRefusal { get; init; } = static () => null;
+
+    public bool HasWrites => Interlocked.CompareExchange(ref _writes, 0, 0) > 0;
+
+    /// <summary>Counts a write until the result is disposed, also one that is refused.</summary>
+    public Write BeginWrite()
+    {
+        Interlocked.Increment(ref _writes);
+        return new(this, WriteRefusal());
+    }
+
+    internal readonly struct Write(RoleGate? gate, string? refusal) : IDisposable
+    {
+        /// <summary>Null if the write may go on.</summary>
+        public string? Refusal => refusal;
+
+        public void Dispose()
+        {
+            if (gate is not null)
+            {
+                Interlocked.Decrement(ref gate._writes);
+            }
+        }
+    }
+}
