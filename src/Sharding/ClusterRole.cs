@@ -100,6 +100,9 @@ internal sealed record ClusterRole(RoleKind Kind, ulong Generation, ClusterId Pe
 
     public static ClusterRole Of(Topology topology) => Parse(topology.SettingOf(Key))?.Role ?? Initial;
 
+    /// <summary>Reads a cluster's id from its hexadecimal form.</summary>
+    public static ClusterId? IdOf(string text) => NodeId.TryParse(text, out var id) ? new(id.High, id.Low) : null;
+
     /// <summary>Refuses a change that is based on another generation, and progress that goes back.</summary>
     public static string? ProblemOf(Topology topology, TopologyCommand.SetSetting set)
     {

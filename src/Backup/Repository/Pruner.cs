@@ -91,6 +91,11 @@ internal static class Pruner
         foreach (var own in all.GroupBy(stored => Layout.SegmentOf(stored.Name)?.Cluster).Where(own => own.Key is not null))
         {
             var needs = kept.Where(backup => backup.ClusterId == own.Key).Select(backup => backup.FirstSegment).ToList();
+            if (await new StandbyNotes(repository, own.Key!).FirstNeededAsync(cancellation) is { } unapplied)
+            {
+                needs.Add(unapplied);
+            }
+
             var isGone = needs.Count == 0 && repository.Time.GetUtcNow() - own.Max(stored => stored.Modified) > Abandoned;
             var first = firsts[own.Key!] = isGone
                 ? long.MaxValue : needs.Append(ClusterArchive.FirstNeeded(own.Max(SequenceOf))).Min();

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Repository;
@@ -53,6 +54,10 @@ internal sealed record Segment(SegmentHeader Header, IReadOnlyList<ReadOnlyMemor
 internal sealed record SegmentHeader(
     string ClusterId, long Sequence, string? Previous, long WrittenMs, bool IsStop, IReadOnlyList<Track> Tracks)
 {
+    /// <summary>The cluster was a standby or sealed, so no standby may begin with it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPassive { get; init; }
+
     public Track? TrackOf(string model) => Tracks.FirstOrDefault(track => track.Model == model);
 
     /// <summary>The time up to which all models are archived.</summary>

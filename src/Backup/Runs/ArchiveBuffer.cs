@@ -39,6 +39,9 @@ internal sealed class ArchiveBuffer(string cluster, long newest, IEnumerable<Tra
     /// <summary>There are changes or a gap to store, not only later times.</summary>
     public bool HasNews => Volatile.Read(ref _hasNews);
 
+    /// <inheritdoc cref="SegmentHeader.IsPassive"/>
+    public bool IsPassive { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public Track? TrackOf(string model)
     {
         lock (_gate)
@@ -128,7 +131,7 @@ internal sealed class ArchiveBuffer(string cluster, long newest, IEnumerable<Tra
     private void Cut(bool isStop)
     {
         var segment = new Segment(
-            new(cluster, _sequence++, null, 0, isStop, [.. _tracks.Values]),
+            new(cluster, _sequence++, null, 0, isStop, [.. _tracks.Values]) { IsPassive = IsPassive },
             [.. _tracks.Keys.Select(model => new ReadOnlyMemory<byte>(_open.GetValueOrDefault(model)?.ToArray()))]);
         _sealed.Enqueue(segment);
         _sealedBytes += SizeOf(segment);

@@ -1,4 +1,5 @@
 using Trefoil.Backup.Repository;
+using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Runs;
 
@@ -14,6 +15,11 @@ internal static class CreateRun
         if (await cluster.State.ReadRestoreMarkAsync(cancellation) is not null)
         {
             throw new BackupFailure("The cluster is partly restored, so it is not backed up. Finish the restore first.");
+        }
+
+        if (ClusterRole.Of(topology).Kind == RoleKind.Copying)
+        {
+            throw new BackupFailure("The cluster is a standby that is still copying, so it is not backed up yet.");
         }
 
         await using var lease = await Lease.TakeAsync(repository, Kind, cancellation);

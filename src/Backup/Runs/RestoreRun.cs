@@ -6,9 +6,6 @@ namespace Trefoil.Backup.Runs;
 /// <summary>Restores a backup, and the archive up to a time, into an empty cluster.</summary>
 internal sealed class RestoreRun(BackupRepository repository, BackupCluster cluster, RestoreOptions options)
 {
-    /// <summary>What expires within this time, and a second for each MiB or segment, may expire before it is compared.</summary>
-    private const long HorizonMs = 3_600_000;
-
     private bool _isPartial;
 
     public static async Task<RestoreResult> RunAsync(
@@ -77,18 +74,12 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
             throw Off(off);
         }
 
-        using var scratch = new ScratchDirectory(options.Scratch);
+        using var writer = new ModelRestore(repository, plan, options);
         if (resumed is null)
         {
             foreach (var model in models)
             {
-                var stored = manifest.Models.First(stored => stored.Name == model.Name);
-                var source = new RestoreSource(repository, plan, stored, new(RunPhase.Check, model.Name, null))
-                {
-                    HorizonMs = repository.NowMs,
-                    Scratch = scratch.Empty(),
-                };
-                await model.CheckTargetAsync(source, cancellation);
+                await model.CheckTargetAsync(writer.SourceOf(model.Name), cancellation);
             }
 
             // The check may have taken long, and a client may have written meanwhile.
@@ -102,7 +93,7 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         List<RestoredModel> restored = [];
         foreach (var model in models.Where(model => model.Name != BackupCluster.Settings))
         {
-            restored.Add(await RestoreModelAsync(model, plan, scratch, cancellation));
+            restored.Add(await writer.RunAsync(model, model.RestoreAsync, cancellation));
         }
 
         foreach (var model in models)
@@ -113,7 +104,7 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         // The settings can end the login, so they come last, and their restore clears the mark.
         var settings = models.Find(model => model.Name == BackupCluster.Settings);
         await (settings is null ? cluster.State.WriteRestoreMarkAsync(null, cancellation)
-            : RestoreModelAsync(settings, plan, scratch, cancellation));
+            : writer.RunAsync(settings, settings.RestoreAsync, cancellation));
         return new(
             backup, mark.UntilMs, restored, settings is not null, resumed is not null, plan.Segments,
             repository.Time.GetElapsedTime(began));
@@ -165,35 +156,5 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
 
         await RefuseDataAsync(_isPartial ? [] : models, cancellation);
         return models;
-    }
-
-    private async Task<RestoredModel> RestoreModelAsync(
-        IModelBackup model, RestorePlan plan, ScratchDirectory scratch, CancellationToken cancellation)
-    {
-        var began = repository.Time.GetTimestamp();
-        var stored = plan.Manifest.Models.First(stored => stored.Name == model.Name);
-        var meter = new ProgressMeter(RunPhase.Restore, model.Name, options.Progress);
-        meter.Expect(stored.Parts.Sum(part => part.Items));
-        var mebibytes = (stored.Parts.Sum(part => part.Bytes) >> 20) + plan.Changes[model.Name].Count;
-        var source = new RestoreSource(repository, plan, stored, meter)
-        {
-            HorizonMs = repository.NowMs + HorizonMs + (1000 * mebibytes),
-            Scratch = scratch.Empty(),
-        };
-        var expected = await model.RestoreAsync(source, cancellation);
-        if (model.Name != BackupCluster.Settings)
-        {
-            options.Progress?.Invoke(new(RunPhase.Compare, model.Name, 0, expected.Items, 0));
-            var found = await model.DigestAsync(source.HorizonMs, cancellation);
-            if (found != expected)
-            {
-                throw new BackupFailure(
-                    $"The digests of {model.Name} differ: the backup has {expected.Items} items with hash "
-                    + $"{expected.Hash:x32}, the cluster {found.Items} with hash {found.Hash:x32}. "
-                    + "If a client wrote to the cluster meanwhile, restore into a new one.");
-            }
-        }
-
-        return new(model.Name, meter.Items, expected, repository.Time.GetElapsedTime(began));
     }
 }

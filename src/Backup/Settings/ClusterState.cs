@@ -11,7 +11,7 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
     private static readonly TimeSpan ReportPatience = TimeSpan.FromSeconds(2);
 
     public async Task<string?> ReadRestoreMarkAsync(CancellationToken cancellation) =>
-        await link.CallAnyAsync("/v1/backup/cluster/mark", default, cancellation) is [_, ..] mark
+        await CallAnyAsync("/v1/backup/cluster/mark", default, cancellation) is [_, ..] mark
             ? Encoding.UTF8.GetString(mark)
             : null;
 
@@ -19,7 +19,7 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
         WriteAsync([new(PortableSettings.RestoreKey, mark ?? "")], cancellation);
 
     public Task WriteAsync(IReadOnlyList<Setting> settings, CancellationToken cancellation) =>
-        link.CallAnyAsync("/v1/restore/cluster/settings", PortableSettings.Encode(settings), cancellation);
+        CallAnyAsync("/v1/restore/cluster/settings", PortableSettings.Encode(settings), cancellation);
 
     public async Task ReportAsync(BackupReport report, CancellationToken cancellation)
     {
@@ -39,4 +39,24 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
             // A node that was not told shows a growing lag, which is the safe side.
         }
     }
+
+    /// <summary>Always in the same order, since a static cluster keeps the mark on one node.</summary>
+    private Task<byte[]> CallAnyAsync(string path, ReadOnlyMemory<byte> body, CancellationToken cancellation) => link.RetryAsync(
+        async topology =>
+        {
+            foreach (var node in topology.Machines.SkipLast(1))
+            {
+                try
+                {
+                    return await link.CallAsync(node, path, body, cancellation);
+                }
+                catch (BackupFailure failure) when (failure.IsTransient)
+                {
+                    // The next node may answer.
+                }
+            }
+
+            return await link.CallAsync(topology.Machines[^1], path, body, cancellation);
+        },
+        cancellation);
 }

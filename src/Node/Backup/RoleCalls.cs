@@ -47,6 +47,7 @@ internal sealed class RoleCalls(NodeContext node, KeyValueServer keys)
     /// <summary>The request is a generation. It succeeds once this node has that role, and no write from before.</summary>
     private ReadOnlyMemory<byte> Settle(ReadOnlySpan<byte> request)
     {
+        _settings.RequireRoles();
         var reader = new ByteReader(request);
         var (generation, role) = (reader.Varint(), node.Role.Current);
         return !reader.Ended ? throw BackupRefusal.Malformed("the request is not a generation")

@@ -1,0 +1,145 @@
+using Trefoil.Backup.Keys;
+using Trefoil.Backup.Models;
+using Trefoil.Backup.Points;
+using Trefoil.Backup.Repository;
+using Trefoil.Backup.Runs;
+using Trefoil.Backup.Settings;
+using Trefoil.Sharding;
+
+namespace Trefoil.Backup.Standby;
+
+/// <summary>Makes an empty cluster a standby, by copying a backup into it. An interrupted copy is made again.</summary>
+internal sealed class CopyRun(
+    BackupRepository repository, BackupCluster cluster, RestoreOptions options, CancellationToken cancellation)
+{
+    private const string Points = "timeseries";
+
+    private readonly RoleClient _roles = new(cluster.Link, repository.Time);
+
+    /// <summary>Fails unless this cluster can become a standby. It changes nothing.</summary>
+    public async Task CheckTargetAsync(RoleView target)
+    {
+        await _roles.RequireRolesAsync(target.Role, cancellation);
+        if (!target.Topology.IsStandalone() || target.Topology.ShardingRequest() > 0)
+        {
+            throw new BackupFailure("A standby must be standalone. Start its nodes without --sharded and --shards.");
+        }
+
+        foreach (var model in cluster.Models)
+        {
+            if (await model.IsOnAsync(cancellation) && await model.HasDataAsync(cancellation))
+            {
+                throw new BackupFailure(
+                    $"The cluster is not empty: it has data of the model {model.Name}. Only a new one can become a standby.");
+            }
+        }
+
+        if (await cluster.State.ReadRestoreMarkAsync(cancellation) is not null)
+        {
+            throw new BackupFailure("The cluster is partly restored. Only a new one can become a standby.");
+        }
+    }
+
+    /// <summary>Returns without copying if the role has changed since <paramref name="target"/>.</summary>
+    public async Task RunAsync(RoleView target, string backupId)
+    {
+        await using var lease = await Lease.TryTakeAsync(repository, "restore", cancellation);
+        var manifest = await repository.ReadManifestAsync(backupId, cancellation);
+        var isNew = target.Role.IsActive;
+        if (!isNew && manifest.ClusterId != $"{target.Role.Peer}")
+        {
+            throw Faults.Misconfigured($"The standby began with a backup {backupId} of another cluster. Use that repository.");
+        }
+
+        await RequireModelsAsync(manifest, target.Topology);
+        var mark = new RestoreMark(manifest.Id, manifest.ClusterId, UntilMs: null, Model: null, IsLatest: false);
+        var plan = await RestorePlan.CheckAsync(repository, manifest, mark, options.Progress, cancellation);
+        using var writer = new ModelRestore(repository, plan, options);
+        await (isNew ? BeginAsync(target, manifest, writer) : Task.CompletedTask);
+
+        // A new generation also when it resumes, so that no call of an earlier copy is taken any more.
+        var copying = target.Role.Become(RoleKind.Copying, ClusterRole.IdOf(manifest.ClusterId)!.Value) with { Backup = backupId };
+        if (await _roles.TryChangeAsync(target.Role, copying, cancellation))
+        {
+            repository.Say($"Copying the backup {backupId} of the cluster {manifest.ClusterName}.");
+            await new PositionNote(repository, target.Id).RenewAsync(copying.Peer, manifest.FirstSegment, cancellation);
+            await _roles.TryChangeAsync(copying, await CopyAsync(copying, manifest, writer), cancellation);
+        }
+    }
+
+    private IModelBackup ModelOf(string name) => cluster.Models.FirstOrDefault(model => model.Name == name)
+        ?? throw new BackupFailure($"The backup has the model {name}, which this release does not know. Use a newer trefoil.");
+
+    private async Task RequireModelsAsync(Manifest manifest, Topology target)
+    {
+        if (!KeyFollower.IsStandalone(manifest.Models.SelectMany(model => model.Parts).Select(part => part.Name)))
+        {
+            throw new BackupFailure(
+                "The source's keys are sharded, and a standby cannot follow those. Use 'trefoil backup restore' for it.");
+        }
+
+        foreach (var model in manifest.Models)
+        {
+            if (!await ModelOf(model.Name).IsOnAsync(cancellation))
+            {
+                throw new BackupFailure($"The source has the model {model.Name}, which is off in this cluster. Turn it on.");
+            }
+        }
+
+        if (manifest.Summary().Has(Points) && target.Placement is null)
+        {
+            throw target.Machines.Count > 1
+                ? new BackupFailure("The cluster has not assigned its shards of points yet.") { IsTransient = true }
+                : LoneNode("This cluster");
+        }
+    }
+
+    private static BackupFailure LoneNode(string which) => new(
+        $"{which} is a lone node, whose points have no versions. Both sites need two or more nodes, or timeseries = false.");
+
+    /// <summary>The users come first, so that the data is never open to those whom the source keeps out.</summary>
+    private async Task BeginAsync(RoleView target, Manifest manifest, ModelRestore writer)
+    {
+        if (manifest.Summary().Has(Points) && !await PointFollower.HasVersionsAsync(writer.SourceOf(Points), cancellation))
+        {
+            throw LoneNode("The source");
+        }
+
+        foreach (var model in manifest.Models)
+        {
+            await ModelOf(model.Name).CheckTargetAsync(writer.SourceOf(model.Name), cancellation);
+        }
+
+        var settings = writer.SourceOf(BackupCluster.Settings);
+        await foreach (var record in settings.ReadAsync(settings.Parts[0], cancellation))
+        {
+            if (await _roles.FollowSettingsAsync(target.Role, segment: 0, record, cancellation) is { } user)
+            {
+                repository.Say(Follower.WithheldAdvice(user));
+            }
+        }
+
+        // Checking the backup may have taken long, and a client may have written meanwhile.
+        await CheckTargetAsync(target);
+    }
+
+    /// <summary>Returns the role with which the standby goes on.</summary>
+    private async Task<ClusterRole> CopyAsync(ClusterRole copying, Manifest manifest, ModelRestore writer)
+    {
+        var (models, backup) = (new StandbyModels(cluster.Link, copying, repository.Time), manifest.Summary());
+        foreach (var model in models.All.Where(model => backup.Has(model.Name)))
+        {
+            await writer.RunAsync(ModelOf(model.Name), model.CopyAsync, cancellation);
+        }
+
+        return copying.Become(RoleKind.Standby, copying.Peer) with
+        {
+            Backup = backup.Id,
+            CoveredMs = backup.BeginMs,
+            KeysFrom = await KeyFollower.PositionOfAsync(writer.SourceOf(models.Keys.Name), cancellation),
+            Segment = backup.FirstSegment - 1,
+            Applied = models.TimesOf(model => backup.Has(model) ? backup.BeginMs : 0),
+            ClockMs = models.ClockMs,
+        };
+    }
+}
