@@ -88,6 +88,10 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
         "By the cluster's settings, a write is acknowledged when one node has it, and can be lost with that node.",
         "Use quorum replication and more than one replica, or accept the risk.");
 
+    public static readonly FindingKind ReadsUnconfirmed = new(
+        Severity.Warning, "reads-unconfirmed", "A node has `confirm_reads`, which has no effect in this cluster.",
+        "Use quorum or synchronous replication and finish the [upgrade](upgrading.md), or remove the setting.");
+
     public static readonly FindingKind TwoNodes = new(
         Severity.Warning, "two-nodes", "Two nodes have one Raft voter, and neither serves keys without it.",
         "Add a third node.");

@@ -48,6 +48,7 @@ internal sealed class OwnFindings(NodeContext node)
             (FindingKind.WritesMayBeLost, node.Control?.Control.Status.HasDiverged == true ? Diverged : null),
             (FindingKind.ClockWrong, clock),
             (FindingKind.NodeUnready, isExplained ? null : string.Join("; ", node.Api.NotReady())),
+            (FindingKind.ReadsUnconfirmed, UnconfirmedReads.Why(node.Config, node.Cluster.Topology)),
             (FindingKind.CertificateEnding, CertificateEnding(RenewWithin)),
             (FindingKind.ArchiveBehind, node.Backup.Metrics.ArchiveProblem(node.Time.GetUtcNow().ToUnixTimeMilliseconds())),
         ];

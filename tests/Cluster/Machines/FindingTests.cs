@@ -39,6 +39,19 @@ public sealed class FindingTests
     }
 
     [Fact]
+    public async Task Confirm_reads_is_found_while_the_cluster_is_asynchronous()
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3, "--confirm-reads", "true");
+        var ledger = await FoundAsync(nodes, nodes.All);
+
+        Assert.Equal("OK", await nodes[0].CallAsync("CONFIG", "SET", "replication-mode", "asynchronous"));
+        await AwaitWarningAsync(nodes[1], "reads-unconfirmed");
+
+        Assert.Equal("OK", await nodes[0].CallAsync("CONFIG", "SET", "replication-mode", "quorum"));
+        await AwaitWellAsync(nodes, ledger);
+    }
+
+    [Fact]
     public async Task A_certificate_near_its_end_is_logged_and_found_but_only_after_a_login()
     {
         using var nodes = new SeededNodes("start", 1, seeds: 0, "--requirepass", "secret", "--tls-mode", "accept");
