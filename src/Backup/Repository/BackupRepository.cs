@@ -5,7 +5,9 @@ namespace Trefoil.Backup.Repository;
 
 /// <summary>Reads and writes verified objects in a store, and retries during outages. Thread-safe. The caller disposes
 /// <paramref name="store"/>. <paramref name="say"/> receives messages for the user, one at a time.</summary>
-internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Action<string>? say = null)
+/// <remarks>With a <paramref name="key"/>, content is encrypted when it is created and authenticated when it is read.</remarks>
+internal sealed class BackupRepository(
+    IObjectStore store, TimeProvider time, Action<string>? say = null, RepositoryKey? key = null)
 {
     /// <summary>How many objects are read or deleted at once.</summary>
     public const int Parallelism = 8;
@@ -16,20 +18,24 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
     private static readonly RetrySchedule Pauses = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2));
 
     private readonly Lock _gate = new();
+    private readonly RepositoryGuard _guard = new(store, key);
     private volatile bool _hasAnswered;
     private int _isDown;
 
     /// <summary>How long one step is repeated while the store is unreachable.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>For steps that must not be repeated.</summary>
+    /// <summary>For steps that must not be repeated. It neither encrypts nor authenticates.</summary>
     public IObjectStore Store => store;
 
     public TimeProvider Time => time;
 
     public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public string Where(string name) => $"{store.Location.TrimEnd('/')}/{name}";
+    /// <summary>Enters the choice of chunk boundaries; 0 for a plain repository.</summary>
+    public ulong BoundarySalt => _guard.Cipher?.BoundarySalt ?? 0;
+
+    public string Where(string name) => Layout.Where(store, name);
 
     public void Say(string message)
     {
@@ -39,28 +45,64 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
         }
     }
 
-    public Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
-        RetryAsync(() => store.CreateAsync(name, content, cancellation), cancellation);
+    /// <summary>Fails if the key, or the lack of one, does not fit the repository. So does every other step.</summary>
+    public Task OpenAsync(CancellationToken cancellation) => GuardAsync(Intent.Read, cancellation);
+
+    /// <summary>Replaces the key that was given, and returns the name of the new key object.</summary>
+    public Task<string> ChangeKeyAsync(RepositoryKey next, CancellationToken cancellation) => RetryAsync(
+        () => KeyChange.RunAsync(store, key ?? throw new InvalidOperationException("There is no key."), next, cancellation),
+        cancellation);
+
+    public async Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation)
+    {
+        var isMark = content.IsEmpty && Layout.IsMark(name);
+        await GuardAsync(isMark ? Intent.Mark : Intent.Write, cancellation);
+        var stored = !isMark && _guard.Cipher is { } cipher ? cipher.Seal(name, content.Span) : content;
+        return await RetryAsync(() => store.CreateAsync(name, stored, cancellation), cancellation);
+    }
 
     /// <summary>False if the name has different content. An attempt with a lost reply may have stored ours.</summary>
-    public async Task<bool> ClaimAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
-        await CreateAsync(name, content, cancellation)
-        || (await RetryAsync(() => store.ReadAsync(name, cancellation), cancellation) is { } found
-            && content.Span.SequenceEqual(found));
-
-    public async Task<byte[]> ReadAsync(string name, CancellationToken cancellation) =>
-        await RetryAsync(() => store.ReadAsync(name, cancellation), cancellation) ?? throw Faults.Missing(Where(name));
-
-    public Task<List<StoredObject>> ListAsync(string folder, CancellationToken cancellation) =>
-        RetryAsync(() => store.ListAsync(folder, cancellation).ToListAsync(cancellation).AsTask(), cancellation);
-
-    public Task DeleteAsync(string name, CancellationToken cancellation) => RetryAsync(
-        async () =>
+    public async Task<bool> ClaimAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation)
+    {
+        try
         {
-            await store.DeleteAsync(name, cancellation);
-            return true;
-        },
-        cancellation);
+            return await CreateAsync(name, content, cancellation)
+                || (await ReadAsync(name, cancellation) is var found && content.Span.SequenceEqual(found));
+        }
+        catch (BackupFailure failure) when (Faults.IsDamage(failure))
+        {
+            return false;
+        }
+    }
+
+    public async Task<byte[]> ReadAsync(string name, CancellationToken cancellation)
+    {
+        await OpenAsync(cancellation);
+        var stored = await RetryAsync(() => store.ReadAsync(name, cancellation), cancellation)
+            ?? throw Faults.Missing(Where(name));
+
+        // A repository that was empty a moment ago may have been begun since.
+        await OpenAsync(cancellation);
+        var isMark = stored.Length == 0 && Layout.IsMark(name);
+        return key is null || isMark ? stored
+            : _guard.Allows(Intent.Read) ? _guard.Cipher!.Open(name, stored, Where(name))
+            : throw Faults.Damaged(Where(name), "the repository has no key object for it");
+    }
+
+    public async Task<List<StoredObject>> ListAsync(string folder, CancellationToken cancellation)
+    {
+        await OpenAsync(cancellation);
+        return await RetryAsync(() => store.ListAsync(folder, cancellation).ToListAsync(cancellation).AsTask(), cancellation);
+    }
+
+    public async Task DeleteAsync(string name, CancellationToken cancellation)
+    {
+        await OpenAsync(cancellation);
+        await RetryAsync(() => store.DeleteAsync(name, cancellation), cancellation);
+    }
+
+    /// <summary>The hash that names a chunk.</summary>
+    public string HashOf(ReadOnlySpan<byte> chunk) => _guard.Cipher?.HashOf(chunk) ?? Envelope.HashOf(chunk);
 
     /// <summary>Oldest first.</summary>
     public async Task<List<string>> BackupIdsAsync(CancellationToken cancellation) =>
@@ -132,7 +174,7 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
     {
         var where = Where(Layout.Chunk(hash));
         var content = Envelope.Open(stored, where);
-        return Envelope.HashOf(content) == hash ? content : throw Faults.Damaged(where, "it holds another chunk");
+        return HashOf(content) == hash ? content : throw Faults.Damaged(where, "it holds another chunk");
     }
 
     public Segment OpenSegment(string cluster, long sequence, byte[] stored)
@@ -142,6 +184,18 @@ internal sealed class BackupRepository(IObjectStore store, TimeProvider time, Ac
         return segment.Header.ClusterId == cluster && segment.Header.Sequence == sequence ? segment
             : throw Faults.Damaged(where, "it holds another segment");
     }
+
+    private Task GuardAsync(Intent intent, CancellationToken cancellation) => _guard.Allows(intent)
+        ? Task.CompletedTask
+        : RetryAsync(() => _guard.CheckAsync(intent, cancellation), cancellation);
+
+    private async Task RetryAsync(Func<Task> step, CancellationToken cancellation) => await RetryAsync(
+        async () =>
+        {
+            await step();
+            return true;
+        },
+        cancellation);
 
     private async Task<T> RetryAsync<T>(Func<Task<T>> step, CancellationToken cancellation)
     {

@@ -23,7 +23,7 @@ internal static class Envelope
 
     public static byte[] Open(ReadOnlySpan<byte> stored, string where)
     {
-        if (stored.Length <= Blake3Size || HashOf(stored[..^Blake3Size]) != ChecksumOf(stored))
+        if (!IsIntact(stored))
         {
             throw Faults.Damaged(where, "its checksum does not match");
         }
@@ -47,6 +47,9 @@ internal static class Envelope
             throw Faults.Damaged(where, "it cannot be decompressed");
         }
     }
+
+    public static bool IsIntact(ReadOnlySpan<byte> stored) =>
+        stored.Length > Blake3Size && HashOf(stored[..^Blake3Size]) == ChecksumOf(stored);
 
     public static string ChecksumOf(ReadOnlySpan<byte> stored) => Convert.ToHexStringLower(stored[^Blake3Size..]);
 

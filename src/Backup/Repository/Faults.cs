@@ -13,6 +13,8 @@ internal static class Faults
     public static BackupFailure Newer(string where, int format) =>
         new($"{where} has format {format}, which this release does not support. Use a newer trefoil.");
 
+    public static BackupFailure Misconfigured(string message) => new(message) { IsMisconfigured = true };
+
     /// <summary>An object is missing or damaged.</summary>
     public static bool IsDamage(BackupFailure failure) => failure.InnerException is InvalidDataException;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.Backup.Stores;
 
 namespace Trefoil.Backup.Repository;
 
@@ -10,11 +11,22 @@ internal static class Layout
     public const string Archive = "archive/";
     public const string Index = "index/";
     public const string Locks = "locks/";
+    public const string Keys = "encryption/";
+
+    /// <summary>
+    /// Marks an encrypted repository. Releases up to 0.4 take it for a prune that runs until the year 9999, and so write
+    /// no plain backup there.
+    /// </summary>
+    public const string Fence = Locks + "prune-encrypted-253402214400000";
 
     /// <summary>The segments of one folder, which is one page of an S3 listing.</summary>
     public const int BlockSegments = 1000;
 
     private const string Json = ".json";
+
+    public static string Where(IObjectStore store, string name) => $"{store.Location.TrimEnd('/')}/{name}";
+
+    public static string Key(long generation) => $"{Keys}{generation:D9}";
 
     public static string Manifest(string id) => Backups + id + Json;
 
@@ -28,6 +40,10 @@ internal static class Layout
     /// <summary>An empty object that says that a block was begun, so that the newest is found with a short listing.</summary>
     public static string Marker(string cluster, long block) => $"{Index}{cluster}/{block:D9}";
 
+    /// <summary>Leases and markers are never read: their names say everything.</summary>
+    public static bool IsMark(string name) =>
+        name.StartsWith(Locks, StringComparison.Ordinal) || name.StartsWith(Index, StringComparison.Ordinal);
+
     public static bool IsHash(string? text) => IsHex(text, 64);
 
     public static bool IsClusterId(string? text) => IsHex(text, 32);
@@ -35,6 +51,9 @@ internal static class Layout
     public static string? IdOf(string name) =>
         name.EndsWith(Json, StringComparison.Ordinal) && name[Backups.Length..^Json.Length] is [>= '0' and <= '9', ..] id
         && id.All(letter => char.IsAsciiDigit(letter) || letter is 'T' or 'Z' or '-') ? id : null;
+
+    public static long? KeyOf(string name) =>
+        Number(name[Keys.Length..]) is { } generation && name == Key(generation) ? generation : null;
 
     public static string? HashOf(string name) =>
         name.Split('/') is [_, _, var hash] && IsHash(hash) && name == Chunk(hash) ? hash : null;

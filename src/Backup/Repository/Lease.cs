@@ -52,7 +52,8 @@ internal sealed class Lease : IAsyncDisposable
         List<(string, string, long)> leases = [];
         foreach (var stored in await repository.ListAsync(Layout.Locks, cancellation))
         {
-            if (stored.Name[Layout.Locks.Length..].Split('-') is [var kind, _, var last]
+            if (stored.Name != Layout.Fence
+                && stored.Name[Layout.Locks.Length..].Split('-') is [var kind, _, var last]
                 && Layout.Number(last) is { } expiry)
             {
                 leases.Add((stored.Name, kind, expiry));

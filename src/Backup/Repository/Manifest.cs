@@ -39,11 +39,11 @@ internal sealed record Manifest(
         }
     }
 
-    public byte[] Encode()
-    {
-        var body = JsonSerializer.SerializeToUtf8Bytes(this, RepositoryJson.Default.Manifest);
-        return [.. Encoding.UTF8.GetBytes($"{{\"checksum\":\"{Envelope.HashOf(body)}\",\"manifest\":"), .. body, .. "}\n"u8];
-    }
+    /// <summary>Puts the checksum around the inner object.</summary>
+    public static byte[] Frame(byte[] body) =>
+        [.. Encoding.UTF8.GetBytes($"{{\"checksum\":\"{Envelope.HashOf(body)}\",\"manifest\":"), .. body, .. "}\n"u8];
+
+    public byte[] Encode() => Frame(JsonSerializer.SerializeToUtf8Bytes(this, RepositoryJson.Default.Manifest));
 
     public IEnumerable<string> Chunks() => Models.SelectMany(model => model.Chunks()).Distinct();
 
@@ -69,7 +69,7 @@ internal sealed record ManifestModel(string Name, IReadOnlyList<ManifestPart> Pa
 /// <param name="Items">How many keys, claims or points it holds.</param>
 /// <param name="Bytes">The size of its records.</param>
 /// <param name="Note">Given by the model.</param>
-/// <param name="Chunks">The BLAKE3 hashes of their uncompressed content.</param>
+/// <param name="Chunks">The hashes of their uncompressed content, which are keyed in an encrypted repository.</param>
 /// <param name="Tail">A rest that is too small to be worth an object.</param>
 internal sealed record ManifestPart(
     string Name, long Items, long Bytes, byte[] Note, IReadOnlyList<string> Chunks, byte[] Tail);

@@ -21,10 +21,12 @@ internal sealed class ChunkUploads(BackupRepository repository, HashSet<string> 
 
     public long Bytes => _bytes;
 
+    public ulong BoundarySalt { get; } = repository.BoundarySalt;
+
     /// <summary>Starts the upload once there is room, and returns the hash. It throws what an earlier upload threw.</summary>
     public async Task<string> AddAsync(ReadOnlyMemory<byte> content, CancellationToken cancellation)
     {
-        var hash = Envelope.HashOf(content.Span);
+        var hash = repository.HashOf(content.Span);
         while (TryStart(hash, content) is { } room)
         {
             await await room.WaitAsync(cancellation);

@@ -41,8 +41,9 @@ internal sealed class SnapshotWriter(
 
     public void Expect(long items) => meter.Expect(items);
 
-    private static bool EndsChunk(ReadOnlySpan<byte> record) =>
-        ((Crc32C.Of(record) * 0x9E3779B97F4A7C15UL) >> 32) % (MeanChunkBytes - MinChunkBytes) <= (ulong)record.Length;
+    private static bool EndsChunk(ReadOnlySpan<byte> record, ulong salt) =>
+        (((Crc32C.Of(record) ^ salt) * 0x9E3779B97F4A7C15UL) >> 32) % (MeanChunkBytes - MinChunkBytes)
+        <= (ulong)record.Length;
 
     private sealed class Part(
         string name, ConcurrentDictionary<string, ManifestPart> parts, ChunkUploads uploads, RateLimit? limit,
@@ -60,7 +61,8 @@ internal sealed class SnapshotWriter(
             _open.Bytes(record.Span);
             (_items, _bytes) = (_items + items, _bytes + record.Length);
             meter.Add(items, record.Length);
-            if (_open.Length >= MaxChunkBytes || (_open.Length >= MinChunkBytes && EndsChunk(record.Span)))
+            var isBoundary = _open.Length >= MinChunkBytes && EndsChunk(record.Span, uploads.BoundarySalt);
+            if (isBoundary || _open.Length >= MaxChunkBytes)
             {
                 await CutAsync(cancellation);
             }

@@ -25,7 +25,7 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         return new("backup", "Back up a cluster, archive its changes, and restore it to a point in time.")
         {
             verbs.Create(), verbs.Archive(), verbs.List(), verbs.Verify(), verbs.Check(), verbs.Prune(), verbs.Restore(),
-            verbs.Drill(),
+            verbs.Drill(), verbs.Rekey(),
         };
     }
 
@@ -139,28 +139,48 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
                 .RunAsync(session.Parsed.GetValue(directory), RestoreOf(session, id, until), cancellation));
     }
 
+    private Command Rekey()
+    {
+        var next = new Option<string>("--new-key-file")
+        {
+            Description = "A file with the new key, 64 hexadecimal digits.",
+            HelpName = "FILE",
+            Required = true,
+        };
+        var command = new Command("rekey", "Change the key of an encrypted repository. Run it again if it is interrupted.")
+        {
+            next,
+        };
+        var repository = new RepositoryOptions(command, From, needsKey: true);
+        command.Options.Add(OutputOption.Create());
+        command.Does((parsed, cancellation) => repository.RunUncheckedAsync(parsed, terminal, time, async session =>
+            RepositoryOutcomes.OfKeyChange(await session.Repository.ChangeKeyAsync(
+                RepositoryKey.Read(parsed.GetRequiredValue(next)), cancellation))));
+        return command;
+    }
+
     private Command WithRepository(Command command, Work work)
     {
-        var location = BackupOptions.Location(From);
-        command.Options.Insert(0, location);
+        var repository = new RepositoryOptions(command, From);
         command.Options.Add(OutputOption.Create());
-        command.Does((parsed, cancellation) => BackupSession.RunAsync(
-            parsed, parsed.GetRequiredValue(location), terminal, time, session => work(session, cancellation)));
+        command.Does((parsed, cancellation) => repository.RunAsync(
+            parsed, terminal, time, session => work(session, cancellation), cancellation));
         return command;
     }
 
     private Command WithCluster(Command command, string direction, ClusterWork work)
     {
-        var location = BackupOptions.Location(direction);
-        command.Options.Insert(0, location);
-        HttpPort.Api.Does(command, time, (parsed, access, url, cancellation) => BackupSession.RunAsync(
-            parsed, parsed.GetRequiredValue(location), terminal, time, async session =>
+        var repository = new RepositoryOptions(command, direction);
+        HttpPort.Api.Does(command, time, (parsed, access, url, cancellation) => repository.RunAsync(
+            parsed, terminal, time,
+            async session =>
             {
                 using var connection = new ClusterConnection(url, access, time);
                 return await connection.ProbeAsync(cancellation) is { } refused
                     ? BackupOutcome.Of(refused)
                     : await work(session, connection.Cluster, cancellation);
-            }));
+            },
+            cancellation));
         return command;
     }
 }

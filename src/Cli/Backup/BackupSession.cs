@@ -15,24 +15,27 @@ internal sealed record BackupSession(ParseResult Parsed, BackupRepository Reposi
     public BackupProgress Progress { get; } = new(Display);
 
     /// <summary>Opens the repository, runs <paramref name="work"/> and prints its outcome.</summary>
+    /// <remarks>Verbs call it through <see cref="RepositoryOptions"/>.</remarks>
     public static async Task<CliFailure?> RunAsync(
-        ParseResult parsed, string location, Terminal terminal, TimeProvider time, Func<BackupSession, Task<BackupOutcome>> work)
+        ParseResult parsed, string location, Terminal terminal, TimeProvider time, Func<BackupSession, Task<BackupOutcome>> work,
+        RepositoryAccess access = default)
     {
         var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
         IObjectStore? store = null;
         try
         {
-            store = ObjectStores.Open(location);
+            var key = access.KeyFile is { } file ? RepositoryKey.Read(file) : null;
+            store = ObjectStores.Open(location, access.UsesAwsChain);
             var console = terminal.CanDraw && !parsed.WantsJson() ? AnsiConsole.Console : null;
             var display = new ProgressDisplay(error, console, time) { Clears = true };
-            var outcome = await display.RunAsync(() => work(new(parsed, new(store, time, display.Say), display)));
+            var outcome = await display.RunAsync(() => work(new(parsed, new(store, time, display.Say, key), display)));
             await output.WriteAsync(
                 parsed.WantsJson() && outcome.Fields is { } fields ? JsonText.Object(fields) + "\n" : outcome.Text);
             return outcome.Failure;
         }
         catch (BackupFailure failure)
         {
-            var exitCode = store is null || failure.Status == 401 ? ExitCodes.Usage
+            var exitCode = store is null || failure.IsMisconfigured || failure.Status == 401 ? ExitCodes.Usage
                 : IsUnreachable(failure) ? ExitCodes.Unreachable
                 : ExitCodes.Failed;
             return new(exitCode, string.Join('\n', failure.Message.Split('\n').Select(Screen.Safe)));

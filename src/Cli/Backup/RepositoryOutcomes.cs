@@ -6,7 +6,7 @@ using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Backup;
 
-/// <summary>What list, verify, check and prune print. The JSON fields are a contract with scripts.</summary>
+/// <summary>What list, verify, check, prune and rekey print. The JSON fields are a contract with scripts.</summary>
 internal static class RepositoryOutcomes
 {
     public static BackupOutcome Of(Listing listing) => new(
@@ -30,6 +30,9 @@ internal static class RepositoryOutcomes
             json.Strings("problems", listing.Problems);
         },
         FailureOf(listing.Problems));
+
+    public static BackupOutcome OfKeyChange(string keyObject) => new(
+        $"the key is changed: only the new one opens {keyObject}\n", json => json.WriteString("key_object", keyObject));
 
     public static BackupOutcome Of(VerifyResult result) => new(
         $"read {Say.Some(result.Backups, "backup", "backups")}, {Objects(result.Chunks, result.Segments, result.Bytes)}: "

@@ -12,10 +12,10 @@ internal sealed class BackupBench
     private readonly Dictionary<FakeCluster, (ArchiveBuffer Buffer, SegmentWriter Writer)> _archivers = [];
     private ulong _clusters;
 
-    public BackupBench(TimeProvider? time = null)
+    public BackupBench(TimeProvider? time = null, RepositoryKey? key = null)
     {
         Store = new(time ?? Clock);
-        Repository = new(Store, time ?? Clock, Said.Enqueue);
+        Repository = new(Store, time ?? Clock, Said.Enqueue, key);
         Source = NewCluster();
     }
 
@@ -27,13 +27,20 @@ internal sealed class BackupBench
 
     public FaultyStore Store { get; }
 
-    public BackupRepository Repository { get; }
+    public BackupRepository Repository { get; private set; }
 
     public FakeCluster Source { get; }
 
     public long Now => Repository.NowMs;
 
     public static async Task<string> FailureAsync(Task run) => (await Assert.ThrowsAsync<BackupFailure>(() => run)).Message;
+
+    /// <summary>Goes on as another process would, which has this key and knows nothing of the repository.</summary>
+    public BackupRepository Reopen(RepositoryKey? key)
+    {
+        _archivers.Clear();
+        return Repository = new(Store, Repository.Time, Said.Enqueue, key);
+    }
 
     public FakeCluster NewCluster() => new(Repository.Time, ++_clusters);
 

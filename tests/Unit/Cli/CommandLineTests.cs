@@ -85,6 +85,7 @@ public sealed class CommandLineTests
     [InlineData("backup prune")]
     [InlineData("backup restore")]
     [InlineData("backup drill")]
+    [InlineData("backup rekey")]
     public Task Help_of_backup_is_kept_word_for_word(string command) => Help_is_kept_word_for_word(command);
 
     [Theory]
