@@ -88,11 +88,15 @@ backup:
   # The newest `keep` backups stay, and so do all that are younger than `keepWithin`.
   keep: 3
   keepWithin: 7d
+  # A Secret whose key `key` holds 64 hexadecimal digits, which encrypt the repository. Keep a copy outside the cluster.
+  keySecret: ""
   s3:
     # s3://BUCKET/PREFIX
     url: ""
     # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
     existingSecret: ""
+    # Instead of that Secret: an existing ServiceAccount that is bound to an AWS role.
+    serviceAccount: ""
     region: ""
     # The URL of a server other than AWS.
     endpoint: ""

@@ -29,6 +29,8 @@ public sealed class HelmTests
     [InlineData("image.repository=x,settings.api_port=80", "settings.api_port cannot be changed")]
     [InlineData("image.repository=x,backup.enabled=true", "set either backup.s3.url or backup.existingClaim")]
     [InlineData("image.repository=x,backup.enabled=true,backup.s3.url=s3://bucket", "set backup.s3.existingSecret")]
+    [InlineData($"image.repository=x,{BackupToS3},backup.s3.serviceAccount=a", "replaces backup.s3.existingSecret")]
+    [InlineData("image.repository=x,backup.enabled=true,backup.existingClaim=b,backup.s3.serviceAccount=a", "needs backup.s3.url")]
     [InlineData("image.repository=x,backup.archive=true", "backup.archive needs backup.enabled")]
     public async Task Wrong_values_are_refused(string values, string message)
     {
@@ -118,6 +120,33 @@ public sealed class HelmTests
                 container["env"]!.AsArray().Select(variable => $"{variable!["name"]}"));
         });
         Assert.DoesNotContain("tls.key", $"{job}{archiver}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_backup_pods_take_a_key_and_a_service_account()
+    {
+        var release = await Release.RenderAsync(
+            "backup.enabled=true,backup.archive=true,backup.keySecret=own-key,backup.s3.url=s3://bucket/shop,"
+            + "backup.s3.serviceAccount=backups,backup.s3.endpoint=http://127.0.0.1:1");
+        var job = release.Find("CronJob", "trefoil-backup")["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!;
+        var archiver = release.Find("Deployment", "trefoil-archiver")["spec"]!["template"]!["spec"]!;
+
+        Assert.All([job, archiver], pod =>
+        {
+            Assert.Equal("backups", $"{pod["serviceAccountName"]}");
+            Assert.Contains(pod["volumes"]!.AsArray(), volume => $"{volume!["secret"]?["secretName"]}" == "own-key");
+        });
+        Assert.All([job["initContainers"]![0]!, job["containers"]![0]!, archiver["containers"]![0]!], container =>
+        {
+            var parsed = CommandLine.Root().Parse([.. container["args"]!.AsArray().Select(word => $"{word}")]);
+            var mount = container["volumeMounts"]!.AsArray().Single(each => $"{each!["name"]}" == "backup-key")!;
+            Assert.Empty(parsed.Errors);
+            Assert.Equal($"{mount["mountPath"]}/key", parsed.GetValue<string>("--key-file"));
+            Assert.True(parsed.GetValue<bool>("--aws-credential-chain"));
+            Assert.Equal(
+                ["TREFOILCLI_AUTH", "AWS_ENDPOINT_URL_S3"],
+                container["env"]!.AsArray().Select(variable => $"{variable!["name"]}"));
+        });
     }
 
     [Fact]

@@ -74,18 +74,22 @@ public sealed class SystemdTests : IDisposable
     {
         var variables = DeployFiles.Values("systemd/backup.env", "BACKUP_").Select(line => line.Split('=', 2))
             .ToDictionary(pair => $"BACKUP_{pair[0]}", pair => pair[1]);
+        var plain = Commands();
+        variables["BACKUP_ACCESS"] = DeployFiles.Values("systemd/backup.env", "# BACKUP_ACCESS=").Single();
+        var encrypted = Commands();
+
+        Assert.Equal(["backup", verb], plain[0][..2]);
+        Assert.All([.. plain, .. encrypted], command => Assert.Empty(CommandLine.Root().Parse(command).Errors));
+        Assert.All(encrypted, command => Assert.Contains("--key-file", command));
 
         // systemd makes one word of ${NAME}, and splits $NAME.
-        var commands = DeployFiles.Values($"systemd/trefoil-backup-{verb}.service", $"ExecStart={Program} ")
+        string[][] Commands() => DeployFiles.Values($"systemd/trefoil-backup-{verb}.service", $"ExecStart={Program} ")
             .Select(line => line.Split(' ').SelectMany(word => word switch
             {
                 ['$', '{', .. var name, '}'] => [variables[name]],
-                ['$', .. var name] => variables[name].Split(' '),
+                ['$', .. var name] => variables[name].Split(' ', StringSplitOptions.RemoveEmptyEntries),
                 _ => [word],
             }).ToArray()).ToArray();
-
-        Assert.Equal(["backup", verb], commands[0][..2]);
-        Assert.All(commands, command => Assert.Empty(CommandLine.Root().Parse(command).Errors));
     }
 
     [Fact]

@@ -38,6 +38,9 @@ spec:
                 - backup
                 - prune
                 - {{ printf "--from=%s" (include "trefoil.repository" .) | quote }}
+                {{- with include "trefoil.repositoryAccess" . | trim }}
+                {{- . | nindent 16 }}
+                {{- end }}
                 - --keep={{ int .Values.backup.keep }}
                 {{- with .Values.backup.keepWithin }}
                 - {{ printf "--keep-within=%s" . | quote }}
