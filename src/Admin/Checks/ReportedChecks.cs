@@ -12,6 +12,8 @@ internal static class ReportedChecks
         (FindingKind.ClockWrong, true, "Synchronize the clocks of all machines."),
         (FindingKind.NodeUnready, true, ""),
         (FindingKind.NodeLags, false, "If it lasts, check that machine's load, disk and network."),
+        (FindingKind.ReadsUnconfirmed, false,
+            "Use quorum or synchronous replication and finish any upgrade, or remove confirm_reads."),
         (FindingKind.CertificateEnding, true, "Renew it, for example with `trefoil cert init --renew`."),
         (FindingKind.QueryFailing, false, "Remove the cause, or drop the query."),
         (FindingKind.ArchiveBehind, false, "Make sure that the archiver runs, and read its log."),
