@@ -17,6 +17,7 @@ using Trefoil.Cli.Mcp;
 using Trefoil.Cli.Output;
 using Trefoil.Cli.Serve;
 using Trefoil.Cli.Simulate;
+using Trefoil.Cli.Standby;
 using Trefoil.Cli.TimeSeries;
 using Trefoil.Cli.Top;
 using Trefoil.Cli.Users;
@@ -44,6 +45,7 @@ internal static class CommandLine
         new("Operate a cluster", "top", () => TopCommand.Build(TimeProvider.System, Terminal.OfProcess)),
         new("Operate a cluster", "health", () => HealthCommand.Build()),
         new("Operate a cluster", "backup", () => BackupCommand.Build(TimeProvider.System, Terminal.OfProcess)),
+        new("Operate a cluster", "standby", () => StandbyCommand.Build(TimeProvider.System, Terminal.OfProcess)),
         new("Secure it", "user", () => UserCommand.Build(TimeProvider.System, Terminal.OfProcess)),
         new("Secure it", "cert", () => CertCommand.Build(TimeProvider.System)),
         new("Tools", "bench", () => BenchCommand.Build(TimeProvider.System, Terminal.OfProcess)),

@@ -75,11 +75,17 @@ internal sealed class BackupRepository(
         }
     }
 
-    public async Task<byte[]> ReadAsync(string name, CancellationToken cancellation)
+    public async Task<byte[]> ReadAsync(string name, CancellationToken cancellation) =>
+        await TryReadAsync(name, cancellation) ?? throw Faults.Missing(Where(name));
+
+    /// <summary>Null if there is no such object.</summary>
+    public async Task<byte[]?> TryReadAsync(string name, CancellationToken cancellation)
     {
         await OpenAsync(cancellation);
-        var stored = await RetryAsync(() => store.ReadAsync(name, cancellation), cancellation)
-            ?? throw Faults.Missing(Where(name));
+        if (await RetryAsync(() => store.ReadAsync(name, cancellation), cancellation) is not { } stored)
+        {
+            return null;
+        }
 
         // A repository that was empty a moment ago may have been begun since.
         await OpenAsync(cancellation);

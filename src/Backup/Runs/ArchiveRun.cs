@@ -1,5 +1,6 @@
 using Trefoil.Backup.Models;
 using Trefoil.Backup.Repository;
+using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Runs;
 
@@ -9,6 +10,9 @@ internal sealed class ArchiveRun(
 {
     /// <summary>In idle intervals: how often it looks for a newer backup, and the longest pause after a failure.</summary>
     private const int LookIntervals = 12;
+
+    /// <summary>An archive that has the changes of so long ago can be continued without a gap.</summary>
+    private const long CurrentMs = 30_000;
 
     private volatile BackupSummary? _backup;
     private volatile bool _hasLooked;
@@ -21,7 +25,10 @@ internal sealed class ArchiveRun(
         SegmentWriter writer;
         try
         {
-            (buffer, writer) = await ResumeAsync(repository, cluster, options, stop);
+            var topology = await cluster.Link.TopologyAsync(stop);
+            (buffer, writer) = await ResumeAsync(repository, cluster, topology, options, stop);
+            repository.Say($"Archiving the cluster {topology.ClusterName} to {repository.Store.Location}"
+                + (writer.Head?.ThroughMs() is > 0 and var throughMs ? $", from {UnixTime.Text(throughMs)}." : "."));
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -31,15 +38,45 @@ internal sealed class ArchiveRun(
         var run = new ArchiveRun(repository, cluster, options, writer);
         var pollers = cluster.Models.Select(model => new ChangePoller(repository, model, buffer, options)).ToList();
         var polls = pollers.Select(Func<CancellationToken, Task> (poller) => poller.RunAsync);
-        await RunAllAsync([.. polls, writer.RunAsync, run.CoverAsync, run.ReportAsync], stop);
+        var role = new RoleWatch(repository, cluster, buffer, options.IdleInterval);
+        await RunAllAsync([.. polls, writer.RunAsync, run.CoverAsync, run.ReportAsync, role.RunAsync], stop);
         await run.StopAsync(pollers, buffer);
         return new(writer.Segments, writer.Bytes, writer.Head?.ThroughMs() ?? 0);
     }
 
-    private static async Task<(ArchiveBuffer, SegmentWriter)> ResumeAsync(
-        BackupRepository repository, BackupCluster cluster, ArchiveOptions options, CancellationToken cancellation)
+    /// <summary>Returns a segment after which the archive will have every change from now on. Unless an archiver has
+    /// written lately, this begins the archive anew, and the next archiver goes on from there.</summary>
+    public static async Task<long> EnsureBegunAsync(
+        BackupRepository repository, BackupCluster cluster, CancellationToken cancellation)
     {
-        var topology = await cluster.Link.TopologyAsync(cancellation);
+        var (options, topology) = (new ArchiveOptions(), await cluster.Link.TopologyAsync(cancellation));
+        var (buffer, writer) = await ResumeAsync(repository, cluster, topology, options, cancellation);
+        var tracks = cluster.Models.Select(model => buffer.TrackOf(model.Name)).OfType<Track>().Where(track => track.IsOn).ToList();
+        if (writer.Head is { } head && tracks.TrueForAll(track => track.Cursor.Length > 0)
+            && repository.NowMs - head.ThroughMs() < CurrentMs)
+        {
+            return head.Sequence;
+        }
+
+        foreach (var model in cluster.Models.Where(model => tracks.Exists(track => track.Model == model.Name)))
+        {
+            buffer.Switch(model.Name, isOn: false);
+            await new ChangePoller(repository, model, buffer, options).DrainAsync(cancellation);
+            if (buffer.TrackOf(model.Name) is not { Cursor: [_, ..] })
+            {
+                throw new BackupFailure($"The archive of {model.Name} cannot begin yet.") { IsTransient = true };
+            }
+        }
+
+        buffer.Seal(isStop: true);
+        await writer.FlushAsync(cancellation);
+        return writer.Head!.Sequence;
+    }
+
+    private static async Task<(ArchiveBuffer, SegmentWriter)> ResumeAsync(
+        BackupRepository repository, BackupCluster cluster, Topology topology, ArchiveOptions options,
+        CancellationToken cancellation)
+    {
         var id = topology.ClusterId.ToString();
         var archive = new ClusterArchive(repository, id);
         var newest = await archive.NewestAsync(cancellation);
@@ -55,8 +92,7 @@ internal sealed class ArchiveRun(
             buffer.Switch(model.Name, await model.IsOnAsync(cancellation));
         }
 
-        repository.Say($"Archiving the cluster {topology.ClusterName} to {repository.Store.Location}"
-            + (head?.ThroughMs() > 0 ? $", from {UnixTime.Text(head.ThroughMs())}." : "."));
+        buffer.IsPassive = !ClusterRole.Of(topology).IsActive;
         return (buffer, new(repository, buffer, options, head, damage.Count > 0 ? null : checksum));
     }
 

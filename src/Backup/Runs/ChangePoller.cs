@@ -22,7 +22,7 @@ internal sealed class ChangePoller(
         while (true)
         {
             await DrainAsync(stop);
-            var pause = buffer.TrackOf(model.Name) is { IsOn: true } ? options.PollInterval : options.IdleInterval;
+            var pause = buffer.TrackOf(model.Name) is { IsOn: true } ? options.PollInterval / 2 : options.IdleInterval;
             await Task.Delay(pause, repository.Time, stop);
         }
     }

@@ -53,7 +53,7 @@ internal sealed class CopyRun(
 
         await RequireModelsAsync(manifest, target.Topology);
         var mark = new RestoreMark(manifest.Id, manifest.ClusterId, UntilMs: null, Model: null, IsLatest: false);
-        var plan = await RestorePlan.CheckAsync(repository, manifest, mark, options.Progress, cancellation);
+        var plan = await Runs.RestorePlan.CheckAsync(repository, manifest, mark, options.Progress, cancellation);
         using var writer = new ModelRestore(repository, plan, options);
         await (isNew ? BeginAsync(target, manifest, writer) : Task.CompletedTask);
 

@@ -51,9 +51,7 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         new("archive", "Copy every change to the repository until stopped. Takes a backup first if it needs one."),
         To, async (session, cluster, stop) =>
         {
-            // It cannot write to a terminal that has closed, so there it ends as other commands do.
-            var isService = Console.IsOutputRedirected && Console.IsErrorRedirected;
-            using var hangUp = isService ? Signals.IgnoreHangUp() : null;
+            using var hangUp = Signals.IgnoreHangUpOfService();
             return RunOutcomes.Of(await ArchiveRun.RunAsync(session.Repository, cluster, new(), stop));
         });
 
@@ -173,13 +171,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         var repository = new RepositoryOptions(command, direction);
         HttpPort.Api.Does(command, time, (parsed, access, url, cancellation) => repository.RunAsync(
             parsed, terminal, time,
-            async session =>
-            {
-                using var connection = new ClusterConnection(url, access, time);
-                return await connection.ProbeAsync(cancellation) is { } refused
-                    ? BackupOutcome.Of(refused)
-                    : await work(session, connection.Cluster, cancellation);
-            },
+            session => ClusterConnection.UseAsync(
+                url, access, time, cluster => work(session, cluster, cancellation), cancellation),
             cancellation));
         return command;
     }

@@ -1,4 +1,6 @@
+using System.CommandLine;
 using System.Text.Json;
+using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Backup;
@@ -9,4 +11,12 @@ namespace Trefoil.Cli.Backup;
 internal sealed record BackupOutcome(string Text, Action<Utf8JsonWriter>? Fields, CliFailure? Failure = null)
 {
     public static BackupOutcome Of(CliFailure failure) => new("", null, failure);
+
+    /// <summary>Prints the text or the JSON, and returns <see cref="Failure"/>.</summary>
+    public async Task<CliFailure?> PrintAsync(ParseResult parsed)
+    {
+        await parsed.InvocationConfiguration.Output.WriteAsync(
+            parsed.WantsJson() && Fields is { } fields ? JsonText.Object(fields) + "\n" : Text);
+        return Failure;
+    }
 }

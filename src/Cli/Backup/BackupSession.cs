@@ -20,7 +20,7 @@ internal sealed record BackupSession(ParseResult Parsed, BackupRepository Reposi
         ParseResult parsed, string location, Terminal terminal, TimeProvider time, Func<BackupSession, Task<BackupOutcome>> work,
         RepositoryAccess access = default)
     {
-        var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+        var error = parsed.InvocationConfiguration.Error;
         IObjectStore? store = null;
         try
         {
@@ -29,21 +29,24 @@ internal sealed record BackupSession(ParseResult Parsed, BackupRepository Reposi
             var console = terminal.CanDraw && !parsed.WantsJson() ? AnsiConsole.Console : null;
             var display = new ProgressDisplay(error, console, time) { Clears = true };
             var outcome = await display.RunAsync(() => work(new(parsed, new(store, time, display.Say, key), display)));
-            await output.WriteAsync(
-                parsed.WantsJson() && outcome.Fields is { } fields ? JsonText.Object(fields) + "\n" : outcome.Text);
-            return outcome.Failure;
+            return await outcome.PrintAsync(parsed);
         }
         catch (BackupFailure failure)
         {
-            var exitCode = store is null || failure.IsMisconfigured || failure.Status == 401 ? ExitCodes.Usage
-                : IsUnreachable(failure) ? ExitCodes.Unreachable
-                : ExitCodes.Failed;
-            return new(exitCode, string.Join('\n', failure.Message.Split('\n').Select(Screen.Safe)));
+            return FailureOf(failure) is var known && store is null ? known with { ExitCode = ExitCodes.Usage } : known;
         }
         finally
         {
             store?.Dispose();
         }
+    }
+
+    public static CliFailure FailureOf(BackupFailure failure)
+    {
+        var exitCode = failure.IsMisconfigured || failure.Status == 401 ? ExitCodes.Usage
+            : IsUnreachable(failure) ? ExitCodes.Unreachable
+            : ExitCodes.Failed;
+        return new(exitCode, string.Join('\n', failure.Message.Split('\n').Select(Screen.Safe)));
     }
 
     /// <summary>A transient failure without a cause is a refusal, such as that of a busy repository.</summary>

@@ -40,6 +40,17 @@ internal sealed class ClusterConnection : IDisposable
 
     public BackupCluster Cluster { get; }
 
+    /// <summary>Runs <paramref name="work"/> if the cluster can be reached.</summary>
+    public static async Task<BackupOutcome> UseAsync(
+        Uri url, ServerAccess access, TimeProvider time, Func<BackupCluster, Task<BackupOutcome>> work,
+        CancellationToken cancellation)
+    {
+        using var connection = new ClusterConnection(url, access, time);
+        return await connection.ProbeAsync(cancellation) is { } refused
+            ? BackupOutcome.Of(refused)
+            : await work(connection.Cluster);
+    }
+
     /// <summary>Fails at once, with the remedy, if the address, the TLS options or the login are wrong.</summary>
     public async Task<CliFailure?> ProbeAsync(CancellationToken cancellation)
     {

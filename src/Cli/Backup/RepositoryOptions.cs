@@ -33,6 +33,10 @@ internal sealed class RepositoryOptions
         command.Options.Add(_awsChain);
     }
 
+    public Option<string> Location => _location;
+
+    public RepositoryAccess AccessOf(ParseResult parsed) => new(parsed.GetValue(_keyFile), parsed.GetValue(_awsChain));
+
     /// <summary>Runs <paramref name="work"/> once the repository is known to fit the key, or the lack of one.</summary>
     public Task<CliFailure?> RunAsync(
         ParseResult parsed, Terminal terminal, TimeProvider time, Func<BackupSession, Task<BackupOutcome>> work,
@@ -45,7 +49,5 @@ internal sealed class RepositoryOptions
     /// <summary>For a key change, which is repeated with a key that may no longer open the repository.</summary>
     public Task<CliFailure?> RunUncheckedAsync(
         ParseResult parsed, Terminal terminal, TimeProvider time, Func<BackupSession, Task<BackupOutcome>> work) =>
-        BackupSession.RunAsync(
-            parsed, parsed.GetRequiredValue(_location), terminal, time, work,
-            new(parsed.GetValue(_keyFile), parsed.GetValue(_awsChain)));
+        BackupSession.RunAsync(parsed, parsed.GetRequiredValue(_location), terminal, time, work, AccessOf(parsed));
 }

@@ -23,4 +23,8 @@ internal static class Signals
     public static IDisposable? IgnoreHangUp() => OperatingSystem.IsWindows()
         ? null
         : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => signal.Cancel = true);
+
+    /// <summary>Does so unless the output is a terminal. A command cannot write to one that has closed.</summary>
+    public static IDisposable? IgnoreHangUpOfService() =>
+        Console.IsOutputRedirected && Console.IsErrorRedirected ? IgnoreHangUp() : null;
 }

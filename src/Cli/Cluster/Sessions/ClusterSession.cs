@@ -59,23 +59,8 @@ internal sealed record ClusterSession(NodeCalls Calls, HostPort Seed, TextWriter
     public Task SayAsync(string line) => IsJson ? Task.CompletedTask : Output.WriteLineAsync(line);
 
     /// <summary>Asks for <paramref name="word"/> to be typed before something that cannot be undone.</summary>
-    public async Task<CliFailure?> ConfirmAsync(string danger, string word)
-    {
-        if (Yes)
-        {
-            return null;
-        }
-
-        if (!Terminal.CanAsk || IsJson)
-        {
-            return CliFailure.Usage($"{danger} Pass --yes to confirm. Nothing was changed.");
-        }
-
-        await Output.WriteLineAsync(danger);
-        await Output.WriteAsync($"Type {word} to continue: ");
-        await Output.FlushAsync();
-        return (await Terminal.Input.ReadLineAsync())?.Trim() == word ? null : CliFailure.Failed("not confirmed. Nothing was changed.");
-    }
+    public async Task<CliFailure?> ConfirmAsync(string danger, string word) =>
+        Yes ? null : await Terminal.ConfirmAsync(IsJson ? null : Output, danger, word);
 
     /// <summary>Sends an idempotent change and returns its failure, if any.</summary>
     public async Task<CliFailure?> TellAsync(HostPort node, CancellationToken cancellation, params string[] command) =>
