@@ -1,4 +1,8 @@
+using Trefoil.Backup.Claims;
+using Trefoil.Backup.Keys;
 using Trefoil.Backup.Models;
+using Trefoil.Backup.Points;
+using Trefoil.Backup.Settings;
 
 namespace Trefoil.Backup.Runs;
 
@@ -10,4 +14,9 @@ internal sealed record BackupCluster(IClusterLink Link, IReadOnlyList<IModelBack
 {
     /// <summary>The model of users and cluster settings.</summary>
     public const string Settings = "cluster";
+
+    public static BackupCluster Of(IClusterLink link, TimeProvider time) => new(
+        link,
+        [new KeyBackup(link, time), new ClaimBackup(link, time), new PointBackup(link, time), new SettingsBackup(link, time)],
+        new ClusterState(link));
 }

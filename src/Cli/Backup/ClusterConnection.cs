@@ -1,9 +1,5 @@
 using Trefoil.Backup;
-using Trefoil.Backup.Claims;
-using Trefoil.Backup.Keys;
-using Trefoil.Backup.Points;
 using Trefoil.Backup.Runs;
-using Trefoil.Backup.Settings;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
@@ -27,15 +23,7 @@ internal sealed class ClusterConnection : IDisposable
         var members = access with { Options = access.Options with { UseTls = access.Options.UseTls || url.Scheme == "https" } };
         _probe = new(url, time, access);
         _link = new(new(url.IdnHost, url.Port), member => members.Http(member, CallPatience), time);
-        Cluster = new(
-            _link,
-            [
-                new KeyBackup(_link, time),
-                new ClaimBackup(_link, time),
-                new PointBackup(_link, time),
-                new SettingsBackup(_link, time),
-            ],
-            new ClusterState(_link));
+        Cluster = BackupCluster.Of(_link, time);
     }
 
     public BackupCluster Cluster { get; }
