@@ -5,7 +5,7 @@ namespace Trefoil.Backup.Repository;
 
 /// <summary>Reads and writes verified objects in a store, and retries during outages. Thread-safe. The caller disposes
 /// <paramref name="store"/>. <paramref name="say"/> receives messages for the user, one at a time.</summary>
-/// <remarks>With a <paramref name="key"/>, content is encrypted when it is created and authenticated when it is read.</remarks>
+/// <remarks>With a <paramref name="key"/>, it encrypts what it creates and authenticates what it reads.</remarks>
 internal sealed class BackupRepository(
     IObjectStore store, TimeProvider time, Action<string>? say = null, RepositoryKey? key = null)
 {
@@ -50,7 +50,8 @@ internal sealed class BackupRepository(
 
     /// <summary>Replaces the key that was given, and returns the name of the new key object.</summary>
     public Task<string> ChangeKeyAsync(RepositoryKey next, CancellationToken cancellation) => RetryAsync(
-        () => KeyChange.RunAsync(store, key ?? throw new InvalidOperationException("There is no key."), next, cancellation),
+        () => KeyChange.RunAsync(
+            store, key ?? throw new InvalidOperationException("There is no key."), next, cancellation),
         cancellation);
 
     public async Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation)
@@ -92,7 +93,8 @@ internal sealed class BackupRepository(
     public async Task<List<StoredObject>> ListAsync(string folder, CancellationToken cancellation)
     {
         await OpenAsync(cancellation);
-        return await RetryAsync(() => store.ListAsync(folder, cancellation).ToListAsync(cancellation).AsTask(), cancellation);
+        return await RetryAsync(
+            () => store.ListAsync(folder, cancellation).ToListAsync(cancellation).AsTask(), cancellation);
     }
 
     public async Task DeleteAsync(string name, CancellationToken cancellation)

@@ -14,8 +14,8 @@ internal static class Layout
     public const string Keys = "encryption/";
 
     /// <summary>
-    /// Marks an encrypted repository. Releases up to 0.4 take it for a prune that runs until the year 9999, and so write
-    /// no plain backup there.
+    /// Marks an encrypted repository. Releases up to 0.4 take it for a prune that runs until the year 9999, and so
+    /// write no plain backup there.
     /// </summary>
     public const string Fence = Locks + "prune-encrypted-253402214400000";
 

@@ -6,11 +6,13 @@ internal static class ObjectStores
     /// <exception cref="BackupFailure">The location is malformed, or the AWS variables are.</exception>
     public static IObjectStore Open(string location, bool usesAwsChain = false) =>
         location.StartsWith(S3Address.Scheme, StringComparison.OrdinalIgnoreCase)
-            ? new S3Store(S3Address.Parse(location, Environment.GetEnvironmentVariable, usesAwsChain), TimeProvider.System)
+            ? new S3Store(
+                S3Address.Parse(location, Environment.GetEnvironmentVariable, usesAwsChain), TimeProvider.System)
         : string.IsNullOrWhiteSpace(location) || location.Any(char.IsControl)
             || location.Contains("://", StringComparison.Ordinal) || location.StartsWith("s3:", StringComparison.OrdinalIgnoreCase)
             ? throw new BackupFailure("The repository must be a directory or s3://BUCKET/PREFIX.")
-        : usesAwsChain ? throw new BackupFailure("--aws-credential-chain is for s3://BUCKET/PREFIX. Leave it out for a directory.")
+        : usesAwsChain
+            ? throw new BackupFailure("--aws-credential-chain is for S3. Leave it out for a directory.")
         : new DirectoryStore(location, TimeProvider.System);
 
     /// <summary>Names also come from stored manifests, so one that would leave the repository is refused.</summary>

@@ -147,7 +147,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
             HelpName = "FILE",
             Required = true,
         };
-        var command = new Command("rekey", "Change the key of an encrypted repository. Run it again if it is interrupted.")
+        var command = new Command(
+            "rekey", "Change the key of an encrypted repository. Run it again if it is interrupted.")
         {
             next,
         };

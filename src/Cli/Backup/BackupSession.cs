@@ -17,8 +17,8 @@ internal sealed record BackupSession(ParseResult Parsed, BackupRepository Reposi
     /// <summary>Opens the repository, runs <paramref name="work"/> and prints its outcome.</summary>
     /// <remarks>Verbs call it through <see cref="RepositoryOptions"/>.</remarks>
     public static async Task<CliFailure?> RunAsync(
-        ParseResult parsed, string location, Terminal terminal, TimeProvider time, Func<BackupSession, Task<BackupOutcome>> work,
-        RepositoryAccess access = default)
+        ParseResult parsed, string location, Terminal terminal, TimeProvider time,
+        Func<BackupSession, Task<BackupOutcome>> work, RepositoryAccess access = default)
     {
         var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
         IObjectStore? store = null;

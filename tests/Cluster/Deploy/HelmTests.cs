@@ -30,7 +30,9 @@ public sealed class HelmTests
     [InlineData("image.repository=x,backup.enabled=true", "set either backup.s3.url or backup.existingClaim")]
     [InlineData("image.repository=x,backup.enabled=true,backup.s3.url=s3://bucket", "set backup.s3.existingSecret")]
     [InlineData($"image.repository=x,{BackupToS3},backup.s3.serviceAccount=a", "replaces backup.s3.existingSecret")]
-    [InlineData("image.repository=x,backup.enabled=true,backup.existingClaim=b,backup.s3.serviceAccount=a", "needs backup.s3.url")]
+    [InlineData(
+        "image.repository=x,backup.enabled=true,backup.existingClaim=b,backup.s3.serviceAccount=a",
+        "needs backup.s3.url")]
     [InlineData("image.repository=x,backup.archive=true", "backup.archive needs backup.enabled")]
     public async Task Wrong_values_are_refused(string values, string message)
     {
