@@ -57,8 +57,13 @@ internal sealed class DiskRoom
     /// <summary>The bytes that can be written before <see cref="StopsRewrites"/>.</summary>
     public long ForRewrites => Interlocked.Read(ref _forRewrites);
 
-    public void Measure(long free, long reserve)
+    /// <summary>The bytes that <see cref="WalHold"/>s may take before the disk is tight. Measuring thread only.</summary>
+    public long ForHolds { get; private set; } = long.MaxValue;
+
+    /// <summary><paramref name="held"/> bytes count as free: the caller cuts them to <see cref="ForHolds"/>.</summary>
+    public void Measure(long free, long reserve, long held = 0)
     {
+        free += held;
         var (snapshots, compactions) = (Sum(SnapshotNeeds), Sum(CompactionNeeds));
         long[] floors =
         [
@@ -71,7 +76,8 @@ internal sealed class DiskRoom
 
         // A level ends only somewhat above its floor, so that it does not come and go with every write.
         _level = (DiskLevel)Math.Clamp((int)_level, LevelAt(free), LevelAt(free - (reserve / 8)));
-        _isTight = free - floors[0] < Plenty;
+        ForHolds = free - floors[0] - Plenty;
+        _isTight = ForHolds < held;
         Interlocked.Exchange(ref _forRewrites, free - (reserve / 4));
         Interlocked.Exchange(ref _spare, free - floors[0]);
         Interlocked.Exchange(ref _forKeys, free - reserve - snapshots);

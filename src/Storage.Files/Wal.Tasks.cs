@@ -92,26 +92,25 @@ public sealed partial class Wal
     {
         ThrowIfFailed();
         ThrowIfRolling();
-        var names = new List<string>();
+        var dropped = new List<(string Name, HeldSegment Records)>();
         while (_segments.Count > 1 && _segments[0].LiveLast < lsn)
         {
+            dropped.Add((_segments[0].Name, new(FirstLsn, _segments[0].LiveLast)));
             FirstLsn = Math.Max(FirstLsn, Math.Min(_segments[0].LiveLast + 1, NextLsn));
-            names.Add(_segments[0].Name);
             _segments.RemoveAt(0);
         }
 
-        if (names.Count == 0)
+        if (dropped.Count == 0)
         {
             return null;
         }
 
         return _task = new WalTask(() =>
         {
-            foreach (var name in names)
+            foreach (var (name, records) in dropped)
             {
                 // Durably one after the other, oldest first: a gap would look like damage.
-                _disk.Delete(PathOf(name));
-                _disk.SyncDirectory(_directory);
+                Drop(name, records);
             }
 
             return null;

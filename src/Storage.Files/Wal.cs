@@ -75,6 +75,9 @@ public sealed partial class Wal : IDisposable
     /// <summary>The number that the next group is written with, unless <see cref="Commit"/> gives another.</summary>
     internal ulong Mark { get => _mark; set => _mark = value; }
 
+    /// <inheritdoc cref="WalOptions.Hold"/>
+    internal WalHold? Hold => _options.Hold;
+
     /// <summary>Gets each file that <see cref="DropBefore"/> has deleted. Closing it is what takes the time.</summary>
     internal Action<IDisposable>? CloseDropped { get; set; }
 
@@ -192,8 +195,7 @@ public sealed partial class Wal : IDisposable
             Guard(() =>
             {
                 var held = CloseDropped is null ? null : _disk.Open(PathOf(_segments[0].Name), create: false);
-                _disk.Delete(PathOf(_segments[0].Name));
-                _disk.SyncDirectory(_directory);
+                Drop(_segments[0].Name, new(FirstLsn, _segments[0].LiveLast));
                 CloseDropped?.Invoke(held!);
             });
             FirstLsn = Math.Max(FirstLsn, Math.Min(_segments[0].LiveLast + 1, NextLsn));
@@ -216,6 +218,7 @@ public sealed partial class Wal : IDisposable
     {
         ThrowIfFailed();
         ArgumentOutOfRangeException.ThrowIfZero(nextLsn);
+        Guard(() => _options.Hold?.Restart());
         Empty();
         NextLsn = FirstLsn = _groupFirst = nextLsn;
         _mark = mark;
@@ -265,6 +268,16 @@ public sealed partial class Wal : IDisposable
 
     /// <summary>Closes the file. Waiting records are lost: only <see cref="Commit"/> writes.</summary>
     public void Dispose() => _file.Dispose();
+
+    private void Drop(string name, HeldSegment records)
+    {
+        if (_options.Hold?.TryTake(name, records) != true)
+        {
+            _disk.Delete(PathOf(name));
+        }
+
+        _disk.SyncDirectory(_directory);
+    }
 
     private WalCut PrepareCut(WalSegment segment, ulong lsn)
     {

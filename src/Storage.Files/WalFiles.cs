@@ -4,7 +4,8 @@ using Trefoil.Primitives;
 namespace Trefoil.Storage;
 
 /// <summary>Reads the files of a log without truncating groups, on any one thread, while its owner writes and trims it.</summary>
-/// <remarks>It remembers where it stopped, so reading on from there does not search the segment again.</remarks>
+/// <remarks>It remembers where it stopped, so reading on from there does not search the segment again. It also reads
+/// the segments of a <see cref="WalHold"/>.</remarks>
 internal sealed class WalFiles(IDisk disk, string directory)
 {
     private (string Name, long Offset, ulong First) _group = ("", 0, 0);
@@ -13,7 +14,33 @@ internal sealed class WalFiles(IDisk disk, string directory)
     /// <returns>The LSN to go on at; <paramref name="next"/> itself if that record is trimmed or unreadable.</returns>
     public ulong Read(ulong next, ulong last, int bytes, Action<ulong, ReadOnlySpan<byte>> visitor)
     {
-        foreach (var name in disk.List(directory).Where(name => WalSegment.TryParse(name, out _)).Reverse())
+        var live = disk.List(directory).Where(name => WalSegment.TryParse(name, out _)).Reverse();
+
+        // The held ones are listed later, so a segment that is renamed meanwhile is found under one of its names.
+        return ReadFirstOf(live, next, last, bytes, visitor)
+            ?? ReadFirstOf(HeldWith(next), next, last, bytes, visitor)
+            ?? next;
+    }
+
+    /// <summary>Visits the records from <paramref name="next"/> up to <paramref name="last"/>; false if one is missing.</summary>
+    public bool TryReadAll(ulong next, ulong last, Action<ulong, ReadOnlySpan<byte>> visitor)
+    {
+        while (next <= last && Read(next, last, int.MaxValue, visitor) is var reached && reached > next)
+        {
+            next = reached;
+        }
+
+        return next > last;
+    }
+
+    private IEnumerable<string> HeldWith(ulong lsn) =>
+        HeldSegment.In(disk, directory).Where(segment => segment.Has(lsn)).Select(segment => segment.Name);
+
+    /// <summary>Null if none of the files begins at or before <paramref name="next"/>.</summary>
+    private ulong? ReadFirstOf(
+        IEnumerable<string> names, ulong next, ulong last, int bytes, Action<ulong, ReadOnlySpan<byte>> visitor)
+    {
+        foreach (var name in names)
         {
             try
             {
@@ -31,18 +58,7 @@ internal sealed class WalFiles(IDisk disk, string directory)
             }
         }
 
-        return next;
-    }
-
-    /// <summary>Visits the records from <paramref name="next"/> up to <paramref name="last"/>; false if one is missing.</summary>
-    public bool TryReadAll(ulong next, ulong last, Action<ulong, ReadOnlySpan<byte>> visitor)
-    {
-        while (next <= last && Read(next, last, int.MaxValue, visitor) is var reached && reached > next)
-        {
-            next = reached;
-        }
-
-        return next > last;
+        return null;
     }
 
     private ulong Read(

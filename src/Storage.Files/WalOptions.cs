@@ -27,6 +27,9 @@ public sealed record WalOptions
     /// <summary>Every <see cref="Wal.Commit"/> with a sync preallocates.</summary>
     internal bool PreallocatesOnSync { get; init; }
 
+    /// <summary>Is offered each segment that is dropped. Only for a log that is never truncated.</summary>
+    internal WalHold? Hold { get; init; }
+
     /// <summary>Called by <see cref="Wal.Open"/> while a torn tail is still on the disk.</summary>
     internal Action? BeforeTornTailIsCut { get; init; }
 }
