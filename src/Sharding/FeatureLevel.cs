@@ -126,6 +126,9 @@ internal static class FeatureLevel
     /// <summary>A handoff of claims or points names the node that must answer it.</summary>
     public const int NamedHandoffs = 5;
 
+    /// <summary>WAL segments and positions that are held for archives, and notes in the WAL of points.</summary>
+    public const int ArchiveHolds = 5;
+
     /// <summary>Log records that move a value between tables without its contents.</summary>
     public const int KeyMoves = 5;
 

@@ -8,7 +8,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Backup.Keys;
 
 /// <summary>Backs up and restores keys and function libraries, as parts (<see cref="PartNote"/>) and logs.</summary>
-internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBackup
+internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBackup, ILoggedModel
 {
     private const int PartsAtOnce = 4;
 
@@ -37,6 +37,8 @@ internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBa
 
     public Task<ChangeBatch> ReadChangesAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation) =>
         _changes.ReadAsync(cursor, cancellation);
+
+    public IEnumerable<Storage.StoredLog> LogsIn(ReadOnlyMemory<byte> cursor) => KeyChanges.LogsIn(cursor);
 
     public async Task CheckTargetAsync(IRestoreSource source, CancellationToken cancellation)
     {

@@ -3,6 +3,7 @@ using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Backup;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Storage;
 
 namespace Trefoil.Backup.Keys;
 
@@ -30,6 +31,8 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
     /// <summary>Grows while a shard times out: one record can be hundreds of MiB.</summary>
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _patience = [];
 
+    private readonly ReplicaChanges _replicas = new(link, time);
+
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public async Task<ChangeBatch> ReadAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation)
@@ -47,6 +50,10 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         return fromMs is null ? batch
             : batch with { Gap = new ArchiveGap(fromMs.Value, NowMs, "the cluster has a new id") };
     }
+
+    public static IEnumerable<StoredLog> LogsIn(ReadOnlyMemory<byte> cursor) => Parse(cursor.Span).Places
+        .Where(place => place.Start == LogStart.After)
+        .Select(place => new StoredLog(HoldReport.Keys, place.Shard, place.Lsn));
 
     public static async Task<ShardStep> ReadShardAsync(
         IClusterLink link, Topology topology, NodeRecord primary, LogPlace place, int maxBytes,
@@ -127,7 +134,9 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
             try
             {
                 var asked = before is null ? place with { Start = LogStart.Now } : place;
-                return await AskAsync(topology, primary, asked, maxBytes, cancellation);
+                var step = await AskAsync(topology, primary, asked, maxBytes, cancellation);
+                return step.Gap is null ? step
+                    : await _replicas.ReadAsync(topology, asked, step.Place, maxBytes, cancellation) ?? step;
             }
             catch (BackupFailure failure) when (
                 failure.IsTransient && (before is not null || !topology.HasSlots(primary)))

@@ -13,7 +13,7 @@ namespace Trefoil.Backup.Points;
 /// holds <see cref="ChangeRecord"/>s. A restore resolves overwrites and deletions by their versions here, and writes
 /// each remaining value once, as a client would.
 /// </remarks>
-internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModelBackup
+internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModelBackup, ILoggedModel
 {
     private const string SchemaPart = "schema";
     private const int FieldsPerCall = 1000;
@@ -88,6 +88,8 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
 
     public Task<ChangeBatch> ReadChangesAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation) =>
         PointChanges.ReadAsync(_nodes, cursor, cancellation);
+
+    public IEnumerable<Storage.StoredLog> LogsIn(ReadOnlyMemory<byte> cursor) => PointChanges.Parse(cursor).Logs;
 
     public async Task<ModelDigest> RestoreAsync(IRestoreSource source, CancellationToken cancellation)
     {

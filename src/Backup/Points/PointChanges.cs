@@ -4,7 +4,7 @@ using Trefoil.TimeSeries.Export;
 
 namespace Trefoil.Backup.Points;
 
-/// <summary>Reads the backlogs of all nodes for the archive.</summary>
+/// <summary>Reads the changes of all nodes for the archive.</summary>
 internal static class PointChanges
 {
     private static readonly EqualityComparer<byte[]> SameChange = EqualityComparer<byte[]>.Create(
@@ -13,12 +13,7 @@ internal static class PointChanges
     public static async Task<ChangeBatch> ReadAsync(
         PointNodes nodes, ReadOnlyMemory<byte> stored, CancellationToken cancellation)
     {
-        PointCursor cursor = new();
-        if (!stored.IsEmpty && !BackupMessage.TryRead<PointCursor>(stored.Span, PointCursor.Read, out cursor))
-        {
-            throw PointBackup.Unreadable("The archive's position");
-        }
-
+        var cursor = stored.IsEmpty ? new() : Parse(stored);
         var topology = await nodes.Link.TopologyAsync(cancellation);
         var answers = await nodes.AskAllAsync(
             topology, "backup/points/changes", node => Request(cursor.LsnOf(node)),
@@ -44,6 +39,10 @@ internal static class PointChanges
             [.. records.Select(record => (ReadOnlyMemory<byte>)record)], BackupMessage.Write(cursor.Write), cursor.ThroughMs,
             pages.Exists(page => page.HasMore), gap);
     }
+
+    public static PointCursor Parse(ReadOnlyMemory<byte> stored) =>
+        BackupMessage.TryRead<PointCursor>(stored.Span, PointCursor.Read, out var cursor) ? cursor
+            : throw PointBackup.Unreadable("The archive's position");
 
     private static ReadOnlySpan<byte> BodyOf(byte[]? record) =>
         record.AsSpan(Math.Min(ChangeRecord.BodyAt, record!.Length));

@@ -1,5 +1,6 @@
 using Trefoil.Backup.Models;
 using Trefoil.Primitives;
+using Trefoil.Storage;
 using Trefoil.TimeSeries.Export;
 
 namespace Trefoil.Backup.Points;
@@ -18,6 +19,9 @@ internal sealed class PointCursor
 
     /// <summary>0 until <see cref="TryStart"/>.</summary>
     public long ThroughMs { get; private set; }
+
+    public IEnumerable<StoredLog> Logs =>
+        _nodes.Select(node => new StoredLog(HoldReport.Points, node.Key, node.Value.Lsn));
 
     public static PointCursor Read(ref ByteReader reader)
     {
@@ -72,8 +76,7 @@ internal sealed class PointCursor
         ThroughMs = Math.Max(toMs, map.Shards.Min(shard => Known(shard).Where(node => node.SinceMs <= toMs)
             .Select(node => node.ThroughMs).OrderDescending().ElementAtOrDefault(shard.Needed - 1)));
         return toMs == fromMs ? null
-            : new(
-                fromMs, toMs, "too many owners of a shard of points restarted or overflowed their backlog before it was read");
+            : new(fromMs, toMs, "too many owners of a shard of points have lost its changes; see archive_wal_size");
     }
 
     private IEnumerable<NodeCursor> Known(ShardOwners shard) =>

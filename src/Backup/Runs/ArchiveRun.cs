@@ -31,7 +31,8 @@ internal sealed class ArchiveRun(
         var run = new ArchiveRun(repository, cluster, options, writer);
         var pollers = cluster.Models.Select(model => new ChangePoller(repository, model, buffer, options)).ToList();
         var polls = pollers.Select(Func<CancellationToken, Task> (poller) => poller.RunAsync);
-        await RunAllAsync([.. polls, writer.RunAsync, run.CoverAsync, run.ReportAsync], stop);
+        var holds = new HoldReporter(repository, cluster, writer);
+        await RunAllAsync([.. polls, writer.RunAsync, holds.RunAsync, run.CoverAsync, run.ReportAsync], stop);
         await run.StopAsync(pollers, buffer);
         return new(writer.Segments, writer.Bytes, writer.Head?.ThroughMs() ?? 0);
     }

@@ -54,7 +54,7 @@ internal sealed class ChangePoller(
         var bytes = buffer.Bytes;
         if (bytes >= options.BufferBytes)
         {
-            _full.Fail("If that overflows, the archive has a gap.");
+            _full.Fail("If they exceed archive_wal_size there, the archive has a gap.");
         }
         else if (bytes < options.BufferBytes / 2)
         {

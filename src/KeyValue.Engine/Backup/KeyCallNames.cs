@@ -26,6 +26,10 @@ internal static class KeyCallNames
     /// <see cref="ChangeRecord"/>.</summary>
     public const string Changes = "keys/changes";
 
+    /// <summary>To a replica: a <see cref="LogPlace"/>, the primary's end as another, maximum bytes → nothing if it
+    /// lacks the next record, or else the next position and a <see cref="ChangeRecord"/>.</summary>
+    public const string Earlier = "keys/earlier";
+
     /// <summary>Id of a staged file with the frames (0: none), frames → how many of them were stored.</summary>
     public const string Import = "keys/import";
 

@@ -28,12 +28,13 @@ internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
     private Topology? _seen;
     private int _changeBytes;
     private long _nowMs;
+    private bool _hasCaughtUp; // the records after the first mark came from a primary, and may be older than the mark
 
     /// <summary>An archiver is reading, so more marks are kept.</summary>
     public bool IsArchived { get; set; }
 
     /// <summary>Records the new end of the log.</summary>
-    public void Written(ulong lsn)
+    public void Written(ulong lsn, bool isShipped = false)
     {
         lock (_lock)
         {
@@ -49,8 +50,10 @@ internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
                 return;
             }
 
+            _hasCaughtUp = _marks.Count == 1 ? isShipped : _hasCaughtUp;
             if (_marks.Count >= (IsArchived ? ArchivedMarks : IdleMarks))
             {
+                _hasCaughtUp = false;
                 _marks.RemoveRange(0, _marks.Count / 4);
             }
 
@@ -112,6 +115,15 @@ internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
         }
     }
 
+    /// <summary>False for a record that may be much older than <see cref="TimeOf"/> says.</summary>
+    public bool HasTimeOf(ulong lsn)
+    {
+        lock (_lock)
+        {
+            return lsn > _marks[0].Lsn;
+        }
+    }
+
     /// <summary>The slot changes that the archive lacks, oldest first.</summary>
     public Queue<SlotChange> ChangesAfter(LogPlace place)
     {
@@ -127,7 +139,7 @@ internal sealed class LogTimeline(TimeProvider time, ulong lastLsn)
         lock (_lock)
         {
             return Math.Max(
-                place.Lsn < _marks[0].Lsn ? _marks[0].Ms : 0,
+                place.Lsn < _marks[0].Lsn || _hasCaughtUp ? _marks[0].Ms : 0,
                 _dropped?.Version > place.Version ? _changes.Peek().TimeMs : 0);
         }
     }

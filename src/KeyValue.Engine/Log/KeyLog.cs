@@ -69,6 +69,9 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     /// <summary>Oldest record in the files; 0 without any.</summary>
     public ulong FirstWrittenLsn => wal?.FirstLsn ?? 0;
 
+    /// <summary>The same with the files that are held for an archive.</summary>
+    public ulong FirstReadableLsn => Math.Min(FirstWrittenLsn, wal?.Hold?.FirstLsn ?? ulong.MaxValue);
+
     /// <summary>Newest record handed to the kernel; without a file, <see cref="CommittedLsn"/>.</summary>
     public ulong WrittenLsn => Volatile.Read(ref _written);
 
@@ -471,7 +474,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         var written = wal?.WrittenLsn ?? committed;
         if (committed != _committed)
         {
-            Timeline?.Written(committed);
+            Timeline?.Written(committed, isShipped: _following);
         }
 
         // An acknowledgement already means that a node's kernel or disk has the record; it need not be this node.

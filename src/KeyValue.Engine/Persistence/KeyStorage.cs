@@ -181,6 +181,7 @@ public sealed class KeyStorage : IDisposable
         RollsByItself = false,
         GroupBytes = int.MaxValue,
         MayPreallocate = true,
+        Hold = options.Hold,
         Salt = (uint)random.Next(),
         BeforeTornTailIsCut = () => AckMarkFile.Distrust(disk),
     };

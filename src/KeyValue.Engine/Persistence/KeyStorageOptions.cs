@@ -46,6 +46,9 @@ public sealed record KeyStorageOptions
 
     internal Storage.DiskRoom Room { get; init; } = new();
 
+    /// <summary>Keeps trimmed segments of the WAL for archives; null keeps none.</summary>
+    internal Storage.WalHold? Hold { get; init; }
+
     /// <summary>The bytes of the disk that segments for other members and the next snapshot may take.</summary>
     internal Func<long> FreeBytes { get; init; } = static () => long.MaxValue;
 

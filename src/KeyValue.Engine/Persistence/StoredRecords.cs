@@ -21,8 +21,9 @@ internal sealed class StoredRecords(KeyStorage storage, Action<string, Action> r
     private ulong _unreadableLsn;
 
     /// <summary>Never the first LSN: a replica without any record may also lack keys that were loaded from a file.</summary>
+    /// <remarks>What is held for an archive counts, because a full copy would leave the replica without it.</remarks>
     public ulong FirstLsn => storage.Log.IsWritten
-        ? Math.Max(Math.Max(storage.Log.FirstWrittenLsn, 2), Volatile.Read(ref _unreadableLsn) + 1)
+        ? Math.Max(Math.Max(storage.Log.FirstReadableLsn, 2), Volatile.Read(ref _unreadableLsn) + 1)
         : ulong.MaxValue;
 
     /// <summary>See <see cref="IRecoverableLog.Prepare"/>.</summary>

@@ -28,6 +28,9 @@ internal sealed class BackupMetrics
                 : null);
         metrics.Gauge(
             "trefoil_archive_gap", "1 if the archive has a gap that no later backup covers.", () => node.Backup.Metrics.Gap);
+        metrics.Gauge(
+            "trefoil_archive_held_bytes", "WAL files that stay only because an archive has not stored them.",
+            () => node.Status.Room.Holds.Bytes);
     }
 
     /// <summary>Null if the archive is current, or no archiver has reported.</summary>

@@ -25,6 +25,7 @@ internal sealed class KeyCalls : IDisposable
         calls.Reads[Name(KeyCallNames.Export)] = export.CopyAsync;
         calls.Reads[Name(KeyCallNames.Held)] = export.ReadHeldAsync;
         calls.Reads[Name(KeyCallNames.Changes)] = _feed.ReadAsync;
+        calls.Reads[Name(KeyCallNames.Earlier)] = (request, _) => Task.FromResult(_feed.ReadEarlier(request.Span));
         calls.Writes[Name(KeyCallNames.Import)] = restore.ImportAsync;
         calls.Writes[Name(KeyCallNames.Stage)] = (request, _) => Task.FromResult(restore.Stage(request));
 

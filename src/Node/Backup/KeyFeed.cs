@@ -10,7 +10,7 @@ namespace Trefoil.Node.Backup;
 
 /// <summary>Feeds an archiver those records of this shard's WAL that no failover can roll back.</summary>
 /// <remarks>Records come from the backlog, which is retained for a while after each call even without replicas. Older
-/// ones come from the WAL files, until a snapshot trims those.</remarks>
+/// ones come from the WAL files, until a snapshot trims those and no <see cref="WalHold"/> keeps them.</remarks>
 internal sealed class KeyFeed : IDisposable
 {
     private const int MaxAnswerBytes = 8 << 20;
@@ -43,7 +43,7 @@ internal sealed class KeyFeed : IDisposable
         RenewLease();
         await term.TryAwaitHeldAsync(_log.LastLsn, HeldPatience, cancellation);
         var (place, lost) = Locate(asked, term);
-        if (place is not null && Read(place, term, maxBytes) is var (next, record, hasMore))
+        if (place is not null && Read(place, () => term.HeldLsn, maxBytes) is var (next, record, hasMore))
         {
             await term.AwaitHeldAsync(0, cancellation); // The reply claims that nothing else was written until now.
             return Answer(next, "", hasMore, record);
@@ -53,7 +53,8 @@ internal sealed class KeyFeed : IDisposable
         var throughMs = _timeline.TimeOf(lsn + 1).Ms - 1;
         await term.AwaitHeldAsync(lsn, cancellation);
         var end = new LogPlace(asked.Shard, LogStart.After, term.EpochAt(lsn), lsn, nowVersion, throughMs);
-        lost ??= "its records have left the backlog and the WAL; raise repl-backlog-size";
+        lost ??= "its records have left the backlog and the WAL; raise repl-backlog-size"
+            + (_log.IsWritten ? ", or archive_wal_size for an archive" : "");
         return Answer(end, asked.HasSlots || HasSlots() ? lost : "", hasMore: false, null);
 
         ReadOnlyMemory<byte> Answer(LogPlace next, string lost, bool hasMore, ChangeRecord? record)
@@ -71,6 +72,30 @@ internal sealed class KeyFeed : IDisposable
             answer.Raw(record is { IsEmpty: false } ? record.Written.Span : default);
             return answer.WrittenMemory;
         }
+    }
+
+    /// <summary>Serves <see cref="KeyCallNames.Earlier"/>.</summary>
+    public ReadOnlyMemory<byte> ReadEarlier(ReadOnlySpan<byte> request)
+    {
+        var reader = KeyCalls.Open(request);
+        var (asked, end, bytes) = (LogPlace.Read(ref reader), LogPlace.Read(ref reader), reader.Varint());
+        KeyCalls.Require(reader.Ended && bytes > 0);
+        var (history, answer) = (_log.History, KeyCalls.Answer());
+        var last = Math.Min(end.Lsn, _log.WrittenLsn);
+
+        // A log that has the primary's epoch is a prefix of the primary's, whose end no failover can roll back.
+        var isShared = end.Epoch != default && KeyTerm.EpochAt(history, end.Lsn) == end.Epoch;
+        var isContinued = asked.Start == LogStart.After && KeyTerm.EpochAt(history, asked.Lsn) == asked.Epoch;
+        if (isShared && isContinued && asked.Lsn < last
+            && Read(asked, () => last, (int)Math.Min(bytes, MaxAnswerBytes)) is var (next, record, _)
+            && ReferenceEquals(history, _log.History))
+        {
+            // Only the primary knows up to which time there are no further records.
+            (next with { ThroughMs = asked.ThroughMs, HasSlots = true }).Write(answer);
+            answer.Raw(record.Written.Span);
+        }
+
+        return answer.WrittenMemory;
     }
 
     public void Dispose()
@@ -119,11 +144,11 @@ internal sealed class KeyFeed : IDisposable
     }
 
     /// <summary>Returns null if the next record is no longer available.</summary>
-    private (LogPlace Next, ChangeRecord Record, bool HasMore)? Read(LogPlace place, KeyTerm term, int maxBytes)
+    private (LogPlace Next, ChangeRecord Record, bool HasMore)? Read(LogPlace place, Func<ulong> lastLsn, int maxBytes)
     {
         // Read the time first, so that any record not returned below has a later time.
         var nowMs = _timeline.TimeOf(ulong.MaxValue).Ms;
-        var (changes, last) = (_timeline.ChangesAfter(place), term.HeldLsn);
+        var (changes, last) = (_timeline.ChangesAfter(place), lastLsn());
         var (record, version, next, mark) = (new ChangeRecord(place), place.Version, place.Lsn + 1, (Lsn: 0UL, Ms: 0L));
         while (next <= last && maxBytes - record.Written.Length is > 0 and var room)
         {
@@ -146,8 +171,9 @@ internal sealed class KeyFeed : IDisposable
         }
 
         nowMs = Math.Min(nowMs, changes.TryPeek(out var waiting) ? waiting.TimeMs : nowMs);
-        var throughMs = Math.Max(place.ThroughMs, Math.Min(nowMs, _timeline.TimeOf(next).Ms) - 1);
-        var reached = place with { Epoch = term.EpochAt(next - 1), Lsn = next - 1, Version = version };
+        var nextMs = _timeline.HasTimeOf(next) ? _timeline.TimeOf(next).Ms : 0;
+        var throughMs = Math.Max(place.ThroughMs, Math.Min(nowMs, nextMs) - 1);
+        var reached = place with { Epoch = KeyTerm.EpochAt(_log.History, next - 1), Lsn = next - 1, Version = version };
         return (reached with { ThroughMs = throughMs }, record, next <= last);
 
         void Add(ulong lsn, ReadOnlySpan<byte> bytes)

@@ -44,8 +44,11 @@ internal sealed class KeyTerm
     }
 
     /// <summary>The epoch in which a record was written; the default if it predates every epoch.</summary>
-    public EpochStart EpochAt(ulong lsn) =>
-        _server.Store.Log!.History.Entries.LastOrDefault(epoch => epoch.FirstLsn <= lsn);
+    public static EpochStart EpochAt(EpochHistory history, ulong lsn) =>
+        history.Entries.LastOrDefault(epoch => epoch.FirstLsn <= lsn);
+
+    /// <inheritdoc cref="EpochAt(EpochHistory, ulong)"/>
+    public EpochStart EpochAt(ulong lsn) => EpochAt(_server.Store.Log!.History, lsn);
 
     public async Task AwaitHeldAsync(ulong lsn, CancellationToken cancellation)
     {

@@ -22,6 +22,7 @@ internal sealed class PointBackupCalls(
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly LoggedChanges? _logged = service.Store.Options.Hold is { } hold ? new(hold) : null;
     private int _running;
     private bool _isClosed;
 
@@ -194,6 +195,11 @@ internal sealed class PointBackupCalls(
         var page = service.Store.Backlog!.Read(after)
             ?? await service.Pump.LookAsync(_ => service.Store.StartBacklog().Read(after)!)
             ?? throw BackupRefusal.Busy("the write queue is full");
+        if (page.LostUntilMs > 0 && after is { } lsn)
+        {
+            page = _logged?.Read(lsn, page.Lsn) ?? page;
+        }
+
         return BackupMessage.Write(writer =>
         {
             Map().Write(writer);

@@ -76,6 +76,8 @@ public static class ConfigKeys
             c => c.DataDir, (c, v) => c with { DataDir = v }),
         Long("disk_reserve", "Free disk space below which writes are refused (0 = an eighth of the disk, at most 256mb).",
             Size(0, 1L << 50), c => c.DiskReserve, (c, v) => c with { DiskReserve = v }),
+        Long("archive_wal_size", "Disk space for WAL files that the archiver has not stored yet (0 = keep none).",
+            Size(0, 1L << 50), c => c.ArchiveWalSize, (c, v) => c with { ArchiveWalSize = v }),
         new Text("log_level", "Lowest severity that is logged.",
             c => c.LogLevel, (c, v) => c with { LogLevel = v }, "debug", "info", "warn", "error"),
         new Text("log_format", "Format of the log on stdout: lines of text, or one JSON object per line.",

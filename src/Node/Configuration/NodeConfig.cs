@@ -217,6 +217,9 @@ public sealed record NodeConfig
     /// <summary>0: an eighth of the disk, up to a limit.</summary>
     internal long DiskReserve { get; init; }
 
+    /// <summary>The bytes of trimmed WAL that may stay for archives; 0 keeps none.</summary>
+    internal long ArchiveWalSize { get; init; } = 8L << 30;
+
     internal HintLimits Hints { get; init; } = new();
 
     internal bool IsManaged => Placement == PlacementSettings.Auto;

@@ -55,8 +55,23 @@ internal sealed class BackupCalls
     {
         new SettingsCalls(node, keys).Register();
         Reads["cluster/report"] = Metrics.ReportAsync;
+        Reads[HoldReport.Call] = (request, _) => Task.FromResult(Hold(node, request.Span));
         node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, keys.Guard, exchange, Reads);
         node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(node, keys.Guard, exchange, Writes);
+    }
+
+    private static ReadOnlyMemory<byte> Hold(NodeContext node, ReadOnlySpan<byte> request)
+    {
+        try
+        {
+            node.Status.Room.Holds.Report(request);
+        }
+        catch (DiskFailure failure)
+        {
+            node.DiskFailed(failure);
+        }
+
+        return default;
     }
 
     /// <summary>A <c>requirepass</c> from CONFIG SET leaves the API port open, but must still guard the keys.</summary>

@@ -25,7 +25,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Time
 
     public DiskWatch Disk { get; } = new();
 
-    public RoomWatch Room { get; } = new(cluster, config);
+    public RoomWatch Room { get; } = new(cluster, config, time);
 
     /// <summary>Admission control for claim and point requests.</summary>
     public DiskGate Requests { get; } = new();

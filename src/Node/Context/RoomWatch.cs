@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Trefoil.Admin.Snapshots;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Backup;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Lifetime;
@@ -14,9 +15,14 @@ namespace Trefoil.Node.Context;
 
 /// <summary>Measures the free space of the data directory, and tells the log and the cluster when it runs out.</summary>
 /// <remarks>It has its own thread, because asking a hung disk can block.</remarks>
-internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config)
+internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config, TimeProvider time)
 {
     private const long LargestDefaultReserve = 256 << 20;
+
+    /// <summary>Holds leave a sixth of the disk free, so that they never cause the alert on a low disk.</summary>
+    private const int UnheldShare = 6;
+
+    private static readonly TimeSpan BetweenWarnings = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Usually = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan WhenTight = TimeSpan.FromMilliseconds(50);
 
@@ -24,8 +30,14 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config)
     private volatile string? _problem;
     private string? _published;
     private DiskLevel _logged;
+    private long? _warnedAt;
 
     public DiskRoom Disk { get; } = new();
+
+    public ArchiveHolds Holds { get; } = new(
+        config.ArchiveWalSize,
+        () => FeatureLevel.Of(cluster.Topology, isStatic: config.ClusterFile.Length > 0) >= FeatureLevel.ArchiveHolds,
+        time);
 
     public ConcurrentDictionary<ModelStore, Reclaimer> Reclaimers { get; } = [];
 
@@ -91,10 +103,15 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config)
         // A file system that reports no size does not count its space.
         if (Read() is not (var free, > 0 and var size))
         {
+            TrimHolds(log, long.MaxValue);
             return;
         }
 
-        Disk.Measure(free, config.DiskReserve > 0 ? config.DiskReserve : Math.Min(size / 8, LargestDefaultReserve));
+        var reserve = config.DiskReserve > 0 ? config.DiskReserve : Math.Min(size / 8, LargestDefaultReserve);
+        var held = Holds.Bytes;
+        Disk.Measure(free, reserve, held);
+        free += held;
+        TrimHolds(log, Math.Min(Disk.ForHolds, free - (size / UnheldShare)));
         var level = Disk.Level;
         _problem = level == DiskLevel.Ample ? null
             : $"the disk has no room for {Refused(level)}: {Say.Bytes(free)} are free, and the reserve, snapshots and "
@@ -113,6 +130,28 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config)
         if (mark != _published && Publish is { } publish)
         {
             publish(_published = mark);
+        }
+    }
+
+    private void TrimHolds(ILogger log, long room)
+    {
+        var mayWarn = _warnedAt is not { } at || time.GetElapsedTime(at) >= BetweenWarnings;
+        try
+        {
+            if (Holds.Trim(room) && mayWarn)
+            {
+                _warnedAt = time.GetTimestamp();
+                NodeLog.HoldGaveWay(log, room < Holds.Budget ? "free some disk space" : "raise archive_wal_size");
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The next measurement tries again. A disk that has failed stops the node at the next write of a WAL.
+            if (mayWarn)
+            {
+                _warnedAt = time.GetTimestamp();
+                NodeLog.HoldStuck(log, error.Message);
+            }
         }
     }
 

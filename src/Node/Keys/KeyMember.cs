@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.Http;
+using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Server.Admin;
@@ -31,7 +33,9 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         var own = start.Host;
         var disk = own is null ? node.Disk : new Subdirectory(node.Disk, store.Root);
         var used = own?.Member.Group.KeyBytes ?? 0;
-        if (KeyRecovery.Open(node, disk, start.Keys, start.Cluster, used, random, out var failure) is not { } storage)
+        var hold = OpenHold(node, disk, start, stops);
+        var storage = KeyRecovery.Open(node, disk, start.Keys, start.Cluster, used, random, hold, out var failure);
+        if (storage is null)
         {
             return (null, store.Blame(own is null ? failure : failure! with
             {
@@ -84,6 +88,16 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         return (new(server, node.Control is null ? null : StartShard(node, server, start, stops)), null);
 
         void Warn(string warning) => KeyNotices.Warning(log, KeyNotices.About(server, warning));
+    }
+
+    private static WalHold? OpenHold(NodeContext node, IDisk disk, MemberStart start, Stack<Func<ValueTask>> stops)
+    {
+        var (holds, cluster) = (node.Status.Room.Holds, start.Cluster);
+        var hold = holds.Open(disk, KeyStorageOptions.LogDirectory, HoldReport.Keys, Shard, node.Config.AppendOnly);
+        stops.Push(Shutdown.Step(() => holds.Close(hold)));
+        return hold;
+
+        NodeId Shard() => cluster.Topology.Find(cluster.Self) is { } self ? KeyCallNames.ShardOf(self) : NodeId.None;
     }
 
     /// <summary>A fault in a command costs only its connection, unless it shows that shared state is broken.</summary>

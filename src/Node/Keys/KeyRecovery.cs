@@ -19,7 +19,7 @@ internal static class KeyRecovery
     /// <remarks>The node's other key members have taken <paramref name="usedBytes"/> of its memory.</remarks>
     public static KeyStorage? Open(
         NodeContext node, IDisk disk, Keyspace keys, IClusterSource cluster, long usedBytes, Prng random,
-        out StartFailure? failure)
+        WalHold? hold, out StartFailure? failure)
     {
         var (config, log, time, topology) = (node.Config, node.Log, node.Time, cluster.Topology);
         string? Stored(string name) => SharedSettings.ValueAtStart(topology, node.Disk, name);
@@ -37,6 +37,7 @@ internal static class KeyRecovery
             MayEvict = EvictionPolicies.Parse(policy) is not (null or EvictionPolicy.NoEviction) and { } known
                 && !known.IsVolatile(),
             Room = node.Status.Room.Disk,
+            Hold = hold,
             FreeBytes = () => Math.Min(node.Status.Room.Disk.Spare, long.MaxValue / 2) + keys.Bytes,
             Warn = warning => KeyNotices.Warning(log, warning),
         };

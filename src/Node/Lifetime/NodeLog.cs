@@ -205,6 +205,13 @@ internal static partial class NodeLog
     [LoggerMessage(177, LogLevel.Information, "the disk has room again")]
     public static partial void DiskHasRoom(ILogger log);
 
+    [LoggerMessage(340, LogLevel.Warning, "WAL files were deleted before an archive had stored them, which may "
+        + "leave it with a gap. Check the archiver, or {Remedy}")]
+    public static partial void HoldGaveWay(ILogger log, string remedy);
+
+    [LoggerMessage(341, LogLevel.Error, "WAL files that were held for an archive cannot be deleted: {Problem}")]
+    public static partial void HoldStuck(ILogger log, string problem);
+
     [LoggerMessage(178, LogLevel.Information, "a compaction of {Model} freed {Bytes} bytes in {Milliseconds} ms")]
     public static partial void Reclaimed(ILogger log, string model, long bytes, long milliseconds);
 

@@ -50,6 +50,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IOrderedStore _ordered = null!;
     private Reclaimer? _reclaimer;
+    private WalHold? _hold;
     private TimeSeriesApi _api = null!;
     private TimeSeriesListener? _listener;
     private StaticPeers? _staticPeers;
@@ -134,6 +135,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
 
         node.Status.Damage.Close(ModelStore.Points, _service, _service?.Store);
+        node.Status.Room.Holds.Close(_hold);
         _stopping.Dispose();
     }
 
@@ -194,6 +196,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             return StartFailure.Failed(problem);
         }
 
+        _hold = node.Status.Room.Holds.Open(node.Disk, Log, HoldReport.Points, () => node.Cluster.Self);
         var opened = ModelStore.Points.TryRead(() => TimeSeriesStore.Open(node.Disk, Log, _ordered, NewStoreOptions()), out var failure);
         if (opened is not StoreOpenResult.Opened { Store: var store, Report: var report })
         {
@@ -287,6 +290,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         UsesGroups = () => Level() >= FeatureLevel.RangeCopies,
         UsesPartitions = () => Level() >= FeatureLevel.TimePartitions,
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
+        Hold = _hold,
     };
 
     private Gatherer NewGatherer(TimeSeriesStore store, Func<ShardRouter> shards) =>

@@ -13,6 +13,9 @@ namespace Trefoil.TimeSeries.Export;
 /// <param name="Records">In the order of the WAL.</param>
 internal sealed record ChangePage(ulong Lsn, long LostUntilMs, long ThroughMs, bool HasMore, List<byte[]> Records)
 {
+    /// <summary>A page ends with the record of the WAL that brings it to this size.</summary>
+    public const int FullBytes = 2 << 20;
+
     public static ChangePage Read(ref ByteReader reader) => new(
         reader.Varint(), (long)reader.Varint(), (long)reader.Varint(), reader.Bool(),
         BackupMessage.ReadAll(ref reader, static (ref reader) => reader.Bytes(int.MaxValue).ToArray()));
@@ -30,11 +33,11 @@ internal sealed record ChangePage(ulong Lsn, long LostUntilMs, long ThroughMs, b
 /// <summary>The latest commits of a store, in memory, for the archive. The store's thread adds; any thread reads.</summary>
 /// <remarks>
 /// It is off until <see cref="Start"/>, and goes off again when it overflows long after the last read. Positions are
-/// LSNs of the WAL, so a reader that had everything before a restart can tell that it missed nothing.
+/// LSNs of the WAL, so a reader that had everything before a restart can tell that it missed nothing. A reader
+/// that is further behind gets <see cref="LoggedChanges"/>, if the WAL is held.
 /// </remarks>
 internal sealed class ChangeBacklog(TimeProvider time, long maxBytes = 64 << 20)
 {
-    private const int PageBytes = 2 << 20;
     private const int EntryBytes = 64;
 
     private static readonly TimeSpan Abandoned = TimeSpan.FromMinutes(10);
@@ -78,9 +81,16 @@ internal sealed class ChangeBacklog(TimeProvider time, long maxBytes = 64 << 20)
     {
         if (_isOn)
         {
-            // Progress has the time of its query's creation, so a restore to an earlier time could not leave it out.
-            _staged.AddRange(records.Where(record => record is not SchemaRecord.KeepQuery { Last.AtMs: > 0 })
-                .Select(record => new Entry(lsn, 0, ChangeRecord.Of(NowMs, record))));
+            _staged.AddRange(ChangeRecord.Of(NowMs, records).Select(record => new Entry(lsn, 0, record)));
+        }
+    }
+
+    public void StageGroups(ulong lsn, Policy policy, ReadOnlySpan<byte> groups)
+    {
+        if (_isOn)
+        {
+            var records = ChangeRecord.OfGroups(NowMs, policy.Database.Name, policy.Settings.Name, groups);
+            _staged.AddRange(records.Select(record => new Entry(lsn, 0, record)));
         }
     }
 
@@ -124,7 +134,7 @@ internal sealed class ChangeBacklog(TimeProvider time, long maxBytes = 64 << 20)
             var isLost = after < _floor || after > _committed;
             var (records, bytes) = (new List<byte[]>(), 0L);
             var next = IndexAfter(isLost ? _floor : after ?? _committed);
-            for (; next < _entries.Count && (bytes < PageBytes || _entries[next].Lsn == _entries[next - 1].Lsn); next++)
+            for (; next < _entries.Count && (bytes < ChangePage.FullBytes || SharesLsn(next)); next++)
             {
                 records.Add(_entries[next].Record);
                 bytes += _entries[next].Record.Length;
@@ -135,6 +145,8 @@ internal sealed class ChangeBacklog(TimeProvider time, long maxBytes = 64 << 20)
                 : new(_committed, isLost ? _floorMs : 0, NowMs - 1, false, records);
         }
     }
+
+    private bool SharesLsn(int index) => _entries[index].Lsn == _entries[index - 1].Lsn;
 
     private int IndexAfter(ulong lsn)
     {

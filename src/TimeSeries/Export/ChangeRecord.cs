@@ -24,14 +24,32 @@ internal sealed record ChangeRecord(long AtMs, VersionedPoints? Points, IReadOnl
     private const byte PointsKind = 1;
     private const byte SchemaKind = 2;
 
-    public static byte[] Of(long nowMs, Policy policy, PointBatch batch, HybridTime version)
+    public static byte[] Of(long nowMs, Policy policy, PointBatch batch, HybridTime version) =>
+        Of(nowMs, policy.Database.Name, policy.Settings.Name, batch.Bytes, version);
+
+    public static byte[] Of(long nowMs, string database, string policy, ReadOnlySpan<byte> batch, HybridTime version)
     {
         var writer = Begin(Math.Min(nowMs, version.PhysicalMs), PointsKind);
-        writer.Text(policy.Database.Name);
-        writer.Text(policy.Settings.Name);
+        writer.Text(database);
+        writer.Text(policy);
         writer.UInt64(version.Packed);
-        return [.. writer.Written, .. batch.Bytes];
+        return [.. writer.Written, .. batch];
     }
+
+    /// <summary>One record for each version in a <see cref="Blocks.GroupBatch"/>.</summary>
+    public static List<byte[]> OfGroups(long nowMs, string database, string policy, ReadOnlySpan<byte> groups) =>
+    [
+        .. GroupPoints.Of(groups.ToArray()).Select(
+            each => Of(nowMs, database, policy, each.Batch.Bytes, HybridTime.Unpack(each.Version, NodeId.None))),
+    ];
+
+    /// <summary>Leaves out a query's progress. That has the time of the query's creation, so a restore to an earlier
+    /// time could not do without it.</summary>
+    public static List<byte[]> Of(long nowMs, IEnumerable<SchemaRecord> records) =>
+    [
+        .. records.Where(record => record is not SchemaRecord.KeepQuery { Last.AtMs: > 0 })
+            .Select(record => Of(nowMs, record)),
+    ];
 
     public static byte[] Of(long nowMs, SchemaRecord record)
     {

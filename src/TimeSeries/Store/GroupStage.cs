@@ -80,23 +80,6 @@ internal sealed class GroupStage(Catalog catalog)
         return !_group.Failed;
     }
 
-    /// <summary>What was <see cref="Taken"/>, as the batches that it once came in.</summary>
-    public List<VersionedPoints> TakenPoints(Policy policy)
-    {
-        var points = new VersionedRows();
-        for (_group.Open(Taken.ToArray()); _group.MoveNext();)
-        {
-            var id = SeriesKey.IdOf(_group.Key);
-            var series = policy.Series.Find(_group.Key, id, ShardOfGroup(id)!.Value)!;
-            for (var row = 0; row < _group.Rows.Count; row++)
-            {
-                points.Add(series, _group.Rows, row);
-            }
-        }
-
-        return points.Batches();
-    }
-
     /// <summary>Adds the current group still compressed, and creates its series if it is new. Returns what it added.</summary>
     private GroupBatchReader Add(Policy policy, Memtable memtable, ulong lsn, bool isWhole)
     {

@@ -2,6 +2,7 @@ using Trefoil.Primitives;
 using Trefoil.Storage;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
 
@@ -9,7 +10,7 @@ namespace Trefoil.TimeSeries.Store;
 /// <remarks>
 /// A record is a kind, the time at which this node took it, and: for points the policy's number and the <see cref="PointBatch"/>; for changes a
 /// count and <see cref="CatalogRecord"/>s, each with its length; for copied groups the policy's number and the
-/// <see cref="Blocks.GroupBatch"/>.
+/// <see cref="Blocks.GroupBatch"/>. An <see cref="ArchiveNote"/> may precede it.
 /// </remarks>
 internal sealed class LogRecords(StoreParts parts, FlushSpace space)
 {
@@ -76,6 +77,22 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
 
     private GroupStage GroupStage => _groups ??= new GroupStage(Catalog);
 
+    /// <summary>The <see cref="ChangeRecord"/>s of the record that follows a note.</summary>
+    public static List<byte[]> ChangesOf(ArchiveNote note, ReadOnlySpan<byte> record)
+    {
+        var reader = new ByteReader(record);
+        var (kind, at) = (reader.Byte(), HybridTime.Read(ref reader));
+        if (kind == Changes)
+        {
+            return ChangeRecord.Of(note.LoggedMs, note.Schema);
+        }
+
+        reader.UInt32();
+        var (nowMs, database, policy, _) = note;
+        return kind == Groups ? ChangeRecord.OfGroups(nowMs, database, policy, reader.Rest)
+            : [ChangeRecord.Of(nowMs, database, policy, reader.Rest, at)];
+    }
+
     /// <summary>Takes copied groups in, and puts what is new on its way to the log; see
     /// <see cref="GroupStage.Take"/>.</summary>
     public WriteResult.Stored? TakeGroups(Wal wal, Policy policy, VersionedPoints groups, Lazy<SeriesRows> stored)
@@ -87,19 +104,9 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
             return result;
         }
 
-        Begin(Groups, HybridTime.Unpack(groups.Version, NodeId.None));
-        _head.UInt32(policy.Number);
+        Begin(Groups, HybridTime.Unpack(groups.Version, NodeId.None), policy, schema: []);
         var lsn = wal.Append(_head.Written, GroupStage.Taken);
-        if (Backlog is { IsOn: true })
-        {
-            var batch = new PointBatch();
-            foreach (var points in GroupStage.TakenPoints(policy))
-            {
-                batch.TryLoad(points.Points.Span);
-                Backlog.Stage(lsn, policy, batch, HybridTime.Unpack(points.Version, NodeId.None));
-            }
-        }
-
+        Backlog?.StageGroups(lsn, policy, GroupStage.Taken);
         return result;
     }
 
@@ -135,15 +142,15 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
 
     private void Append(Wal wal, Policy policy, PointBatch batch, HybridTime at)
     {
-        Begin(Points, at);
-        _head.UInt32(policy.Number);
+        Begin(Points, at, policy, schema: []);
         var lsn = wal.Append(_head.Written, batch.Bytes);
         Backlog?.Stage(lsn, policy, batch, at);
     }
 
-    public ulong Append(Wal wal, List<CatalogRecord> changes, HybridTime at)
+    /// <summary>Without its <paramref name="schema"/> the record gets no note, and an archive cannot pass it.</summary>
+    public ulong Append(Wal wal, List<CatalogRecord> changes, HybridTime at, IReadOnlyList<SchemaRecord>? schema)
     {
-        Begin(Changes, at);
+        Begin(Changes, at, policy: null, schema);
         _head.Varint((ulong)changes.Count);
         foreach (var change in changes)
         {
@@ -166,6 +173,11 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
     public bool TryReplay(ulong lsn, ReadOnlySpan<byte> record)
     {
         var reader = new ByteReader(record);
+        if (record is [ArchiveNote.Kind, ..] && ArchiveNote.TryRead(ref reader) is null)
+        {
+            return false;
+        }
+
         var kind = reader.Byte();
         var at = HybridTime.Read(ref reader);
         if (kind == Points && Catalog.Find(reader.UInt32()) is { } policy && BatchCheck.IsReadable(reader.Rest))
@@ -196,11 +208,20 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
         return new Intake(policy, lsn, at.Packed, Memtable, null, IsNew: false);
     }
 
-    private void Begin(byte kind, HybridTime at)
+    private void Begin(byte kind, HybridTime at, Policy? policy, IReadOnlyList<SchemaRecord>? schema)
     {
         _head.Clear();
+        if (parts.Options.Hold is { IsOn: true } hold && schema is not null)
+        {
+            new ArchiveNote(hold.NowMs, policy?.Database.Name ?? "", policy?.Settings.Name ?? "", schema).Write(_head);
+        }
+
         _head.Byte(kind);
         at.Write(_head);
+        if (policy is not null)
+        {
+            _head.UInt32(policy.Number);
+        }
     }
 
     private bool TryReplayChanges(ref ByteReader reader, ulong lsn)

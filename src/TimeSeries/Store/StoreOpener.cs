@@ -44,7 +44,8 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
         _records.Stored.Blocks.Load();
         Sums.Load();
         var recovery = new StoreRecovery("store of time series", flushedLsn, TryReplay) { AllowsReset = true };
-        var log = recovery.Run(disk, directory, new() { SegmentBytes = options.SegmentBytes, Salt = options.Salt });
+        var log = recovery.Run(
+            disk, directory, new() { SegmentBytes = options.SegmentBytes, Salt = options.Salt, Hold = options.Hold });
         if (log is not WalOpenResult.Opened(var wal, var found))
         {
             return new StoreOpenResult.Refused(((WalOpenResult.Refused)log).Refusal);
@@ -66,7 +67,7 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
         if (catalog.Placement != placement)
         {
             var place = new CatalogRecord.Place(placement);
-            _records.Apply(place, _records.Append(wal, [place], default));
+            _records.Apply(place, _records.Append(wal, [place], default, schema: []));
             wal.Commit(sync: true);
         }
 

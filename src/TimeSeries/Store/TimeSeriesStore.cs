@@ -267,12 +267,12 @@ public sealed class TimeSeriesStore : IDisposable
                 .Select(query => new SchemaRecord.DropQuery(dropped, query.Name, at))], at);
         }
 
-        var said = Backlog is { IsOn: true } ? _said.Of(change, at).Records : [];
+        var isArchived = Backlog is { IsOn: true } || _wal.Hold is { IsOn: true };
+        var said = isArchived ? _said.Of(change, at).Records : null;
         var result = _planner.Plan(change);
         if (_planner.Records.Count > 0)
         {
-            Apply(_planner.Records, at);
-            Backlog?.Stage(_wal.NextLsn - 1, said);
+            Apply(_planner.Records, at, said);
         }
 
         return result;
@@ -549,21 +549,30 @@ public sealed class TimeSeriesStore : IDisposable
     }
 
     /// <summary>Deletes the flushed part of the WAL. Only whole files can be dropped, and never the last one, so a fully
-    /// flushed WAL is reset instead.</summary>
+    /// flushed WAL is reset instead. A reset would void what is held, so a held WAL begins a new file.</summary>
     private void Trim()
     {
         var flushed = _ordered.FlushedLsn;
-        if (flushed == _wal.NextLsn - 1 && _wal.FirstLsn < _wal.NextLsn)
+        var isAllFlushed = flushed == _wal.NextLsn - 1 && _wal.FirstLsn < _wal.NextLsn;
+        if (isAllFlushed && _wal.Hold is not { IsOn: true })
         {
             _wal.Reset(_wal.NextLsn);
+            return;
         }
-        else
+
+        if (isAllFlushed)
         {
-            _wal.DropBefore(flushed + 1);
+            _wal.StartSegment();
         }
+
+        _wal.DropBefore(flushed + 1);
     }
 
-    private void Apply(List<CatalogRecord> records, HybridTime at)
+    private void Apply(List<CatalogRecord> records, HybridTime at) =>
+        Apply(records, at, [.. records.OfType<CatalogRecord.Agree>().Select(agreed => agreed.Record)]);
+
+    /// <summary><paramref name="schema"/> is what an archive gets for the records; null if that is unknown.</summary>
+    private void Apply(List<CatalogRecord> records, HybridTime at, IReadOnlyList<SchemaRecord>? schema)
     {
         _failed = true;
         if (records.Exists(record => record.DeletesPoints))
@@ -571,9 +580,9 @@ public sealed class TimeSeriesStore : IDisposable
             _deletedAtMs ??= at.PhysicalMs;
         }
 
-        var lsn = _records.Append(_wal, records, at);
+        var lsn = _records.Append(_wal, records, at, schema);
         records.ForEach(record => _records.Apply(record, lsn));
-        Backlog?.Stage(lsn, records.OfType<CatalogRecord.Agree>().Select(agreed => agreed.Record));
+        Backlog?.Stage(lsn, schema ?? []);
         _failed = false;
     }
 
