@@ -11,9 +11,6 @@ internal sealed class ArchiveRun(
     /// <summary>In idle intervals: how often it looks for a newer backup, and the longest pause after a failure.</summary>
     private const int LookIntervals = 12;
 
-    /// <summary>An archive that has the changes of so long ago can be continued without a gap.</summary>
-    private const long CurrentMs = 30_000;
-
     private volatile BackupSummary? _backup;
     private volatile bool _hasLooked;
 
@@ -38,42 +35,15 @@ internal sealed class ArchiveRun(
         var run = new ArchiveRun(repository, cluster, options, writer);
         var pollers = cluster.Models.Select(model => new ChangePoller(repository, model, buffer, options)).ToList();
         var polls = pollers.Select(Func<CancellationToken, Task> (poller) => poller.RunAsync);
+        var holds = new HoldReporter(repository, cluster, writer);
         var role = new RoleWatch(repository, cluster, buffer, options.IdleInterval);
-        await RunAllAsync([.. polls, writer.RunAsync, run.CoverAsync, run.ReportAsync, role.RunAsync], stop);
+        await RunAllAsync([.. polls, writer.RunAsync, holds.RunAsync, run.CoverAsync, run.ReportAsync, role.RunAsync], stop);
         await run.StopAsync(pollers, buffer);
         return new(writer.Segments, writer.Bytes, writer.Head?.ThroughMs() ?? 0);
     }
 
-    /// <summary>Returns a segment after which the archive will have every change from now on. Unless an archiver has
-    /// written lately, this begins the archive anew, and the next archiver goes on from there.</summary>
-    public static async Task<long> EnsureBegunAsync(
-        BackupRepository repository, BackupCluster cluster, CancellationToken cancellation)
-    {
-        var (options, topology) = (new ArchiveOptions(), await cluster.Link.TopologyAsync(cancellation));
-        var (buffer, writer) = await ResumeAsync(repository, cluster, topology, options, cancellation);
-        var tracks = cluster.Models.Select(model => buffer.TrackOf(model.Name)).OfType<Track>().Where(track => track.IsOn).ToList();
-        if (writer.Head is { } head && tracks.TrueForAll(track => track.Cursor.Length > 0)
-            && repository.NowMs - head.ThroughMs() < CurrentMs)
-        {
-            return head.Sequence;
-        }
-
-        foreach (var model in cluster.Models.Where(model => tracks.Exists(track => track.Model == model.Name)))
-        {
-            buffer.Switch(model.Name, isOn: false);
-            await new ChangePoller(repository, model, buffer, options).DrainAsync(cancellation);
-            if (buffer.TrackOf(model.Name) is not { Cursor: [_, ..] })
-            {
-                throw new BackupFailure($"The archive of {model.Name} cannot begin yet.") { IsTransient = true };
-            }
-        }
-
-        buffer.Seal(isStop: true);
-        await writer.FlushAsync(cancellation);
-        return writer.Head!.Sequence;
-    }
-
-    private static async Task<(ArchiveBuffer, SegmentWriter)> ResumeAsync(
+    /// <summary>Finds where the archive ends.</summary>
+    public static async Task<(ArchiveBuffer, SegmentWriter)> ResumeAsync(
         BackupRepository repository, BackupCluster cluster, Topology topology, ArchiveOptions options,
         CancellationToken cancellation)
     {

@@ -17,6 +17,9 @@ internal sealed class ChangePoller(
     private bool _hasRead;
     private bool _isInDoubt;
 
+    /// <summary>It does not announce a gap and the backup after it.</summary>
+    public bool IsQuiet { get; init; }
+
     public async Task RunAsync(CancellationToken stop)
     {
         while (true)
@@ -54,7 +57,7 @@ internal sealed class ChangePoller(
         var bytes = buffer.Bytes;
         if (bytes >= options.BufferBytes)
         {
-            _full.Fail("If that overflows, the archive has a gap.");
+            _full.Fail("If they exceed archive_wal_size there, the archive has a gap.");
         }
         else if (bytes < options.BufferBytes / 2)
         {
@@ -76,7 +79,7 @@ internal sealed class ChangePoller(
         buffer.Add(model.Name, batch);
         (_hasRead, _isInDoubt) = (true, false);
         _unreadable.Clear();
-        if (batch.Gap is not null && buffer.TrackOf(model.Name)!.Gap is { FromMs: > 0 } gap)
+        if (!IsQuiet && batch.Gap is not null && buffer.TrackOf(model.Name)!.Gap is { FromMs: > 0 } gap)
         {
             repository.Say($"Changes were lost: {gap.Describe(model.Name)}. A new base backup follows.");
         }

@@ -24,6 +24,7 @@ internal sealed class SwitchoverRun(SwitchSide from, SwitchSide to)
     private readonly RoleClient _from = new(from.Cluster.Link, from.Repository.Time);
     private readonly RoleClient _to = new(to.Cluster.Link, from.Repository.Time);
     private readonly SealedSource _source = new(from.Cluster, from.Repository.Time);
+    private readonly OwnArchive _archive = new(to.Repository, to.Cluster);
     private long? _sealedAt;
 
     /// <summary>If the hand-over takes longer, the source becomes active again.</summary>
@@ -89,7 +90,7 @@ internal sealed class SwitchoverRun(SwitchSide from, SwitchSide to)
 
         var follower = new Follower(from.Repository, to.Cluster.Link, standby.Role);
         await follower.CatchUpAsync(cancellation);
-        await ArchiveRun.EnsureBegunAsync(to.Repository, to.Cluster, cancellation);
+        await _archive.EnsureAsync(cancellation);
         await follower.CatchUpAsync(cancellation);
         if (follower.IsCurrent && from.Repository.NowMs - follower.Role.Applied.AllMs > MaxLag.TotalMilliseconds)
         {
@@ -138,7 +139,7 @@ internal sealed class SwitchoverRun(SwitchSide from, SwitchSide to)
             await _source.DrainAsync(source, follower, cancellation);
 
             // The segment comes first, so that its position in the keys is not beyond the one that is read next.
-            var segment = await ArchiveRun.EnsureBegunAsync(to.Repository, to.Cluster, cancellation);
+            var segment = await _archive.EnsureAsync(cancellation);
             var (keys, nowMs) = (await KeyFollower.EndOfAsync(to.Cluster.Link, 0, cancellation), from.Repository.NowMs);
             await new PositionNote(to.Repository, source.Id).RenewAsync(standby, segment, cancellation);
             var next = SwitchoverRules.HandedOver(seal, follower.Role) with

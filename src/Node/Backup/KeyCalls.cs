@@ -25,6 +25,7 @@ internal sealed class KeyCalls : IDisposable
         calls.Reads[Name(KeyCallNames.Export)] = export.CopyAsync;
         calls.Reads[Name(KeyCallNames.Held)] = export.ReadHeldAsync;
         calls.Reads[Name(KeyCallNames.Changes)] = _feed.ReadAsync;
+        calls.Reads[Name(KeyCallNames.Earlier)] = (request, _) => Task.FromResult(_feed.ReadEarlier(request.Span));
         var following = new KeyFollowing(server, restore);
         calls.Reads[Name(KeyCallNames.End)] = following.EndAsync;
         calls.Follows[Name(KeyCallNames.Apply)] = following.ApplyAsync;

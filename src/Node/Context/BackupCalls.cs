@@ -65,6 +65,7 @@ internal sealed class BackupCalls
     {
         new SettingsCalls(node, keys).Register();
         Reads["cluster/report"] = Metrics.ReportAsync;
+        Reads[HoldReport.Call] = (request, _) => Task.FromResult(Hold(node, request.Span));
         var roles = new RoleCalls(node, keys);
         node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, keys.Guard, exchange, FindRead(exchange));
         node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(
@@ -104,6 +105,20 @@ internal sealed class BackupCalls
         return !Follows.TryGetValue(exchange.Variable, out var call) ? Writes.GetValueOrDefault(exchange.Variable)
             : role.Follows ? (request, ended) => call(request, role, ended)
             : (_, _) => throw BackupRefusal.Malformed("only a standby takes this call");
+    }
+
+    private static ReadOnlyMemory<byte> Hold(NodeContext node, ReadOnlySpan<byte> request)
+    {
+        try
+        {
+            node.Status.Room.Holds.Report(request);
+        }
+        catch (DiskFailure failure)
+        {
+            node.DiskFailed(failure);
+        }
+
+        return default;
     }
 
     /// <summary>A <c>requirepass</c> from CONFIG SET leaves the API port open, but must still guard the keys.</summary>

@@ -24,18 +24,33 @@ internal sealed record ChangeRecord(long AtMs, VersionedPoints? Points, IReadOnl
     private const byte PointsKind = 1;
     private const byte SchemaKind = 2;
 
-    public static byte[] Of(long nowMs, Policy policy, PointBatch batch, HybridTime version)
+    public static byte[] Of(long nowMs, Policy policy, PointBatch batch, HybridTime version) =>
+        Of(nowMs, policy.Database.Name, policy.Settings.Name, batch.Bytes, version);
+
+    public static byte[] Of(long nowMs, string database, string policy, ReadOnlySpan<byte> batch, HybridTime version)
     {
         var writer = Begin(Math.Min(nowMs, version.PhysicalMs), PointsKind);
-        writer.Text(policy.Database.Name);
-        writer.Text(policy.Settings.Name);
+        writer.Text(database);
+        writer.Text(policy);
         writer.UInt64(version.Packed);
-        return [.. writer.Written, .. batch.Bytes];
+        return [.. writer.Written, .. batch];
     }
 
+    /// <summary>One record for each version in a <see cref="Blocks.GroupBatch"/>.</summary>
+    public static List<byte[]> OfGroups(long nowMs, string database, string policy, ReadOnlySpan<byte> groups) =>
+    [
+        .. GroupPoints.Of(groups.ToArray()).Select(
+            each => Of(nowMs, database, policy, each.Batch.Bytes, HybridTime.Unpack(each.Version, NodeId.None))),
+    ];
+
+    public static List<byte[]> Of(long nowMs, IEnumerable<SchemaRecord> records) =>
+        [.. records.Select(record => Of(nowMs, record))];
+
+    /// <summary>A continuous query's progress has the time of its run, so that a restore to an earlier time leaves it out.</summary>
     public static byte[] Of(long nowMs, SchemaRecord record)
     {
-        var writer = Begin(Math.Min(nowMs, Provisional.MadeAtMs(record.At)), SchemaKind);
+        var atMs = record is SchemaRecord.KeepQuery { Last.AtMs: > 0 and var ranMs } ? ranMs : Provisional.MadeAtMs(record.At);
+        var writer = Begin(Math.Min(nowMs, atMs), SchemaKind);
         BackupMessage.WriteSchema(writer, [record]);
         return writer.ToArray();
     }

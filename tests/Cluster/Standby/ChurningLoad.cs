@@ -1,5 +1,5 @@
 using Trefoil.Cluster.Backup;
-using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Security;
 
 namespace Trefoil.Cluster.Standby;
 
