@@ -144,17 +144,22 @@ public sealed class FollowTests
         await east.Site.ChangeAsync("SET", "later", "yes");
         await west.CaughtUpAsync();
         var node = west.Site.Running.Single();
-        Assert.Equal("yes", await node.RedisAsync("GET", "later"));
-        Assert.Equal("OK", await node.RedisAsync("AUTH", "ops", "old"));
+        Assert.Equal("yes", await west.Site.CallAsync(node, "GET", "later"));
+        Assert.Equal("OK", await LogInAsync("old"));
 
         (await west.StandbyAsync("promote", "--yes")).Ok();
-        Assert.Equal("OK", await node.RedisAsync("AUTH", "ops", "new"));
-        Assert.Contains("WRONGPASS", await node.RedisAsync("AUTH", "ops", "old"), StringComparison.Ordinal);
+        Assert.Equal("OK", await LogInAsync("new"));
+        Assert.Contains("WRONGPASS", await LogInAsync("old"), StringComparison.Ordinal);
+
+        async Task<string?> LogInAsync(string password)
+        {
+            await using var client = west.Site.ClientOf("", "");
+            return (await client.SendAsync("AUTH", "ops", password)).Text;
+        }
     }
 
     private static async Task RefusesWritesAsync(Site site)
     {
-        await site.CallAsync(site.Running.First(), "PFCOUNT", "nothing");
         string[][] commands =
         [
             ["SET", "k", "v"], ["FLUSHALL"], ["EVAL", "return redis.call('DEL', 'bulk:0')", "0"], ["FUNCTION", "FLUSH"],
@@ -162,9 +167,10 @@ public sealed class FollowTests
         ];
         foreach (var (turn, node) in site.Running.Index())
         {
+            await using var connection = await node.ConnectAsync();
             foreach (var command in commands)
             {
-                Assert.Contains(Standby, await site.CallAsync(node, command), StringComparison.Ordinal);
+                Assert.Contains(Standby, (await connection.SendAsync(command)).Text, StringComparison.Ordinal);
             }
 
             (string, string)[] requests =
@@ -222,7 +228,8 @@ public sealed class FollowTests
     {
         foreach (var (turn, node) in site.Running.Index())
         {
-            Assert.Equal("OK", await site.CallAsync(node, "SET", "promoted", "yes"));
+            await using var connection = await node.ConnectAsync();
+            Assert.Equal("OK", (await connection.SendAsync("SET", "promoted", "yes")).Text);
             Assert.Equal(204, (await site.SendAsync("/write?db=d&precision=s", $"dense v={turn} 1500", turn)).Status);
             var claim = $$"""{"subject":"new/{{turn}}","predicate":"is","object":{"Text":"b"},"confidence":0.9}""";
             Assert.Equal(201, (await site.SendAsync("/v1/assertions", claim, turn)).Status);
