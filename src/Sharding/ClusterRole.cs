@@ -61,6 +61,7 @@ internal sealed record ClusterRole(RoleKind Kind, ulong Generation, ClusterId Pe
     /// <summary>The checksum of that segment; empty if it was not read.</summary>
     public string Checksum { get; init; } = "";
 
+    /// <summary>A cluster that has stopped following keeps the last of these.</summary>
     public AppliedTimes Applied { get; init; }
 
     /// <summary>The latest hybrid clock time of all that was applied. The nodes' clocks stay beyond it.</summary>
@@ -166,8 +167,9 @@ internal sealed record ClusterRole(RoleKind Kind, ulong Generation, ClusterId Pe
         return basedOn == Generation && (next.Generation > Generation || isProgress);
     }
 
-    /// <summary>The next generation with another role. Nothing but the bound of the clocks carries over.</summary>
-    public ClusterRole Become(RoleKind kind, ClusterId peer) => new(kind, Generation + 1, peer) { ClockMs = ClockMs };
+    /// <summary>The next generation with another role. Only the times carry over.</summary>
+    public ClusterRole Become(RoleKind kind, ClusterId peer) =>
+        new(kind, Generation + 1, peer) { Applied = Applied, ClockMs = ClockMs };
 
     /// <summary>The setting's value for a change from the generation <paramref name="basedOn"/>.</summary>
     public string Encode(ulong basedOn) => string.Create(

@@ -181,6 +181,12 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
             return null;
         }
 
+        // The client may also have moved here from this standby's source.
+        if (home is null && min.PhysicalMs <= service.SourceThroughMs())
+        {
+            return null;
+        }
+
         if (route.Method == "GET")
         {
             elsewhere = home;

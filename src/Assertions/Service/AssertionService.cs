@@ -54,6 +54,9 @@ public sealed class AssertionService : IDisposable
 
     internal RoleGate Role { get; init; } = new();
 
+    /// <summary>The Unix time through which this cluster has the claims of its present or former source; 0 if it had none.</summary>
+    internal Func<long> SourceThroughMs { get; init; } = static () => 0;
+
     /// <summary>Whether the disk is hung, in which case reading the clock would block.</summary>
     internal Func<bool> DiskHangs { get; init; } = static () => false;
 

@@ -21,6 +21,11 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
             backups.RemoveAll(backup => backup.ClusterId == targetId && backup.Models.All(model => model.Items == 0));
         }
 
+        if (options.UntilMs == RestoreOptions.Latest)
+        {
+            backups = await OfActiveClustersAsync(backups);
+        }
+
         var limit = options.UntilMs ?? long.MaxValue;
         var chosen = backups.FindLast(backup => backup.EndMs <= limit);
         foreach (var (id, failure) in unreadable.Where(entry => string.CompareOrdinal(entry.Id, chosen?.Id) > 0))
@@ -52,6 +57,22 @@ internal sealed class RestoreChoice(BackupRepository repository, RestoreOptions 
         + (gap.FromMs >= backup.EndMs ? $"Use --until {UnixTime.Text(gap.FromMs)} or earlier. "
             : "Pass --backup without --until for the backup alone. ")
         + SeeList);
+
+    /// <summary>A standby may share the repository with its source, and its newest backup may have older data.</summary>
+    private async Task<List<BackupSummary>> OfActiveClustersAsync(List<BackupSummary> backups)
+    {
+        var clusters = backups.GroupBy(backup => backup.ClusterId).ToList();
+        HashSet<string> passive = [];
+        foreach (var own in clusters.Count > 1 ? clusters : [])
+        {
+            if ((await HistoryAsync(own.Last())).Head is { IsPassive: true })
+            {
+                passive.Add(own.Key);
+            }
+        }
+
+        return passive.Count < clusters.Count ? backups.FindAll(backup => !passive.Contains(backup.ClusterId)) : backups;
+    }
 
     private string[] ModelsOf(BackupSummary backup) => options.Model switch
     {

@@ -52,10 +52,11 @@ internal static class SwitchoverRules
     public static ClusterRole HandedOver(ClusterRole from, ClusterRole to) =>
         from.Become(RoleKind.Standby, from.Peer) with { Generation = Math.Max(from.Generation, to.Generation) + 1 };
 
-    /// <summary>The former source has the bound of the clocks for all that was handed over.</summary>
+    /// <summary>The former source's role has the times of all that was handed over.</summary>
     public static ClusterRole Activated(ClusterRole from, ClusterRole to) => to.Become(RoleKind.Active, to.Peer) with
     {
         Generation = from.Generation + 1,
+        Applied = from.Applied with { ClaimsMs = Math.Max(from.Applied.ClaimsMs, from.ClockMs) },
         ClockMs = Math.Max(from.ClockMs, to.ClockMs),
     };
 }

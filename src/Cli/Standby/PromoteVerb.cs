@@ -22,7 +22,7 @@ internal sealed class PromoteVerb(ParseResult parsed, bool isConfirmed, Terminal
         if (!role.IsActive && !isConfirmed)
         {
             var output = parsed.WantsJson() ? null : parsed.InvocationConfiguration.Output;
-            var danger = Screen.Safe(string.Join(' ', run.Warnings.Append(DangerOf(role))));
+            var danger = Screen.Safe(string.Join(' ', run.Warnings.Append(DangerOf(role, isNoted: repository is not null))));
             if (await terminal.ConfirmAsync(output, danger, "promote") is { } refused)
             {
                 return BackupOutcome.Of(refused);
@@ -35,9 +35,9 @@ internal sealed class PromoteVerb(ParseResult parsed, bool isConfirmed, Terminal
         return StandbyOutcomes.OfPromotion(role, run.Warnings);
     }
 
-    private static string DangerOf(ClusterRole role) => role.Kind == RoleKind.Standby
+    private static string DangerOf(ClusterRole role, bool isNoted) => role.Kind == RoleKind.Standby
         ? $"Writes to the source after {UnixTime.Text(role.Applied.AllMs)} may be lost, and the source can only return empty. "
-            + "If it still runs, its archiver seals it."
+            + (isNoted ? "If it still runs, its archiver seals it." : "If it still runs, nothing stops its writes.")
         : $"This cluster was sealed for {role.Peer}. If that one is active or becomes so, both take writes and diverge.";
 
     private static async Task<ClusterRole> CatchUpAsync(PromoteRun run, CancellationToken cancellation)

@@ -100,6 +100,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             DiskHangs = () => node.Status.Disk.Stall is not null,
             WallClock = SteadyClock.WallOf(time),
             Role = node.Role.Gate,
+            SourceThroughMs = () => node.Role.Current.Applied.ClaimsMs,
 
             // The nodes of a static cluster share no assertions.
             Level = () => FeatureLevel.Of(source.Topology, source is StaticClusterSource),

@@ -20,6 +20,7 @@ internal sealed class SourceSettings(NodeContext node, KeyValueServer keys)
 
     private readonly SemaphoreSlim _turn = new(1);
     private readonly SettingsCalls _calls = new(node, keys);
+    private (string Name, string Rules, string? Credential) _endsLogin;
 
     private AccessControl Access => node.Security.Access;
 
@@ -100,8 +101,18 @@ internal sealed class SourceSettings(NodeContext node, KeyValueServer keys)
         }
     }
 
-    private bool EndsLogin(Caller? caller, string name, string rules) =>
-        caller?.Name == name && !Access.StaysAdmin(caller, Read(name, rules));
+    /// <summary>The follower asks every second, and the answer may take the hashing of a password.</summary>
+    private bool EndsLogin(Caller? caller, string name, string rules)
+    {
+        var question = (name, rules, caller?.Credential);
+        if (caller?.Name != name || (question != _endsLogin && Access.StaysAdmin(caller, Read(name, rules))))
+        {
+            return false;
+        }
+
+        _endsLogin = question;
+        return true;
+    }
 
     private bool IsOutdated(ulong generation, ulong segment) =>
         Topology.SettingOf(OrderKey)?.Split(' ') is [var lastGeneration, var lastSegment]

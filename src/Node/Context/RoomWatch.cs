@@ -18,10 +18,6 @@ namespace Trefoil.Node.Context;
 internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config, TimeProvider time)
 {
     private const long LargestDefaultReserve = 256 << 20;
-
-    /// <summary>Holds leave a sixth of the disk free, so that they never cause the alert on a low disk.</summary>
-    private const int UnheldShare = 6;
-
     private static readonly TimeSpan BetweenWarnings = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Usually = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan WhenTight = TimeSpan.FromMilliseconds(50);
@@ -111,7 +107,7 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config, TimeP
         var held = Holds.Bytes;
         Disk.Measure(free, reserve, held);
         free += held;
-        TrimHolds(log, Math.Min(Disk.ForHolds, free - (size / UnheldShare)));
+        TrimHolds(log, Disk.ForHolds);
         var level = Disk.Level;
         _problem = level == DiskLevel.Ample ? null
             : $"the disk has no room for {Refused(level)}: {Say.Bytes(free)} are free, and the reserve, snapshots and "

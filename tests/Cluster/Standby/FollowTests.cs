@@ -1,8 +1,11 @@
 using System.Text.Json;
+using Trefoil.Assertions.Http;
+using Trefoil.Backup.Points;
 using Trefoil.Backup.Repository;
 using Trefoil.Cluster.Backup;
 using Trefoil.Cluster.Harness;
 using Trefoil.Sharding;
+using Trefoil.TimeSeries.Schema;
 using Xunit;
 
 namespace Trefoil.Cluster.Standby;
@@ -27,12 +30,15 @@ public sealed class FollowTests
         await data.CompareAsync(west.Site);
 
         await RefusesWritesAsync(west.Site);
+        var claim = """{"subject":"session","predicate":"is","object":{"Text":"b"},"confidence":0.9}""";
+        var token = (await east.Site.InsistAsync("/v1/assertions", claim)).Json.GetProperty("hlc").GetString()!;
         await FollowsChangesAsync(east, west);
+        Assert.Equal(200, await StatusWithTokenAsync(west.Site, token));
         await west.AssertEqualsAsync(east);
 
         // The source lives on unseen, as behind a broken link, and its archiver returns after the promotion.
         (await east.Archiver!.TerminateAsync()).Ok();
-        await east.Site.ChangeAsync("SET", "lost", "yes");
+        await WriteAsync(east.Site, "SET", "lost", "yes");
         var blocked = east.Site.Keys.SendAsync("BLPOP", "nothing", "0");
         var unconfirmed = await west.StandbyAsync("promote", "--from", east.Location);
         Assert.Contains("may be lost", unconfirmed.Error, StringComparison.Ordinal);
@@ -40,6 +46,7 @@ public sealed class FollowTests
 
         var promotion = JsonElement.Parse((await west.StandbyAsync("promote", "--from", east.Location, "--yes", "-o", "json")).Ok().Output);
         Assert.InRange(WriteHistory.NowMs - Disaster.TimeOf(promotion, "recovery_point"), 0, 60_000);
+        Assert.Equal(200, await StatusWithTokenAsync(west.Site, token));
         await TakesWritesAsync(west.Site);
         await west.Follower!.SaysAsync("The cluster is active");
 
@@ -141,7 +148,7 @@ public sealed class FollowTests
 
         await east.Site.ChangeAsync("ACL", "SETUSER", "ops", "resetpass", ">new");
         await west.Follower.SaysAsync("'ops'");
-        await east.Site.ChangeAsync("SET", "later", "yes");
+        await WriteAsync(east.Site, "SET", "later", "yes");
         await west.CaughtUpAsync();
         var node = west.Site.Running.Single();
         Assert.Equal("yes", await west.Site.CallAsync(node, "GET", "later"));
@@ -156,6 +163,12 @@ public sealed class FollowTests
             await using var client = west.Site.ClientOf("", "");
             return (await client.SendAsync("AUTH", "ops", password)).Text;
         }
+    }
+
+    private static async Task WriteAsync(Site site, params string[] command)
+    {
+        await using var connection = await site.Running.First().ConnectAsync();
+        Assert.Equal("OK", (await connection.SendAsync(command)).Text);
     }
 
     private static async Task RefusesWritesAsync(Site site)
@@ -199,7 +212,7 @@ public sealed class FollowTests
     private static async Task FollowsChangesAsync(Region east, Region west)
     {
         // The key expires on the standby's clock before the record that keeps it arrives there.
-        await east.Site.ChangeAsync("SET", "kept", "yes", "PX", "6000");
+        await WriteAsync(east.Site, "SET", "kept", "yes", "PX", "6000");
         var expiryMs = WriteHistory.NowMs + 6000;
         await Eventually.Equals("the key", "yes", async () => (await west.Site.Keys.SendAsync("GET", "kept")).Text ?? "", Site.Deadline);
         await west.Follower!.SignalAsync("-STOP");
@@ -207,10 +220,12 @@ public sealed class FollowTests
 
         await east.Site.ChangeAsync("ACL", "SETUSER", "bob", "on", ">bob-pw");
         await east.Site.Keys.SendAsync("ACL", "DELUSER", "ann");
-        await east.Site.ChangeAsync("FUNCTION", "FLUSH");
-        await east.Site.ChangeAsync("SWAPDB", "7", "2");
+        await WriteAsync(east.Site, "FUNCTION", "FLUSH");
+        await WriteAsync(east.Site, "SWAPDB", "7", "2");
         await east.Site.QueryAsync("DELETE FROM dense WHERE time < 500s");
         await east.Site.InsistAsync("/write?db=d&precision=s", "dense v=-1 7\ndense v=-2 1500");
+        await east.Site.QueryAsync(
+            "CREATE CONTINUOUS QUERY each ON d BEGIN SELECT count(v) INTO counted FROM dense GROUP BY time(1s) END");
         await east.Site.QueryAsync("CREATE DATABASE gone");
         await east.Site.InsistAsync("/write?db=gone", "m v=1");
         await east.Site.QueryAsync("DROP DATABASE gone");
@@ -220,7 +235,27 @@ public sealed class FollowTests
 
         await west.CaughtUpAsync();
         Assert.Equal(isKept ? "yes" : null, (await west.Site.Keys.SendAsync("GET", "kept")).Text);
+        Assert.Contains("each", (await west.Site.QueryAsync("SHOW CONTINUOUS QUERIES")).Body, StringComparison.Ordinal);
+        await Eventually.See(
+            "the query's progress", "a run", () => RunsAsync(west), query => query.Last.AtMs > expiryMs - 6000, Site.Deadline);
         Assert.Equal("bob default", await west.Site.CallAsync(west.Site.Running.Last(), "ACL", "USERS"));
+    }
+
+    private static async Task<SchemaRecord.KeepQuery> RunsAsync(Region region)
+    {
+        using var link = region.Link();
+        var schema = await new PointNodes(link, TimeProvider.System).SchemaAsync(TestContext.Current.CancellationToken);
+        return schema.Queries.Single(query => query.Name == "each");
+    }
+
+    /// <summary>A client of claims keeps its session token when it moves to the other cluster.</summary>
+    private static async Task<int> StatusWithTokenAsync(Site site, string token)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.DefaultRequestHeaders.Add(Exchange.SessionHeader, token);
+        var url = new Uri($"{site.Running.Last().Api}/v1/query?subject=session");
+        using var response = await http.GetAsync(url, TestContext.Current.CancellationToken);
+        return (int)response.StatusCode;
     }
 
     /// <summary>New values win over those of the source, also at the same timestamp.</summary>

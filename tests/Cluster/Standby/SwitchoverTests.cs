@@ -120,6 +120,8 @@ public sealed class SwitchoverTests
         ];
         for (var round = 0; round < rounds; round++)
         {
+            await (round > 0 ? OutliveHangAsync(round % 2 == 0 ? active.Site : standby.Site) : Task.CompletedTask);
+
             // One kill may hit the first copy. The others are to hit a standby that follows.
             await faults[random.Next() % (ulong)faults.Length]();
             await standby.CaughtUpAsync();
@@ -128,6 +130,18 @@ public sealed class SwitchoverTests
                 await fault();
                 await history.GrowAsync();
             }
+        }
+
+        // The standby must stay current while one node hangs, also when the follower dies meanwhile.
+        async Task OutliveHangAsync(Site site)
+        {
+            var node = site.Running.Last();
+            await node.SignalAsync("-STOP");
+            await standby.CaughtUpAsync();
+            standby.Follow(active);
+            await standby.CaughtUpAsync();
+            await node.SignalAsync("-CONT");
+            await site.SettleAsync();
         }
 
         async Task RestartAsync(Site site)

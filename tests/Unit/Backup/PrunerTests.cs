@@ -34,6 +34,20 @@ public sealed class PrunerTests
     }
 
     [Fact]
+    public async Task The_segments_that_a_standby_needs_stay_for_a_week()
+    {
+        var backups = await HistoryAsync();
+        var notes = new StandbyNotes(_bench.Repository, _bench.Source.Id);
+        await notes.KeepFromAsync("west", 1, BackupBench.Cancellation);
+        _bench.Pass();
+        await notes.KeepFromAsync("west", 5, BackupBench.Cancellation);
+
+        Assert.Equal(4, (await _bench.PruneAsync(new() { Keep = 1 })).Segments);
+        _bench.Pass((int)StandbyNotes.KeptFor.TotalSeconds);
+        Assert.Equal(backups[2].FirstSegment - 5, (await _bench.PruneAsync(new() { Keep = 1 })).Segments);
+    }
+
+    [Fact]
     public async Task Every_time_within_the_duration_stays_restorable_and_the_newest_backup_always_stays()
     {
         var backups = await HistoryAsync();

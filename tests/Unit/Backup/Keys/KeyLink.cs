@@ -58,7 +58,9 @@ internal sealed class KeyLink : IClusterLink, IDisposable
         {
             Before(path);
             var (routes, parts) = (_nodes[node.Id].Routes, path.Split('/', 4));
-            var answer = await (parts[2] == "backup" ? routes.Reads : routes.Writes)[parts[3]](body, cancellation);
+            var answer = await (routes.Follows.TryGetValue(parts[3], out var follow)
+                ? follow(body, ClusterRole.Of(_seed.Server.Cluster.Topology), cancellation)
+                : (parts[2] == "backup" ? routes.Reads : routes.Writes)[parts[3]](body, cancellation));
             LargestMessage = Math.Max(LargestMessage, Math.Max(body.Length, answer.Length));
             return Loses(path) ? throw new BackupFailure("no answer") { IsTransient = true } : answer.ToArray();
         }

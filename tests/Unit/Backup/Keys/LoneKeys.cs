@@ -32,6 +32,17 @@ internal sealed class LoneKeys : IDisposable
 
     public KeyLink Link { get; }
 
+    /// <summary>Setting it changes the topology, and it outlasts a restart.</summary>
+    public ClusterRole Role
+    {
+        get;
+        set
+        {
+            field = value;
+            Assume(Node);
+        }
+    } = ClusterRole.Initial;
+
     /// <summary>What a new node holds after a restore, whose digest is checked.</summary>
     public static async Task<string> RestoredAsync(StoredKeys backup, long? untilMs = null)
     {
@@ -86,12 +97,24 @@ internal sealed class LoneKeys : IDisposable
         Node.Dispose();
         Clock.Advance(TimeSpan.FromSeconds(1));
         Link.Serve(Node = Start());
+        Assume(Node);
     }
 
     public void Dispose()
     {
         Link.Dispose();
         Node.Dispose();
+    }
+
+    private void Assume(Copy node)
+    {
+        if (ClusterRole.Of(node.Server.Cluster.Topology) is var before && before != Role)
+        {
+            var value = Role.Encode(before.Generation);
+            var change = node.Server.Cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, ClusterRole.Key, value), default);
+            Assert.True(change.IsCompletedSuccessfully);
+            Assert.Equal(Role, node.Server.Member.View.Role);
+        }
     }
 
     private Copy Start()

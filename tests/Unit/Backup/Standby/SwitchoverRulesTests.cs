@@ -7,7 +7,7 @@ namespace Trefoil.Unit.Backup.Standby;
 
 public sealed class SwitchoverRulesTests
 {
-    private const ulong LastGeneration = 12;
+    private const ulong LastGeneration = 16;
 
     private static readonly ClusterId[] Ids = [new(0, 1), new(0, 2)];
 
