@@ -65,10 +65,10 @@ groups:
       - alert: TrefoilHttpErrors
         expr: |
           sum by (cluster, instance) (
-            rate(trefoil_http_requests_total{route!~"/readyz|/health|/ping", status=~"5.."}[5m])
+            rate(trefoil_http_requests_total{route!~"/readyz|/active|/primary|/health|/ping", status=~"5.."}[5m])
             or rate(trefoil_timeseries_http_requests_total{route!~"/readyz|/health|/ping", status=~"5.."}[5m]))
           / sum by (cluster, instance) (
-            rate(trefoil_http_requests_total{route!~"/readyz|/health|/ping"}[5m])
+            rate(trefoil_http_requests_total{route!~"/readyz|/active|/primary|/health|/ping"}[5m])
             or rate(trefoil_timeseries_http_requests_total{route!~"/readyz|/health|/ping"}[5m])) > 0.05
         for: 5m
         labels: { severity: warning }
@@ -249,3 +249,38 @@ groups:
         annotations:
           summary: "The newest backup of {{ $labels.cluster }} is over 30 hours old"
           runbook: docs/operating/runbook.md#trefoilbackuptooold
+
+  # The two clusters of a pair need different values of the label "cluster".
+  - name: trefoil-standby
+    rules:
+      - alert: TrefoilStandbyLag
+        expr: min by (cluster) (max by (cluster, instance) (trefoil_standby_lag_seconds)) > 60
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The standby {{ $labels.cluster }} is over a minute behind its source"
+          runbook: docs/operating/runbook.md#trefoilstandbylag
+
+      - alert: TrefoilStandbyStopped
+        expr: max by (cluster) (trefoil_standby_stopped) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The follower of {{ $labels.cluster }} has stopped with a problem"
+          runbook: docs/operating/runbook.md#trefoilstandbystopped
+
+      - alert: TrefoilStandbyCopying
+        expr: min by (cluster) (trefoil_cluster_role{role="copying"}) > 0
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: "The standby {{ $labels.cluster }} has not finished its first copy in 6 hours"
+          runbook: docs/operating/runbook.md#trefoilstandbycopying
+
+      - alert: TrefoilClusterSealed
+        expr: min by (cluster) (trefoil_cluster_role{role="sealed"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.cluster }} is sealed and takes no writes"
+          runbook: docs/operating/runbook.md#trefoilclustersealed

@@ -117,6 +117,10 @@ tests:
         values: 0+600x60 36600+600x90
       - series: 'trefoil_http_requests_total{cluster="c", instance="a", job="trefoil", route="/readyz", method="GET", status="503"}'
         values: 0+600x60 36600+600x90
+      - series: 'trefoil_http_requests_total{cluster="c", instance="a", job="trefoil", route="/active", method="GET", status="503"}'
+        values: 0+600x150
+      - series: 'trefoil_http_requests_total{cluster="c", instance="a", job="trefoil", route="/primary", method="GET", status="503"}'
+        values: 0+600x150
       - series: 'trefoil_timeseries_http_requests_total{cluster="c", instance="a", job="trefoil", route="/write", status="503"}'
         values: 0+1x60 120+60x90
     alert_rule_test:
@@ -438,3 +442,65 @@ tests:
             exp_annotations:
               summary: The newest backup of c is over 30 hours old
               runbook: docs/operating/runbook.md#trefoilbackuptooold
+
+  - interval: 1m
+    input_series:
+      - series: 'trefoil_standby_lag_seconds{cluster="c", instance="a", job="trefoil", model="keys"}'
+        values: 2x150
+      - series: 'trefoil_standby_lag_seconds{cluster="c", instance="a", job="trefoil", model="assertions"}'
+        values: 7x60 67+60x90
+      - series: 'trefoil_standby_lag_seconds{cluster="c", instance="b", job="trefoil", model="keys"}'
+        values: 0+60x150
+    alert_rule_test:
+      - { eval_time: 60m, alertname: TrefoilStandbyLag, exp_alerts: [] }
+      - eval_time: 120m
+        alertname: TrefoilStandbyLag
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: c }
+            exp_annotations:
+              summary: The standby c is over a minute behind its source
+              runbook: docs/operating/runbook.md#trefoilstandbylag
+
+  - interval: 1m
+    input_series:
+      - series: 'trefoil_standby_stopped{cluster="c", instance="a", job="trefoil"}'
+        values: 0x60 1x90
+    alert_rule_test:
+      - { eval_time: 60m, alertname: TrefoilStandbyStopped, exp_alerts: [] }
+      - eval_time: 120m
+        alertname: TrefoilStandbyStopped
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: c }
+            exp_annotations:
+              summary: The follower of c has stopped with a problem
+              runbook: docs/operating/runbook.md#trefoilstandbystopped
+
+  - interval: 1m
+    input_series:
+      - series: 'trefoil_cluster_role{cluster="c", instance="a", job="trefoil", role="copying"}'
+        values: 1x400
+    alert_rule_test:
+      - { eval_time: 60m, alertname: TrefoilStandbyCopying, exp_alerts: [] }
+      - eval_time: 370m
+        alertname: TrefoilStandbyCopying
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: c }
+            exp_annotations:
+              summary: The standby c has not finished its first copy in 6 hours
+              runbook: docs/operating/runbook.md#trefoilstandbycopying
+
+  - interval: 1m
+    input_series:
+      - series: 'trefoil_cluster_role{cluster="c", instance="a", job="trefoil", role="active"}'
+        values: 1x60 0x90
+      - series: 'trefoil_cluster_role{cluster="c", instance="a", job="trefoil", role="sealed"}'
+        values: 0x60 1x90
+    alert_rule_test:
+      - { eval_time: 60m, alertname: TrefoilClusterSealed, exp_alerts: [] }
+      - eval_time: 120m
+        alertname: TrefoilClusterSealed
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: c }
+            exp_annotations:
+              summary: c is sealed and takes no writes
+              runbook: docs/operating/runbook.md#trefoilclustersealed

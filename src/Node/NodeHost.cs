@@ -256,6 +256,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         OwnFindings.Start(node);
+        ActiveRoute.Start(node);
         await JumpWatch.StartAsync(node, conditions, cancellation);
         var keys = new KeyHosting(node, stopRequested);
         IDataModel[] models = [keys, new AssertionHosting(node, api!), new TimeSeriesHosting(node)];

@@ -111,6 +111,15 @@ backup:
     limits:
       memory: 1Gi
 
+# A Deployment that keeps this cluster a standby of another one. See docs/operating/standby.md.
+# It takes its key, credentials, token and resources from `backup`, which need not be enabled.
+standby:
+  # A cluster that has never been in a pair must be empty.
+  enabled: false
+  # The repository of the source's archive: s3://BUCKET/PREFIX, or a directory of backup.existingClaim, such as
+  # /var/backups/trefoil/repository.
+  from: ""
+
 # For the Prometheus operator.
 serviceMonitor:
   enabled: false

@@ -9,13 +9,17 @@ internal static class Check
     /// <summary>The maximum number of slot ranges shown on one line.</summary>
     public const int MostRanges = 6;
 
+    /// <summary>A standby's nodes are asked at different moments, between which its progress may be recorded.</summary>
+    private const int ProgressVersions = 10;
+
     /// <summary>All findings, the worst first.</summary>
     public static IReadOnlyList<Finding> Of(ClusterView view) =>
     [
         .. FaultChecks.Of(view),
         .. Members(view).Concat(Agreement(view)).Concat(Slots(view)).Concat(MigrationChecks.Of(view)).Concat(RedundancyChecks.Of(view))
             .Concat(CopyChecks.Of(view)).Concat(DurabilityChecks.Of(view)).Concat(ReportedChecks.Of(view))
-            .Concat(ModelChecks.Of(view)).Concat(ShardStateChecks.Of(view)).Concat(Versions(view)).OrderByDescending(finding => finding.Severity),
+            .Concat(ModelChecks.Of(view)).Concat(ShardStateChecks.Of(view)).Concat(RoleChecks.Of(view))
+            .Concat(Versions(view)).OrderByDescending(finding => finding.Severity),
     ];
 
     /// <summary>Whether nodes disagree in a way that may be transient, so the caller should check again.</summary>
@@ -85,7 +89,8 @@ internal static class Check
                 "If this persists, the node is partitioned from the cluster. Check its log.");
         }
 
-        foreach (var report in Current(view).Where(report => report.TopologyVersion < view.Best.TopologyVersion && report.Signature == view.Best.Signature))
+        var oldest = view.Best.TopologyVersion - (view.RecordsProgress ? ProgressVersions : 0);
+        foreach (var report in Current(view).Where(report => report.TopologyVersion < oldest && report.Signature == view.Best.Signature))
         {
             yield return new Finding(
                 FindingKind.TopologyLags, $"{report.Asked} shows topology version {report.TopologyVersion}, {view.Best.Asked} shows {view.Best.TopologyVersion}.");

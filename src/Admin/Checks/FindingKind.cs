@@ -172,6 +172,27 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
         Severity.Warning, "archive-behind", "The archive ends over 5 minutes ago, or has a gap after the last backup.",
         "Read the archiver's log. Nodes forget an archiver that you have stopped when they restart.");
 
+    public static readonly FindingKind StandbyBehind = new(
+        Severity.Warning, "standby-behind", "A standby is over 60 s behind its source.",
+        "[Check the follower, the source and its archiver](runbook.md#trefoilstandbylag).");
+
+    public static readonly FindingKind StandbyStopped = new(
+        Severity.Warning, "standby-stopped", "The follower has stopped, for example at a gap or a damaged segment.",
+        "[Remove the cause](runbook.md#trefoilstandbystopped) that the finding names.");
+
+    public static readonly FindingKind StandbyCopying = new(
+        Severity.Warning, "standby-copying", "A new standby has not finished its first copy, and serves no reads.",
+        "Keep `trefoil standby follow` running.");
+
+    public static readonly FindingKind ClusterSealed = new(
+        Severity.Warning, "cluster-sealed", "The cluster takes no writes, because its standby takes over or has done so.",
+        "[Finish the switchover](runbook.md#trefoilclustersealed), or use the promoted cluster.");
+
+    public static readonly FindingKind UserWithheld = new(
+        Severity.Warning, "user-withheld",
+        "A standby holds back its source's change of a user, which would end the follower's login.",
+        "Let the follower log in as an administrator that the source has. A promotion applies the change too.");
+
     public static readonly FindingKind SettingsDiffer = new(
         Severity.Warning, "settings-differ", "A failover would change a setting of a standalone cluster.",
         "[Set it for all nodes](managed-clusters.md#settings).");

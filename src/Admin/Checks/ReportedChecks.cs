@@ -17,6 +17,8 @@ internal static class ReportedChecks
         (FindingKind.CertificateEnding, true, "Renew it, for example with `trefoil cert init --renew`."),
         (FindingKind.QueryFailing, false, "Remove the cause, or drop the query."),
         (FindingKind.ArchiveBehind, false, "Make sure that the archiver runs, and read its log."),
+        (FindingKind.UserWithheld, false,
+            "Let the follower log in as an administrator that the source has. A promotion applies the change too."),
         (FindingKind.TypeConflict, false,
             "Read them with a cast, copy the measurement with SELECT INTO, and drop the original."),
     ];
@@ -30,7 +32,8 @@ internal static class ReportedChecks
         from known in Kinds
         from member in view.Machines
         from text in member.Findings[known.Kind.Code]
-        select new Finding(known.Kind, Printable(known.IsOfNode ? $"{member.Address}: {text}." : $"{text}."), known.Remedy);
+        select new Finding(
+            known.Kind, Say.Printable(known.IsOfNode ? $"{member.Address}: {text}." : $"{text}."), known.Remedy);
 
     private static IEnumerable<Finding> Settings(ClusterView view)
     {
@@ -40,12 +43,10 @@ internal static class ReportedChecks
             let values = members.ToLookup(member => member.Settings[name].FirstOrDefault(), member => member.Address)
             where values.Count > 1
             select new Finding(
-                FindingKind.SettingsDiffer, Printable($"{name} is {string.Join("; ", values.Select(Describe))}."),
+                FindingKind.SettingsDiffer, Say.Printable($"{name} is {string.Join("; ", values.Select(Describe))}."),
                 $"A failover would change it. `CONFIG SET {name}` through any node sets it for all.");
     }
 
     private static string Describe<T>(IGrouping<string?, T> nodes) =>
         $"{(nodes.Key is null ? "the default" : $"'{nodes.Key}'")} on {string.Join(", ", nodes)}";
-
-    private static string Printable(string text) => string.Concat(text.Select(each => char.IsControl(each) ? '?' : each));
 }

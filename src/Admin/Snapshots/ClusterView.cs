@@ -52,6 +52,11 @@ internal sealed record ClusterView(NodeReport Best, IReadOnlyList<MemberView> Me
     /// <summary>The switch from standalone to sharded has begun, and the primary has not answered yet.</summary>
     public bool IsSwitching => Best.Info.ContainsKey(StandaloneRules.InfoField);
 
+    public RoleStatus Role => RoleStatus.Of(Best.Info);
+
+    /// <summary>A standby records its progress in the topology, whose version then rises about once a second.</summary>
+    public bool RecordsProgress => Role.Is(RoleKind.Standby);
+
     public int AssignedSlots => Members.Sum(member => member.SlotCount);
 
     public IReadOnlyList<SlotRange> FreeSlots => SlotRanges.Missing(Members.SelectMany(member => member.Ranges));

@@ -3,7 +3,7 @@ using Trefoil.Sharding.Copies;
 
 namespace Trefoil.Admin.Snapshots;
 
-/// <summary>Formats numbers for messages.</summary>
+/// <summary>Formats numbers and text for messages.</summary>
 internal static class Say
 {
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB"];
@@ -43,7 +43,10 @@ internal static class Say
 
     public static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Duration(TimeSpan time) => time.TotalMinutes switch
+    /// <summary>Text from outside, without the control characters that a terminal would obey.</summary>
+    public static string Printable(string text) => string.Concat(text.Select(each => char.IsControl(each) ? '?' : each));
+
+    public static string Duration(TimeSpan time) => time.TotalMinutes switch
     {
         < 2 => $"{Number((long)time.TotalSeconds)} s",
         < 120 => $"{Number((long)time.TotalMinutes)} min",

@@ -64,6 +64,7 @@ internal static class RouteTable
             new("GET", "/healthz", Need.Open, About.Node, OperationRoutes.HealthAsync) { IsAlwaysOpen = true },
             new("GET", "/readyz", Need.Open, About.Node, operation.ReadyAsync) { IsAlwaysOpen = true },
             new("GET", "/primary", Need.Open, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true },
+            new("GET", "/active", Need.Open, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true },
             new("GET", "/metrics", Need.Metrics, About.Node, operation.MetricsAsync) { IsAlwaysOpen = true },
             new("GET", "/openapi.json", Need.Login, About.Node, OperationRoutes.OpenApiAsync) { IsAlwaysOpen = true },
             new("GET", "/ui", Need.Login, About.Node, operation.ByNodeAsync) { IsAlwaysOpen = true },

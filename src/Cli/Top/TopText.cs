@@ -30,10 +30,12 @@ internal static class TopText
     {
         var (cluster, safety) = (overview.Cluster, overview.Safety);
         var self = overview.Nodes.FirstOrDefault(node => node.Id == overview.Self)?.Address;
+        var role = new RoleStatus(cluster.Role, (long?)(cluster.LagSeconds * 1000));
         List<TopLine> lines =
         [
             new($"{cluster.Name}: {Say.Some(overview.Nodes.Count, "node", "nodes")}, {cluster.Mode}, {cluster.Replication}. "
                 + $"Seen by {self} at {Clock(overview.Time, zone)}.", Tone.Heading),
+            .. role.IsActive ? [] : Wrap(new($"Role: {role.Text}.", Tone.Heading), width),
             .. Wrap(failure is null
                 ? new($"{safety.Level.ToUpperInvariant()}: {safety.Summary}", ToneOf(safety.Level))
                 : new($"OUT OF DATE, trying other nodes: {failure}", Tone.Bad), width),

@@ -32,6 +32,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     private readonly Forwarder _assertions;
     private readonly Forwarder _timeSeries;
     private readonly ReadinessCheck _readiness;
+    private readonly ActiveCheck _active;
     private readonly Func<bool> _isStopping;
     private readonly MetricRegistry _metrics = new();
     private readonly RequestMetrics _requests;
@@ -48,6 +49,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         _assertions = new Forwarder(new AssertionRoute(limits), cluster, memory, random.Fork(), _deadlines, time, options.Tls?.Dialer);
         _timeSeries = new Forwarder(new TimeSeriesRoute(limits), cluster, memory, random.Fork(), _deadlines, time, options.Tls?.Dialer);
         (_readiness, _isStopping) = (new(_assertions, _timeSeries, options.ServesKeys), options.IsStopping);
+        _active = new(_assertions);
         _requests = GatewayMetrics.Register(_metrics, [_assertions.Calls, _timeSeries.Calls], cluster);
         options.MoreMetrics?.Invoke(_metrics);
         _metricsCheck = new([_assertions, _timeSeries], cluster, options.IsGuarded);
@@ -111,7 +113,7 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         var (path, forwarder) = (TimeSeriesApi.PatternOf(context.Request.Path.Value), ForwarderOf(context));
         var need = path switch
         {
-            "/healthz" or "/readyz" or "/health" or "/ping" => Need.Open,
+            "/healthz" or "/readyz" or ActiveCheck.Path or "/health" or "/ping" => Need.Open,
             "/metrics" => Need.Metrics,
             _ => Need.Login, // the nodes know the rest
         };
@@ -140,7 +142,10 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
     {
         var status = context.Response.StatusCode;
         _requests.Record(context, took);
-        if (status >= 500)
+
+        // A load balancer asks a standby every second, and 503 is its normal answer.
+        var isRoleAnswer = status == 503 && context.Request.Path.Value == ActiveCheck.Path;
+        if (status >= 500 && !isRoleAnswer)
         {
             GatewayLog.RequestFailed(
                 _log, context.TraceIdentifier, context.Request.Method, context.Request.Path, status);
@@ -160,10 +165,10 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
             case "/health" when _isStopping():
                 await TimeSeriesApi.HealthAsync(context, "the gateway is stopping");
                 return;
-            case "/readyz" when _isStopping():
+            case "/readyz" or ActiveCheck.Path when _isStopping():
                 await Problem.Stopping.AnswerAsync(context, "the gateway is stopping");
                 return;
-            case "/readyz" when _cluster().Topology.Nodes.Count == 0:
+            case "/readyz" or ActiveCheck.Path when _cluster().Topology.Nodes.Count == 0:
                 await Problem.NoNode.AnswerAsync(context, "the gateway has not received the topology from a seed yet");
                 return;
             case "/readyz" when await _readiness.RunAsync(_cluster()) is { } reasons:
@@ -171,6 +176,9 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
                 return;
             case "/readyz":
                 await TextAsync(context, 200, "ready\n");
+                return;
+            case ActiveCheck.Path:
+                await AnswerActiveAsync(context);
                 return;
             case "/metrics":
                 await _metrics.AnswerAsync(context, _moreMetrics());
@@ -203,6 +211,14 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         _logins.Learn(identity, response.StatusCode, response.Headers[RequestIdentity.UserHeader]);
     }
 
+    private async Task AnswerActiveAsync(HttpContext context)
+    {
+        context.Response.Headers.CacheControl = "no-store";
+        await (await _active.RunAsync(_cluster()) is { Status: { } status, Text: var body }
+            ? TextAsync(context, status, body, "application/json")
+            : Problem.NotReady.AnswerAsync(context, "no node has named the cluster's role"));
+    }
+
     private ValueTask<Denial?> AuthenticateAsync(HttpContext context, RequestIdentity identity) =>
         identity.Rule.Need == Need.Metrics ? CheckMetricsAsync(context, identity)
             : _logins.CheckAsync(context, identity);
@@ -226,10 +242,11 @@ public sealed class HttpGateway : IAsyncDisposable, IHttpApi
         };
     }
 
-    private static async Task TextAsync(HttpContext context, int status, string text)
+    private static async Task TextAsync(
+        HttpContext context, int status, string text, string type = "text/plain; version=0.0.4; charset=utf-8")
     {
         context.Response.StatusCode = status;
-        context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+        context.Response.ContentType = type;
         var bytes = Encoding.UTF8.GetBytes(text);
         context.Response.ContentLength = bytes.Length;
         await context.Response.Body.WriteAsync(bytes, context.RequestAborted);

@@ -34,6 +34,7 @@ internal static class NodeMetrics
                 new(node.Probes.AllKeys.Sum(keys => keys.Replication.Status?.Malformed ?? 0), "replication"),
             ]);
         BackupMetrics.Register(metrics, node);
+        RoleMetrics.Register(metrics, node);
         CopyMetrics.Register(metrics, node);
         KeyMetrics.Register(metrics, node);
         metrics.Durations(

@@ -91,8 +91,8 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
 
         // Nodes learn of a change at different times, so a difference counts only if it is seen twice.
         (var before, _lastFindings) = (_lastFindings, [.. Check.Of(view)]);
-        List<Finding> findings =
-            [.. _lastFindings.Where(found => found.Code is not ("map-differs" or "topology-lags") || before.Contains(found))];
+        List<Finding> findings = [.. _lastFindings.Where(found => !MayPass(found, view) || before.Contains(found))];
+        var role = node.Role.Current;
         var isStatic = node.StaticCluster is not null;
         var models = isStatic ? ModelCopies.Of(topology, _staticPoints, !node.Api.IsOff, view.IsUp)
             : ModelCopies.Of(topology, view.IsUp, Verdict.HasMajority(view));
@@ -108,10 +108,14 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
             new(topology.ClusterName.Length > 0 ? topology.ClusterName : node.Config.ClusterName, topology.ClusterId.ToString(),
                 isStatic ? "static" : topology.IsManaged() ? "managed" : "manual", topology.IsSharded() || models[0].Ranges > 1,
                 keys switch { ReplicationMode.Quorum => "quorum", ReplicationMode.Synchronous => "sync", _ => "async" },
-                topology.IsStandalone()),
+                topology.IsStandalone(), role.Name, RoleReport.LagMs(role, now.Time) / 1000.0),
             NodeRecord.RespIdOf(now.Self), Verdict.Of(view, models, findings, asynchronous), [.. order], models,
             Transfers.Of(view, topology), watcher.Look().Events);
     }
+
+    /// <summary>On a standby the check has allowed for that already, and no two looks show the same versions.</summary>
+    private static bool MayPass(Finding found, ClusterView view) =>
+        found.Kind == FindingKind.MapDiffers || (found.Kind == FindingKind.TopologyLags && !view.RecordsProgress);
 
     private static MemberRow KeysOf(MemberAnswer answer, Topology topology)
     {

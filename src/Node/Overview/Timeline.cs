@@ -70,6 +70,7 @@ internal sealed class Timeline
             Members();
             Shards();
             Migrations();
+            Role();
         }
 
         Health();
@@ -148,6 +149,32 @@ internal sealed class Timeline
                 MigrationState.Completed => $"{what} finished.",
                 _ => $"{what} was aborted{(move.Message.Length > 0 ? ": " : "")}{move.Message.TrimEnd('.')}.",
             });
+        }
+    }
+
+    /// <summary>A standby's progress changes the topology every second, and is no event.</summary>
+    private void Role()
+    {
+        var (old, role) = (ClusterRole.Of(_before.Topology), ClusterRole.Of(_now.Topology));
+        if (role.Kind != old.Kind)
+        {
+            Tell(role.Kind == RoleKind.Sealed ? Warning : Info, NodeId.None, role.Kind switch
+            {
+                RoleKind.Active => "The cluster is now active, and takes writes.",
+                RoleKind.Sealed => $"The cluster is now sealed for the cluster {role.Peer}, and takes no writes.",
+                RoleKind.Copying => $"The cluster is now copying a backup of the cluster {role.Peer}, to be its standby.",
+                _ => $"The cluster is now a standby of the cluster {role.Peer}, and takes no writes.",
+            });
+        }
+
+        var hasStopped = role.Problem.Length > 0;
+        if (hasStopped && role.Problem != old.Problem)
+        {
+            Tell(Error, NodeId.None, $"The follower has stopped: {Say.Printable(role.Problem).TrimEnd('.')}.");
+        }
+        else if (!hasStopped && old.Problem.Length > 0 && role.Follows)
+        {
+            Tell(Info, NodeId.None, "The follower has resumed.");
         }
     }
 

@@ -18,13 +18,15 @@ internal static class Verdict
         models = [.. models.Where(model => model.Enabled && model.Ranges > 0)];
         List<string> faults = [.. Faults(view), .. Texts(FindingKind.LinkDown).Take(MostNamed)];
         List<string> outages = [.. Outages(view, models), .. Texts(FindingKind.ShardsOffline)];
+        outages.AddRange(Texts(FindingKind.StandbyCopying));
         List<string> risks = outages.Count > 0 ? [] : [.. Risks(view, models, asynchronous), .. Texts(FindingKind.ShardsReadOnly)];
         if (faults.Count + outages.Count == 0 && findings.FirstOrDefault(found => found.Severity == Severity.Error) is { } error)
         {
             risks.Add(error.Text);
         }
 
-        var warning = findings.FirstOrDefault(found => ReportedChecks.Includes(found.Kind));
+        var warning = findings.FirstOrDefault(found => RoleChecks.Includes(found.Kind))
+            ?? findings.FirstOrDefault(found => ReportedChecks.Includes(found.Kind));
         if (faults.Count + outages.Count == 0 && warning is not null)
         {
             risks.Add(warning.Text);

@@ -51,6 +51,7 @@ internal sealed class OwnFindings(NodeContext node)
             (FindingKind.ReadsUnconfirmed, UnconfirmedReads.Why(node.Config, node.Cluster.Topology)),
             (FindingKind.CertificateEnding, CertificateEnding(RenewWithin)),
             (FindingKind.ArchiveBehind, node.Backup.Metrics.ArchiveProblem(node.Time.GetUtcNow().ToUnixTimeMilliseconds())),
+            (FindingKind.UserWithheld, WithheldUser()),
         ];
         return own.Where(found => !string.IsNullOrEmpty(found.Text)).Select(found => new Finding(found.Kind, found.Text!))
             .Concat(Lags()).Concat(models.SelectMany(model => model.Findings()));
@@ -66,6 +67,11 @@ internal sealed class OwnFindings(NodeContext node)
     private bool Lags(NodeRecord machine) => machine.Id == node.Cluster.Self
         ? node.Probes.Leaderless.Any(model => model.OwnLag() > MaxLag)
         : node.Cluster.IsUp(machine.Id) && node.Probes.KeyLagOf(machine.Id) > MaxLag;
+
+    /// <summary>Only the name: the rules have the hashes of passwords.</summary>
+    private string? WithheldUser() => UserSettings.WithheldIn(node.Cluster.Topology) is var (name, _)
+        ? $"The source has changed or lacks the user '{name}', and this cluster keeps its own for the follower's login"
+        : null;
 
     private string? CertificateEnding(TimeSpan within)
     {

@@ -74,6 +74,7 @@ public sealed class ApiTests
         Assert.Contains("{\"keys\":[]", await node.SendAsync("GET", "/v1/keys", null), StringComparison.Ordinal);
         Assert.Contains("missing_parameter", await node.SendAsync("GET", "/v1/keys/value", null), StringComparison.Ordinal);
         Assert.Contains("\"primary\":", await node.SendAsync("GET", "/primary", null), StringComparison.Ordinal);
+        Assert.Contains("\"role\":\"active\"", await node.SendAsync("GET", "/active", null), StringComparison.Ordinal);
         Assert.Contains("\"openapi\": \"3.1.0\"", await node.SendAsync("GET", "/openapi.json", null), StringComparison.Ordinal);
         Assert.Contains("<title>Trefoil</title>", await node.SendAsync("GET", "/ui", null), StringComparison.Ordinal);
         Assert.Contains("unknown_route", await node.SendAsync("GET", "/ui/nothing.js", null), StringComparison.Ordinal);

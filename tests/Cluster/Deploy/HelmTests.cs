@@ -15,11 +15,14 @@ public sealed class HelmTests
     private const string BackupToS3 = "backup.enabled=true,backup.archive=true,backup.rateLimit=50MB,backup.tokenSecret=token,"
         + "backup.s3.url=s3://bucket/shop,backup.s3.existingSecret=s3,backup.s3.region=eu-west-1,backup.s3.endpoint=http://127.0.0.1:1";
 
+    private const string Standby = "standby.enabled=true,standby.from=s3://bucket/east";
+
     private static readonly string[] Pods = ["trefoil-0", "trefoil-1", "trefoil-2"];
 
     [Theory]
     [InlineData("replicas=3")]
     [InlineData($"{Everything},{BackupToS3},tls.existingSecret=own,antiAffinity=preferred,failureDomain=zone,replicas=5")]
+    [InlineData($"{BackupToS3},{Standby}")]
     public async Task The_chart_passes_lint(string values) =>
         (await Tool.RunAsync("helm", "lint", "--strict", Release.Chart, "--set", $"image.repository=x,{values}")).Ok();
 
@@ -34,6 +37,11 @@ public sealed class HelmTests
         "image.repository=x,backup.enabled=true,backup.existingClaim=b,backup.s3.serviceAccount=a",
         "needs backup.s3.url")]
     [InlineData("image.repository=x,backup.archive=true", "backup.archive needs backup.enabled")]
+    [InlineData("image.repository=x,standby.enabled=true", "set standby.from")]
+    [InlineData($"image.repository=x,{Standby}", "set backup.s3.existingSecret")]
+    [InlineData($"image.repository=x,{Standby},settings.shards=auto", "a standby cannot be sharded")]
+    [InlineData("image.repository=x,standby.enabled=true,standby.from=/elsewhere", "from")]
+    [InlineData("image.repository=x,standby.enabled=true,standby.from=/var/backups/trefoil/a", "needs backup.existingClaim")]
     public async Task Wrong_values_are_refused(string values, string message)
     {
         var result = await Release.TemplateAsync(values);
@@ -149,6 +157,29 @@ public sealed class HelmTests
                 ["TREFOILCLI_AUTH", "AWS_ENDPOINT_URL_S3"],
                 container["env"]!.AsArray().Select(variable => $"{variable!["name"]}"));
         });
+    }
+
+    [Theory]
+    [InlineData("s3://bucket/east", "backup.s3.existingSecret=s3", "TREFOILCLI_AUTH AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY", "")]
+    [InlineData("s3://bucket/east", "backup.s3.serviceAccount=backups,backup.existingClaim=own", "TREFOILCLI_AUTH", "backups")]
+    [InlineData("/var/backups/trefoil/east", "backup.existingClaim=both", "TREFOILCLI_AUTH", "")]
+    public async Task The_follower_opens_its_sources_repository_with_the_backup_values(
+        string from, string values, string variables, string account)
+    {
+        var release = await Release.RenderAsync($"standby.enabled=true,standby.from={from},backup.keySecret=key,{values}");
+        var follower = release.Find("Deployment", "trefoil-follower")["spec"]!;
+        var pod = follower["template"]!["spec"]!;
+        var container = pod["containers"]![0]!;
+        var parsed = CommandLine.Root().Parse([.. container["args"]!.AsArray().Select(word => $"{word}")]);
+
+        Assert.Empty(parsed.Errors);
+        Assert.Equal(("1", "follow"), ($"{follower["replicas"]}", parsed.CommandResult.Command.Name));
+        Assert.Contains($"--from={from}", container["args"]!.AsArray().Select(word => $"{word}"));
+        Assert.Equal("/etc/trefoil/backup-key/key", parsed.GetValue<string>("--key-file"));
+        Assert.Equal((account, account != ""), ($"{pod["serviceAccountName"]}", parsed.GetValue<bool>("--aws-credential-chain")));
+        Assert.Equal(variables, string.Join(' ', container["env"]!.AsArray().Select(variable => $"{variable!["name"]}")));
+        Assert.Equal(from[0] == '/', $"{pod}".Contains("persistentVolumeClaim", StringComparison.Ordinal));
+        Assert.DoesNotContain("CronJob", release.Kinds);
     }
 
     [Fact]

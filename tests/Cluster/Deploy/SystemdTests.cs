@@ -66,11 +66,12 @@ public sealed class SystemdTests : IDisposable
     }
 
     [Theory]
-    [InlineData("archive")]
-    [InlineData("check")]
-    [InlineData("create")]
-    [InlineData("verify")]
-    public void A_backup_unit_has_valid_commands_with_the_example_environment(string verb)
+    [InlineData("backup", "archive")]
+    [InlineData("backup", "check")]
+    [InlineData("backup", "create")]
+    [InlineData("backup", "verify")]
+    [InlineData("standby", "follow")]
+    public void A_backup_unit_has_valid_commands_with_the_example_environment(string noun, string verb)
     {
         var variables = DeployFiles.Values("systemd/backup.env", "BACKUP_").Select(line => line.Split('=', 2))
             .ToDictionary(pair => $"BACKUP_{pair[0]}", pair => pair[1]);
@@ -78,12 +79,12 @@ public sealed class SystemdTests : IDisposable
         variables["BACKUP_ACCESS"] = DeployFiles.Values("systemd/backup.env", "# BACKUP_ACCESS=").Single();
         var encrypted = Commands();
 
-        Assert.Equal(["backup", verb], plain[0][..2]);
+        Assert.Equal([noun, verb], plain[0][..2]);
         Assert.All([.. plain, .. encrypted], command => Assert.Empty(CommandLine.Root().Parse(command).Errors));
         Assert.All(encrypted, command => Assert.Contains("--key-file", command));
 
         // systemd makes one word of ${NAME}, and splits $NAME.
-        string[][] Commands() => DeployFiles.Values($"systemd/trefoil-backup-{verb}.service", $"ExecStart={Program} ")
+        string[][] Commands() => DeployFiles.Values($"systemd/trefoil-{noun}-{verb}.service", $"ExecStart={Program} ")
             .Select(line => line.Split(' ').SelectMany(word => word switch
             {
                 ['$', '{', .. var name, '}'] => [variables[name]],
@@ -108,7 +109,7 @@ public sealed class SystemdTests : IDisposable
         var (services, timers) = (Directory.GetFiles(_directory, "*.service"), Directory.GetFiles(_directory, "*.timer"));
         var verified = (await Tool.RunAsync("systemd-analyze", ["verify", .. services, .. timers])).Ok();
 
-        Assert.Equal((6, 3), (services.Length, timers.Length));
+        Assert.Equal((7, 3), (services.Length, timers.Length));
         Assert.DoesNotContain("trefoil", verified.Output + verified.Error, StringComparison.Ordinal);
         foreach (var service in services)
         {

@@ -42,7 +42,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
             (Node.Api, "GET", "/query", Need.Login), (Node.Api, "POST", "/query", Need.Login),
         ];
         Assert.Equal(
-            ["/healthz", "/readyz", "/primary", "/ping", "/health"],
+            ["/healthz", "/readyz", "/primary", "/active", "/ping", "/health"],
             routes.Where(route => route.Need == Need.Open).Select(route => route.Pattern));
         Assert.Equal(
             [

@@ -67,8 +67,8 @@ public sealed class HttpReferenceTests
 
             {Table(["Path", "Methods", "Right", "Description"], influx)}## Gateway
 
-            On `gateway_port`. A gateway answers `/healthz`, `/readyz` and `/metrics` itself, and forwards the other routes of
-            both ports. Its own errors are:
+            On `gateway_port`. A gateway answers `/healthz`, `/readyz`, `/active` and `/metrics` itself, and forwards the other
+            routes of both ports. Its own errors are:
 
             {Table(["Code", "Status", "Meaning"], ofGateway)}
             """, nameof(HttpReferenceTests));

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { Mark, type Tone } from "../components";
 import { plural } from "../format";
+import { Role } from "./Role";
 import { isUp, modelNames, type Copies, type Finding, type Overview } from "./types";
 
 export const levels = {
@@ -98,6 +99,7 @@ export function Verdict({ overview, isStale }: { overview: Overview; isStale: bo
           <div>
             <h2>{headline}</h2>
             <p>{isStale && "Last known: "}<Prose text={safety.summary} /></p>
+            <Role cluster={overview.cluster} />
             <small>{factsOf(overview).filter(Boolean).join(" · ")}</small>
           </div>
         </div>

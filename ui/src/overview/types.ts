@@ -6,7 +6,18 @@ export const modelNames: Record<Model, string> = { keys: "Keys", assertions: "Cl
 
 export interface Overview {
   time: number;
-  cluster: { name: string; id: string; mode: string; sharded: boolean; standalone: boolean; replication: string };
+  cluster: {
+    name: string;
+    id: string;
+    mode: string;
+    sharded: boolean;
+    standalone: boolean;
+    replication: string;
+    /** Nodes of releases without roles send none. */
+    role?: "active" | "sealed" | "copying" | "standby";
+    /** Only a standby has it. */
+    lagSeconds?: number;
+  };
   self: string;
   safety: { level: "safe" | "degraded" | "unavailable"; summary: string; findings: Finding[] };
   nodes: ClusterNode[];

@@ -1,4 +1,4 @@
-{{/* The pod fields of the backup job and the archiver. */}}
+{{/* The pod fields of the backup job, the archiver and the follower. */}}
 {{- define "trefoil.backupPod" -}}
 {{ include "trefoil.clientPod" . }}
   {{- with .Values.backup.existingClaim }}

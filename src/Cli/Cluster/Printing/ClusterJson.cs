@@ -15,6 +15,7 @@ internal static class ClusterJson
         json.WriteString("state", StateOf(view));
         json.WriteString("placement", view.IsManaged ? "auto" : "manual");
         json.WriteString("mode", view.IsStandalone ? "standalone" : "cluster");
+        Role(json, view.Role);
         json.WriteNumber("feature_level", view.Level);
         json.WriteNumber("slots_assigned", view.AssignedSlots);
         json.WriteNumber("topology_version", view.Best.TopologyVersion);
@@ -101,8 +102,9 @@ internal static class ClusterJson
         Migrations(json, view, view.RunningMigrations);
     });
 
-    public static string Check(IReadOnlyList<Finding> findings) => JsonText.Object(json =>
+    public static string Check(ClusterView view, IReadOnlyList<Finding> findings) => JsonText.Object(json =>
     {
+        Role(json, view.Role);
         json.Objects("findings", findings, finding =>
         {
             json.WriteString("severity", Words.Of(finding.Severity));
@@ -150,6 +152,15 @@ internal static class ClusterJson
         {
             json.WriteString("name", node.Name);
             Tags(json, node.Tags);
+        }
+    }
+
+    private static void Role(Utf8JsonWriter json, RoleStatus role)
+    {
+        json.WriteString("role", role.Name);
+        if (role.LagSeconds is { } lag)
+        {
+            json.WriteNumber("lag_seconds", lag);
         }
     }
 

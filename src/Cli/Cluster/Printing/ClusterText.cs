@@ -22,6 +22,7 @@ internal static class ClusterText
             .Append($"{Say.Some(primaries.Count, "primary", "primaries")}, {Say.Some(replicas, "replica", "replicas")}, ")
             .Append(spares.Count > 0 ? $"{Say.Some(spares.Count, "spare", "spares")}, " : "")
             .Append($"{view.AssignedSlots} of {HashSlot.Count} slots owned, {Say.Some((int)view.Primaries.Sum(p => p.Report?.Keys ?? 0), "key", "keys")}\n")
+            .Append(Role(view))
             .Append(Mode(view))
             .Append($"topology version {view.Best.TopologyVersion}");
         if (view.Best.Info.ContainsKey("raft_leader"))
@@ -69,6 +70,8 @@ internal static class ClusterText
 
         return text.ToString();
     }
+
+    private static string Role(ClusterView view) => view.Role.IsActive ? "" : $"role: {Screen.Safe(view.Role.Text)}\n";
 
     private static string Mode(ClusterView view) => (view.IsManaged, view.IsStandalone) switch
     {
@@ -123,7 +126,7 @@ internal static class ClusterText
 
     public static string Check(ClusterView view, IReadOnlyList<Finding> findings)
     {
-        var text = new StringBuilder();
+        var text = new StringBuilder(Role(view));
         foreach (var finding in findings)
         {
             text.Append($"{Words.Of(finding.Severity),-8} {finding.Code}: {finding.Text}\n");

@@ -44,7 +44,8 @@ internal static class LookVerbs
         }
 
         var findings = Check.Of(view);
-        await session.Output.WriteLineAsync((session.IsJson ? ClusterJson.Check(findings) : ClusterText.Check(view, findings)).TrimEnd('\n'));
+        var report = session.IsJson ? ClusterJson.Check(view, findings) : ClusterText.Check(view, findings);
+        await session.Output.WriteLineAsync(report.TrimEnd('\n'));
         var errors = findings.Count(finding => finding.Severity == Severity.Error);
         return errors == 0 ? null : CliFailure.Failed($"the check found {Say.Some(errors, "error", "errors")}.");
     }

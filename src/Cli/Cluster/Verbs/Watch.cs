@@ -42,7 +42,7 @@ internal static class Watch
         ClusterSession session, Func<ClusterView, string?> missingIn, CancellationToken cancellation)
     {
         var (time, shown, shownAt) = (session.Calls.Time, "", 0L);
-        var progress = (Version: 0L, Copied: 0L);
+        var progress = (State: "", Copied: 0L);
         try
         {
             for (var changed = time.GetTimestamp(); ; await session.PauseAsync(cancellation))
@@ -59,7 +59,8 @@ internal static class Watch
                 }
 
                 var copied = view.Machines.SelectMany(member => member.Copies).Sum(copy => (double)copy.DoneBytes);
-                if ((view.Best.TopologyVersion, (long)copied) is var reached && reached != progress)
+                var state = view.RecordsProgress ? missing : Say.Number(view.Best.TopologyVersion);
+                if ((state, (long)copied) is var reached && reached != progress)
                 {
                     (progress, changed) = (reached, time.GetTimestamp());
                 }

@@ -225,6 +225,22 @@ internal static class InfoSections
         }
     }
 
+    /// <summary>The cluster's role is here, since clients of a standalone cluster see nothing under Cluster.</summary>
+    public static void Replication(InfoText text, KeyValueServer server)
+    {
+        InfoReplication.Write(text, server);
+        var role = ClusterRole.Of(server.Cluster.Topology);
+        if (!role.IsActive)
+        {
+            text.Add(RoleReport.RoleField, role.Name);
+        }
+
+        if (RoleReport.LagMs(role, server.Time.GetUtcNow().ToUnixTimeMilliseconds()) is { } lagMs)
+        {
+            text.Add(RoleReport.LagField, lagMs);
+        }
+    }
+
     public static void Cluster(InfoText text, KeyValueServer server)
     {
         text.Add("cluster_enabled", text.IsStandalone ? 0 : 1);

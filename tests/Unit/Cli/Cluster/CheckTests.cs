@@ -207,7 +207,7 @@ public sealed class CheckTests
         var findings = Check.Of(view);
 
         Golden.Check("Cli", "cluster-check", ClusterText.Check(view, findings));
-        Golden.Check("Cli", "cluster-check-json", ClusterJson.Check(findings));
+        Golden.Check("Cli", "cluster-check-json", ClusterJson.Check(view, findings));
     }
 
     /// <summary>These nodes reply to TREFOIL.PEER with one field each.</summary>

@@ -37,6 +37,24 @@ public sealed class GatewayReadinessTests : IDisposable
     }
 
     [Fact]
+    public async Task It_is_active_if_any_node_is_and_otherwise_passes_on_the_role()
+    {
+        const string Standby = """{"status":"not active","role":"standby"}""";
+        const string Active = """{"status":"active","role":"active"}""";
+        var starting = ScriptedApi.Answer("503 No", """{"code":"starting"}""");
+        var answer = starting;
+        await using var other = new ScriptedApi(_ => starting);
+        await using var node = new ScriptedApi(_ => Volatile.Read(ref answer));
+        await using var gateway = await ServedGateway.StartAsync([other.Port, node.Port], time: new FakeClock());
+
+        Assert.Matches("^503 .*not_ready", await GetAsync(gateway.Port, "/active"));
+        Volatile.Write(ref answer, ScriptedApi.Answer("503 No", Standby));
+        Assert.Equal($"503 {Standby}", await GetAsync(gateway.Port, "/active"));
+        Volatile.Write(ref answer, ScriptedApi.Answer("200 OK", Active));
+        Assert.Equal($"200 {Active}", await GetAsync(gateway.Port, "/active"));
+    }
+
+    [Fact]
     public async Task A_frozen_node_does_not_delay_the_answer_and_is_not_ready()
     {
         var clock = new FakeClock();

@@ -59,3 +59,22 @@ export async function showsMarkupAsTextAndStaleDataAsUnknown(session) {
   await page.getByRole("alert").getByText("The data is stale").waitFor();
   await page.getByRole("heading", { name: "The current state is unknown" }).waitFor();
 }
+
+export async function showsTheRoleAndLagOfAStandby(session) {
+  const page = await session.open();
+  const role = page.getByRole("group", { name: "Role" });
+  await page.getByRole("region", { name: "Verdict" }).waitFor();
+  assert.equal(await role.count(), 0);
+
+  const text = "The follower has stopped: <img src=x onerror=alert(1)>";
+  const overview = JSON.parse(await session.eventually(() => session.http("/v1/overview")));
+  Object.assign(overview.cluster, { role: "standby", lagSeconds: 185.2 });
+  overview.safety.findings = [{ severity: "warning", code: "standby-stopped", text }];
+  overview.nodes.forEach((node) => (node.api = null));
+  await page.route("**/v1/overview/feed", (route) => route.fulfill({ body: `data: ${JSON.stringify(overview)}\n\n` }));
+  await page.reload();
+  await page.getByText(text).waitFor();
+  assert.match(await role.innerText(), /Standby\s+This cluster is 3 min behind its source/);
+  assert.equal(await page.locator("main img").count(), 0);
+  await session.shot(page, "standby");
+}
