@@ -90,7 +90,8 @@ internal static class Check
         }
 
         var oldest = view.Best.TopologyVersion - (view.RecordsProgress ? ProgressVersions : 0);
-        foreach (var report in Current(view).Where(report => report.TopologyVersion < oldest && report.Signature == view.Best.Signature))
+        var outdated = Current(view).Where(report => report.TopologyVersion < oldest);
+        foreach (var report in outdated.Where(report => report.Signature == view.Best.Signature))
         {
             yield return new Finding(
                 FindingKind.TopologyLags, $"{report.Asked} shows topology version {report.TopologyVersion}, {view.Best.Asked} shows {view.Best.TopologyVersion}.");

@@ -185,7 +185,8 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
         "Keep `trefoil standby follow` running.");
 
     public static readonly FindingKind ClusterSealed = new(
-        Severity.Warning, "cluster-sealed", "The cluster takes no writes, because its standby takes over or has done so.",
+        Severity.Warning, "cluster-sealed",
+        "The cluster takes no writes, because its standby takes over or has done so.",
         "[Finish the switchover](runbook.md#trefoilclustersealed), or use the promoted cluster.");
 
     public static readonly FindingKind UserWithheld = new(

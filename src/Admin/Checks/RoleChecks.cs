@@ -19,7 +19,8 @@ internal static class RoleChecks
         {
             yield return new Finding(
                 FindingKind.StandbyStopped, $"The follower has stopped: {Say.Printable(problem).TrimEnd('.')}.",
-                "Remove the cause, and start `trefoil standby follow` again. After a gap, begin with an empty cluster.");
+                "Remove the cause, and start `trefoil standby follow` again. "
+                + "After a gap, begin with an empty cluster.");
         }
 
         if (role.LagMs is > MaxLagMs and var lagMs)

@@ -44,7 +44,8 @@ internal static class Say
     public static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Text from outside, without the control characters that a terminal would obey.</summary>
-    public static string Printable(string text) => string.Concat(text.Select(each => char.IsControl(each) ? '?' : each));
+    public static string Printable(string text) =>
+        string.Concat(text.Select(each => char.IsControl(each) ? '?' : each));
 
     public static string Duration(TimeSpan time) => time.TotalMinutes switch
     {

@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Observability;
 
-/// <summary>The cluster's role, and a standby's progress. They come from the topology, so a restart keeps them.</summary>
+/// <summary>The cluster's role, and a standby's progress. A restart keeps them, as the topology does.</summary>
 internal static class RoleMetrics
 {
     public static void Register(MetricRegistry metrics, NodeContext node)
@@ -17,7 +17,8 @@ internal static class RoleMetrics
             "Age of the time through which a standby has its source's changes. Absent in other roles.", ["model"],
             () => Lags(node.Role.Current, node.Time.GetUtcNow().ToUnixTimeMilliseconds()));
         metrics.Gauge(
-            "trefoil_standby_stopped", "1 if the follower has stopped with a problem. Absent unless the cluster follows.",
+            "trefoil_standby_stopped",
+            "1 if the follower has stopped with a problem. Absent unless the cluster follows.",
             () => node.Role.Current is { Follows: true } role ? Math.Sign(role.Problem.Length) : null);
     }
 

@@ -3,7 +3,7 @@ using Trefoil.Node.Context;
 
 namespace Trefoil.Node.Overview;
 
-/// <summary><c>GET /active</c>: lets a load balancer in front of two sites find the cluster that takes writes.</summary>
+/// <summary><c>GET /active</c>: lets a load balancer for two sites find the cluster that takes writes.</summary>
 internal static class ActiveRoute
 {
     public static void Start(NodeContext node) =>

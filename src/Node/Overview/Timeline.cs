@@ -162,7 +162,8 @@ internal sealed class Timeline
             {
                 RoleKind.Active => "The cluster is now active, and takes writes.",
                 RoleKind.Sealed => $"The cluster is now sealed for the cluster {role.Peer}, and takes no writes.",
-                RoleKind.Copying => $"The cluster is now copying a backup of the cluster {role.Peer}, to be its standby.",
+                RoleKind.Copying =>
+                    $"The cluster is now copying a backup of the cluster {role.Peer}, to be its standby.",
                 _ => $"The cluster is now a standby of the cluster {role.Peer}, and takes no writes.",
             });
         }

@@ -73,8 +73,7 @@ public sealed class ApiTests
         Assert.Contains("\ndata: {", await node.SendAsync("GET", "/v1/overview/feed?limit=1", null), StringComparison.Ordinal);
         Assert.Contains("{\"keys\":[]", await node.SendAsync("GET", "/v1/keys", null), StringComparison.Ordinal);
         Assert.Contains("missing_parameter", await node.SendAsync("GET", "/v1/keys/value", null), StringComparison.Ordinal);
-        Assert.Contains("\"primary\":", await node.SendAsync("GET", "/primary", null), StringComparison.Ordinal);
-        Assert.Contains("\"role\":\"active\"", await node.SendAsync("GET", "/active", null), StringComparison.Ordinal);
+        await AskForRolesAsync(node);
         Assert.Contains("\"openapi\": \"3.1.0\"", await node.SendAsync("GET", "/openapi.json", null), StringComparison.Ordinal);
         Assert.Contains("<title>Trefoil</title>", await node.SendAsync("GET", "/ui", null), StringComparison.Ordinal);
         Assert.Contains("unknown_route", await node.SendAsync("GET", "/ui/nothing.js", null), StringComparison.Ordinal);
@@ -223,6 +222,12 @@ public sealed class ApiTests
         var metrics = await node.SendAsync("GET", "/metrics", null);
 
         (await Tool.RunWithInputAsync(metrics[(metrics.IndexOf("\n\n", StringComparison.Ordinal) + 2)..], promtool, "check", "metrics")).Ok();
+    }
+
+    private static async Task AskForRolesAsync(ApiNode node)
+    {
+        Assert.Contains("\"primary\":", await node.SendAsync("GET", "/primary", null), StringComparison.Ordinal);
+        Assert.Contains("\"role\":\"active\"", await node.SendAsync("GET", "/active", null), StringComparison.Ordinal);
     }
 
     private static async Task WalkModelsAsync(ApiNode node)

@@ -41,7 +41,8 @@ public sealed class HelmTests
     [InlineData($"image.repository=x,{Standby}", "set backup.s3.existingSecret")]
     [InlineData($"image.repository=x,{Standby},settings.shards=auto", "a standby cannot be sharded")]
     [InlineData("image.repository=x,standby.enabled=true,standby.from=/elsewhere", "from")]
-    [InlineData("image.repository=x,standby.enabled=true,standby.from=/var/backups/trefoil/a", "needs backup.existingClaim")]
+    [InlineData(
+        "image.repository=x,standby.enabled=true,standby.from=/var/backups/trefoil/a", "needs backup.existingClaim")]
     public async Task Wrong_values_are_refused(string values, string message)
     {
         var result = await Release.TemplateAsync(values);
@@ -160,13 +161,16 @@ public sealed class HelmTests
     }
 
     [Theory]
-    [InlineData("s3://bucket/east", "backup.s3.existingSecret=s3", "TREFOILCLI_AUTH AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY", "")]
-    [InlineData("s3://bucket/east", "backup.s3.serviceAccount=backups,backup.existingClaim=own", "TREFOILCLI_AUTH", "backups")]
+    [InlineData(
+        "s3://bucket/east", "backup.s3.existingSecret=s3", "TREFOILCLI_AUTH AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY", "")]
+    [InlineData(
+        "s3://bucket/east", "backup.s3.serviceAccount=backups,backup.existingClaim=own", "TREFOILCLI_AUTH", "backups")]
     [InlineData("/var/backups/trefoil/east", "backup.existingClaim=both", "TREFOILCLI_AUTH", "")]
     public async Task The_follower_opens_its_sources_repository_with_the_backup_values(
         string from, string values, string variables, string account)
     {
-        var release = await Release.RenderAsync($"standby.enabled=true,standby.from={from},backup.keySecret=key,{values}");
+        var release = await Release.RenderAsync(
+            $"standby.enabled=true,standby.from={from},backup.keySecret=key,{values}");
         var follower = release.Find("Deployment", "trefoil-follower")["spec"]!;
         var pod = follower["template"]!["spec"]!;
         var container = pod["containers"]![0]!;
@@ -176,8 +180,11 @@ public sealed class HelmTests
         Assert.Equal(("1", "follow"), ($"{follower["replicas"]}", parsed.CommandResult.Command.Name));
         Assert.Contains($"--from={from}", container["args"]!.AsArray().Select(word => $"{word}"));
         Assert.Equal("/etc/trefoil/backup-key/key", parsed.GetValue<string>("--key-file"));
-        Assert.Equal((account, account != ""), ($"{pod["serviceAccountName"]}", parsed.GetValue<bool>("--aws-credential-chain")));
-        Assert.Equal(variables, string.Join(' ', container["env"]!.AsArray().Select(variable => $"{variable!["name"]}")));
+        Assert.Equal(
+            (account, account != ""),
+            ($"{pod["serviceAccountName"]}", parsed.GetValue<bool>("--aws-credential-chain")));
+        Assert.Equal(
+            variables, string.Join(' ', container["env"]!.AsArray().Select(variable => $"{variable!["name"]}")));
         Assert.Equal(from[0] == '/', $"{pod}".Contains("persistentVolumeClaim", StringComparison.Ordinal));
         Assert.DoesNotContain("CronJob", release.Kinds);
     }

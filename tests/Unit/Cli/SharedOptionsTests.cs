@@ -30,6 +30,8 @@ public sealed class SharedOptionsTests
         ["backup create"] = "--to x",
         ["backup archive"] = "--to x",
         ["backup restore"] = "--from x",
+        ["standby follow"] = "--from x",
+        ["standby switchover"] = "--from x --active NODE",
         ["ts set-shards"] = "readonly 0",
         ["ts import"] = "--from http://NODE",
         ["ts export"] = "--db x",

@@ -78,14 +78,15 @@ public sealed class RoleTests
     {
         var timeline = new Timeline(_scene.At(0));
 
-        Assert.StartsWith("The cluster is now copying", News(Standby with { Kind = RoleKind.Copying }), StringComparison.Ordinal);
-        Assert.Equal($"The cluster is now a standby of the cluster {Standby.Peer}, and takes no writes.", News(Standby));
+        Assert.Matches("^The cluster is now copying", News(Standby with { Kind = RoleKind.Copying }));
+        Assert.Equal(
+            $"The cluster is now a standby of the cluster {Standby.Peer}, and takes no writes.", News(Standby));
         Assert.Equal("", News(Standby with { Segment = 1, Applied = new(1, 1, 1, 1) }));
         Assert.Equal("The follower has stopped: a?gap.", News(Standby with { Problem = "a\ngap" }));
         Assert.Equal("", News(Standby with { Problem = "a\ngap" }));
         Assert.Equal("The follower has resumed.", News(Standby));
         Assert.Equal("The cluster is now active, and takes writes.", News(Standby with { Kind = RoleKind.Active }));
-        Assert.StartsWith("The cluster is now sealed", News(Standby with { Kind = RoleKind.Sealed }), StringComparison.Ordinal);
+        Assert.Matches("^The cluster is now sealed", News(Standby with { Kind = RoleKind.Sealed }));
 
         string News(ClusterRole role)
         {
