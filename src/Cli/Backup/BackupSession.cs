@@ -3,7 +3,6 @@ using Spectre.Console;
 using Trefoil.Backup;
 using Trefoil.Backup.Repository;
 using Trefoil.Backup.Stores;
-using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Output;
 using Trefoil.Cli.Progress;
 

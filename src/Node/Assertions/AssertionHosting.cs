@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
@@ -126,17 +127,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             return StartFailure.Failed(HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints));
         }
 
-        hints.MayExpire = () => node.Status.Clock.Doubt is null;
-        _hints = new HintKeeper(
-            hints, new ClaimHintRoutes(() => _cluster.Map), DeliverAsync, time, node.DiskFailed,
-            lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable))
-        {
-            Replacer = hint => ClaimPurger.RedactionFor(_service, hint),
-        };
-        _service.Purger = _purger = new(node, _service, (RocksStore)_ordered, _hints);
-        var probe = node.Probes.Assertions;
-        (probe.IsOn, probe.HintBytes) = (true, () => _hints.Bytes);
-        probe.LagOf = peer => _hints.LagOf(peer, _cluster.Backlog);
+        KeepHints(hints, _service, _cluster);
         ServePeers(node.Calls, source, time, random.Fork(), stops);
         Index(stops);
         port.Api.Open(_service, _cluster); // only now does the cluster know that this node must catch up
@@ -147,6 +138,22 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             _log, new HostPort(_config.Bind, _config.ApiPort).ToString(), _service.Counts.Claims, _service.Counts.Records,
             (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);
         return null;
+    }
+
+    [MemberNotNull(nameof(_hints))]
+    private void KeepHints(HintStore hints, AssertionService service, AssertionCluster cluster)
+    {
+        hints.MayExpire = () => node.Status.Clock.Doubt is null;
+        _hints = new HintKeeper(
+            hints, new ClaimHintRoutes(() => cluster.Map), DeliverAsync, node.Time, node.DiskFailed,
+            lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable))
+        {
+            Replacer = hint => ClaimPurger.RedactionFor(service, hint),
+        };
+        service.Purger = _purger = new(node, service, (RocksStore)_ordered!, _hints);
+        var probe = node.Probes.Assertions;
+        (probe.IsOn, probe.HintBytes) = (true, () => _hints.Bytes);
+        probe.LagOf = peer => _hints.LagOf(peer, cluster.Backlog);
     }
 
     private void OpenBarriers(AssertionCluster cluster)
