@@ -25,7 +25,8 @@ internal readonly record struct AppliedTimes(long KeysMs, long ClaimsMs, long Po
     public long AllMs => new[] { KeysMs, ClaimsMs, PointsMs, SettingsMs }.Where(ms => ms > 0).DefaultIfEmpty().Min();
 }
 
-/// <summary>A cluster's role, and a standby's progress. It is a cluster setting, without which a cluster is active.</summary>
+/// <summary>A cluster's role, and a standby's progress. It is a cluster setting, without which a cluster is
+/// active.</summary>
 /// <remarks>
 /// The value is the generation that the change was based on, then the members in their order, separated by spaces.
 /// </remarks>

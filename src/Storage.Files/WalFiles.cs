@@ -22,7 +22,8 @@ internal sealed class WalFiles(IDisk disk, string directory)
             ?? next;
     }
 
-    /// <summary>Visits the records from <paramref name="next"/> up to <paramref name="last"/>; false if one is missing.</summary>
+    /// <summary>Visits the records from <paramref name="next"/> up to <paramref name="last"/>; false if one is
+    /// missing.</summary>
     public bool TryReadAll(ulong next, ulong last, Action<ulong, ReadOnlySpan<byte>> visitor)
     {
         while (next <= last && Read(next, last, int.MaxValue, visitor) is var reached && reached > next)

@@ -54,7 +54,8 @@ public sealed class AssertionService : IDisposable
 
     internal RoleGate Role { get; init; } = new();
 
-    /// <summary>The Unix time through which this cluster has the claims of its present or former source; 0 if it had none.</summary>
+    /// <summary>The Unix time through which this cluster has the claims of its present or former source; 0 if it had
+    /// none.</summary>
     internal Func<long> SourceThroughMs { get; init; } = static () => 0;
 
     /// <summary>Whether the disk is hung, in which case reading the clock would block.</summary>
@@ -130,7 +131,8 @@ public sealed class AssertionService : IDisposable
     }
 
     /// <summary>History through this time (Unix ms) is final: no owner will accept anything older.</summary>
-    /// <remarks>It is 0 unless the cluster is active, because a standby takes its source's claims with their times.</remarks>
+    /// <remarks>It is 0 unless the cluster is active, because a standby takes its source's claims with their
+    /// times.</remarks>
     public long StableThroughMs => Role.WriteRefusal() is null ? Math.Min(AcceptedThroughMs, OthersThroughMs) : 0;
 
     /// <summary>The time through which this node has all that other owners accepted. Set by repair.</summary>

@@ -22,14 +22,17 @@ internal static class KeyMessages
     public static async Task<ReadOnlyMemory<byte>> AskAsync(
         this IClusterLink link, NodeRecord node, string call, ByteWriter request, CancellationToken cancellation)
     {
-        var path = call is KeyCallNames.Import or KeyCallNames.Stage or KeyCallNames.Apply ? "/v1/restore/" : "/v1/backup/";
+        var path = call is KeyCallNames.Import or KeyCallNames.Stage or KeyCallNames.Apply
+            ? "/v1/restore/"
+            : "/v1/backup/";
         path += KeyCallNames.At(call, node.IsHosted ? node.Id : NodeId.None);
         var answer = await link.CallAsync(node, path, request.WrittenMemory, cancellation);
         RequireAnswer(answer is [KeyCallNames.Version, ..]);
         return answer.AsMemory(1);
     }
 
-    /// <summary>The request that carries frames. If they are too long for one, they first go into a file on the node.</summary>
+    /// <summary>The request that carries frames. If they are too long for one, they first go into a file on the
+    /// node.</summary>
     public static async Task<ByteWriter> CarryAsync(
         this IClusterLink link, NodeRecord node, ReadOnlyMemory<byte> frames, CancellationToken cancellation)
     {

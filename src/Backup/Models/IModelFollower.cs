@@ -9,7 +9,8 @@ internal interface IModelFollower
     /// <summary>The latest hybrid clock time, in Unix milliseconds, of all that this has sent.</summary>
     long ClockMs { get; }
 
-    /// <summary>As <see cref="IModelBackup.RestoreAsync"/> of a backup alone, so that its archive can continue it.</summary>
+    /// <summary>As <see cref="IModelBackup.RestoreAsync"/> of a backup alone, so that its archive can continue
+    /// it.</summary>
     Task<ModelDigest> CopyAsync(IRestoreSource source, CancellationToken cancellation);
 
     /// <summary>Applies the next records of the archive, and completes once a quorum has them durably. Records that

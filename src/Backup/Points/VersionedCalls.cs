@@ -42,7 +42,8 @@ internal sealed class VersionedCalls(PointNodes nodes, CancellationToken cancell
     private async Task SendAsync()
     {
         await DrainAsync(InFlight - 1);
-        _sent.Enqueue(nodes.RestoreAsync("apply", BackupMessage.Write(writer => writer.Raw(_pending.Written)), _ended.Token));
+        _sent.Enqueue(
+            nodes.RestoreAsync("apply", BackupMessage.Write(writer => writer.Raw(_pending.Written)), _ended.Token));
         _pending.Clear();
     }
 

@@ -80,7 +80,8 @@ internal sealed class VersionedSender(VersionedCalls calls, bool takesGroups, Ac
         _valueBytes = 0;
     }
 
-    /// <summary>Adds the values of one series, time and version, or as many as fit. Returns the next one's index.</summary>
+    /// <summary>Adds the values of one series, time and version, or as many as fit. Returns the next one's
+    /// index.</summary>
     private int AddPoint(List<(SeriesName Series, PointValue Value)> sorted, int first)
     {
         var ((series, head), next, bytes) = (sorted[first], first, 0L);

@@ -5,7 +5,8 @@ using Trefoil.Backup.Stores;
 namespace Trefoil.Backup.Repository;
 
 /// <summary>What standbys leave in their source's repository: how far they are, and that one was promoted.</summary>
-/// <remarks>Each note has the Unix time of its writing as its content, so an encrypted repository authenticates it.</remarks>
+/// <remarks>Each note has the Unix time of its writing as its content, so an encrypted repository authenticates
+/// it.</remarks>
 internal sealed class StandbyNotes(BackupRepository repository, string source)
 {
     /// <summary>A prune keeps the segments that a standby needs for so long after its last note.</summary>

@@ -37,7 +37,8 @@ internal sealed class ArchiveRun(
         var polls = pollers.Select(Func<CancellationToken, Task> (poller) => poller.RunAsync);
         var holds = new HoldReporter(repository, cluster, writer);
         var role = new RoleWatch(repository, cluster, buffer, options.IdleInterval);
-        await RunAllAsync([.. polls, writer.RunAsync, holds.RunAsync, run.CoverAsync, run.ReportAsync, role.RunAsync], stop);
+        await RunAllAsync(
+            [.. polls, writer.RunAsync, holds.RunAsync, run.CoverAsync, run.ReportAsync, role.RunAsync], stop);
         await run.StopAsync(pollers, buffer);
         return new(writer.Segments, writer.Bytes, writer.Head?.ThroughMs() ?? 0);
     }

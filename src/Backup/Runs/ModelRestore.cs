@@ -6,7 +6,8 @@ namespace Trefoil.Backup.Runs;
 /// <summary>Writes the models of a checked plan into a cluster, one at a time, and compares their digests.</summary>
 internal sealed class ModelRestore(BackupRepository repository, RestorePlan plan, RestoreOptions options) : IDisposable
 {
-    /// <summary>What expires within this time, and a second for each MiB or segment, may expire before it is compared.</summary>
+    /// <summary>What expires within this time, and a second for each MiB or segment, may expire before it is
+    /// compared.</summary>
     private const long HorizonMs = 3_600_000;
 
     private readonly ScratchDirectory _scratch = new(options.Scratch);

@@ -4,8 +4,10 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Runs;
 
-/// <summary>Notes the archived cluster's role in its segments, and seals it if its standby was promoted meanwhile.</summary>
-internal sealed class RoleWatch(BackupRepository repository, BackupCluster cluster, ArchiveBuffer buffer, TimeSpan interval)
+/// <summary>Notes the archived cluster's role in its segments, and seals it if its standby was promoted
+/// meanwhile.</summary>
+internal sealed class RoleWatch(
+    BackupRepository repository, BackupCluster cluster, ArchiveBuffer buffer, TimeSpan interval)
 {
     private readonly RoleClient _roles = new(cluster.Link, repository.Time);
 

@@ -33,7 +33,8 @@ internal sealed class RoleClient(IClusterLink link, TimeProvider time)
     public Task SettleAsync(NodeRecord node, ClusterRole role, CancellationToken cancellation) =>
         link.CallWithinAsync(node, Calls + "settle", GenerationOf(role).WrittenMemory, CallPatience, time, cancellation);
 
-    /// <summary>Gives a standby the users and settings of a record. Returns the name of a user that it holds back.</summary>
+    /// <summary>Gives a standby the users and settings of a record. Returns the name of a user that it holds
+    /// back.</summary>
     public async Task<string?> FollowSettingsAsync(
         ClusterRole role, long segment, ReadOnlyMemory<byte> record, CancellationToken cancellation)
     {

@@ -11,7 +11,8 @@ internal static class Activation
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Waits briefly until the nodes that answer know their role, so that the next write is taken.</summary>
-    public static async Task AwaitAsync(IClusterLink link, ClusterRole active, TimeProvider time, CancellationToken cancellation)
+    public static async Task AwaitAsync(
+        IClusterLink link, ClusterRole active, TimeProvider time, CancellationToken cancellation)
     {
         var roles = new RoleClient(link, time);
         using var patience = new CancellationTokenSource(Patience, time);

@@ -48,7 +48,8 @@ internal sealed class CopyRun(
         var isNew = target.Role.IsActive;
         if (!isNew && manifest.ClusterId != $"{target.Role.Peer}")
         {
-            throw Faults.Misconfigured($"The standby began with a backup {backupId} of another cluster. Use that repository.");
+            throw Faults.Misconfigured(
+                $"The standby began with a backup {backupId} of another cluster. Use that repository.");
         }
 
         await RequireModelsAsync(manifest, target.Topology);
@@ -58,7 +59,8 @@ internal sealed class CopyRun(
         await (isNew ? BeginAsync(target, manifest, writer) : Task.CompletedTask);
 
         // A new generation also when it resumes, so that no call of an earlier copy is taken any more.
-        var copying = target.Role.Become(RoleKind.Copying, ClusterRole.IdOf(manifest.ClusterId)!.Value) with { Backup = backupId };
+        var source = ClusterRole.IdOf(manifest.ClusterId)!.Value;
+        var copying = target.Role.Become(RoleKind.Copying, source) with { Backup = backupId };
         if (await _roles.TryChangeAsync(target.Role, copying, cancellation))
         {
             repository.Say($"Copying the backup {backupId} of the cluster {manifest.ClusterName}.");
@@ -82,7 +84,8 @@ internal sealed class CopyRun(
         {
             if (!await ModelOf(model.Name).IsOnAsync(cancellation))
             {
-                throw new BackupFailure($"The source has the model {model.Name}, which is off in this cluster. Turn it on.");
+                throw new BackupFailure(
+                    $"The source has the model {model.Name}, which is off in this cluster. Turn it on.");
             }
         }
 
@@ -100,7 +103,8 @@ internal sealed class CopyRun(
     /// <summary>The users come first, so that the data is never open to those whom the source keeps out.</summary>
     private async Task BeginAsync(RoleView target, Manifest manifest, ModelRestore writer)
     {
-        if (manifest.Summary().Has(Points) && !await PointFollower.HasVersionsAsync(writer.SourceOf(Points), cancellation))
+        var hasPoints = manifest.Summary().Has(Points);
+        if (hasPoints && !await PointFollower.HasVersionsAsync(writer.SourceOf(Points), cancellation))
         {
             throw LoneNode("The source");
         }

@@ -3,7 +3,8 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Standby;
 
-/// <summary>Names a standby's generation in every call that writes, so that none is taken after its role has changed.</summary>
+/// <summary>Names a standby's generation in every call that writes, so that none is taken after its role has
+/// changed.</summary>
 internal sealed class FencedLink(IClusterLink link, ClusterRole role, TimeProvider time) : IClusterLink
 {
     /// <summary>While it follows, a node that hangs must not hold up the standby for longer.</summary>

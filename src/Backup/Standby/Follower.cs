@@ -6,7 +6,8 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Standby;
 
-/// <summary>Applies the archive of a standby's source. All its state is in the standby, so several may run at once.</summary>
+/// <summary>Applies the archive of a standby's source. All its state is in the standby, so several may run at
+/// once.</summary>
 internal sealed class Follower(BackupRepository repository, IClusterLink link, ClusterRole first)
 {
     private readonly RoleClient _roles = new(link, repository.Time);
@@ -71,7 +72,8 @@ internal sealed class Follower(BackupRepository repository, IClusterLink link, C
     /// <summary>Notes that another follower has advanced the standby, or that its role has changed.</summary>
     public void See(ClusterRole role)
     {
-        var isNewer = role.Generation > Role.Generation || (role.Generation == Role.Generation && role.Segment > Role.Segment);
+        var isNewer =
+            role.Generation > Role.Generation || (role.Generation == Role.Generation && role.Segment > Role.Segment);
         Role = isNewer ? role : Role;
     }
 

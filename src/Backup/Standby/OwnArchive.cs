@@ -6,7 +6,8 @@ namespace Trefoil.Backup.Standby;
 /// <summary>Makes sure that a standby has an archive of its own, which its former source can follow.</summary>
 internal sealed class OwnArchive(BackupRepository repository, BackupCluster cluster)
 {
-    /// <summary>An archive that has the changes of so long ago is continued. An older one begins anew, with a gap.</summary>
+    /// <summary>An archive that has the changes of so long ago is continued. An older one begins anew, with a
+    /// gap.</summary>
     private const long CurrentMs = 30_000;
 
     private readonly ArchiveOptions _options = new();
@@ -39,7 +40,8 @@ internal sealed class OwnArchive(BackupRepository repository, BackupCluster clus
 
     private async Task StoreAsync(ArchiveBuffer buffer, SegmentWriter writer, CancellationToken cancellation)
     {
-        var pollers = cluster.Models.Select(model => new ChangePoller(repository, model, buffer, _options) { IsQuiet = true });
+        var pollers = cluster.Models.Select(
+            model => new ChangePoller(repository, model, buffer, _options) { IsQuiet = true });
         await Task.WhenAll(pollers.Select(poller => poller.DrainAsync(cancellation)));
         if (!HasCursors(buffer))
         {

@@ -7,7 +7,8 @@ using Trefoil.Backup.Settings;
 
 namespace Trefoil.Backup.Standby;
 
-/// <summary>Brings a standby the last changes of its sealed source. Positions decide when it has all, never clocks.</summary>
+/// <summary>Brings a standby the last changes of its sealed source. Positions decide when it has all, never
+/// clocks.</summary>
 /// <remarks>They are read as the archiver reads them, from the cursors of the last applied segment. Each method fails
 /// transiently while something is missing, and can be repeated.</remarks>
 internal sealed class SealedSource(BackupCluster source, TimeProvider time)

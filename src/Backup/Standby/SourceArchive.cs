@@ -9,7 +9,8 @@ internal sealed record CheckedSegment(Segment Segment, string Checksum)
     public long Sequence => Segment.Header.Sequence;
 }
 
-/// <summary>Reads the segments that a standby needs next. It stops before a gap, and before a damaged or missing one.</summary>
+/// <summary>Reads the segments that a standby needs next. It stops before a gap, and before a damaged or missing
+/// one.</summary>
 internal sealed class SourceArchive(BackupRepository repository, string source)
 {
     private const int MaxBytes = 16 << 20;
@@ -54,7 +55,8 @@ internal sealed class SourceArchive(BackupRepository repository, string source)
 
     private string Where(long sequence) => repository.Where(Layout.Segment(source, sequence));
 
-    private async Task<bool> TryAddAsync(List<CheckedSegment> segments, int count, ClusterRole role, CancellationToken cancellation)
+    private async Task<bool> TryAddAsync(
+        List<CheckedSegment> segments, int count, ClusterRole role, CancellationToken cancellation)
     {
         var sequences = Enumerable.Range(1, count).Select(ahead => segments[^1].Sequence + ahead).ToList();
         await foreach (var (_, read) in ReadAhead.Over(sequences, count, TryReadAsync, cancellation))

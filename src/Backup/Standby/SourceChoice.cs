@@ -14,7 +14,8 @@ internal sealed class SourceChoice(BackupRepository repository, ClusterId standb
     /// <param name="id">The backup that the user has named, if any.</param>
     public async Task<BackupSummary?> ChooseAsync(string? id)
     {
-        var clusters = (await ClusterArchive.ClustersAsync(repository, cancellation)).FindAll(each => each != $"{standby}");
+        var clusters = (await ClusterArchive.ClustersAsync(repository, cancellation)).FindAll(
+            each => each != $"{standby}");
         if (clusters.Count == 0)
         {
             return null;

@@ -8,7 +8,8 @@ internal enum SwitchStep
     /// <summary>The active cluster stops taking writes.</summary>
     Seal,
 
-    /// <summary>The standby gets the rest, and then the sealed cluster becomes its standby. Or the seal is lifted.</summary>
+    /// <summary>The standby gets the rest, and then the sealed cluster becomes its standby. Or the seal is
+    /// lifted.</summary>
     HandOver,
 
     /// <summary>The standby becomes active. Nothing else can follow a hand-over.</summary>
@@ -23,7 +24,8 @@ internal enum SwitchStep
     Unrelated,
 }
 
-/// <summary>Decides the next step of a switchover from the two roles alone, so any run continues any other. Pure.</summary>
+/// <summary>Decides the next step of a switchover from the two roles alone, so any run continues any other.
+/// Pure.</summary>
 /// <remarks>Each step is one change of one role, which Raft refuses if that role has changed since it was read. The
 /// other role may be outdated. After a hand-over both are standbys, and the lower generation becomes active.</remarks>
 internal static class SwitchoverRules

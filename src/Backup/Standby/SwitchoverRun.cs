@@ -14,7 +14,8 @@ internal sealed record SwitchSide(BackupCluster Cluster, BackupRepository Reposi
 /// <param name="Pause">How long no cluster took writes; null if an earlier run has sealed the source.</param>
 internal sealed record SwitchoverResult(ClusterId Active, TimeSpan? Pause);
 
-/// <summary>Exchanges the roles of an active cluster and its standby without loss, by <see cref="SwitchoverRules"/>.</summary>
+/// <summary>Exchanges the roles of an active cluster and its standby without loss, by
+/// <see cref="SwitchoverRules"/>.</summary>
 internal sealed class SwitchoverRun(SwitchSide from, SwitchSide to)
 {
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(30);
@@ -108,7 +109,8 @@ internal sealed class SwitchoverRun(SwitchSide from, SwitchSide to)
     {
         using var patience = new CancellationTokenSource(Patience, Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
-        var (follower, reason) = (new Follower(from.Repository, to.Cluster.Link, standby.Role), "A node does not answer.");
+        var (follower, reason) =
+            (new Follower(from.Repository, to.Cluster.Link, standby.Role), "A node does not answer.");
         try
         {
             while (await TryHandOverAsync(source.Role, standby.Id, follower, either.Token) is { } missing)
@@ -119,7 +121,9 @@ internal sealed class SwitchoverRun(SwitchSide from, SwitchSide to)
         }
         catch (Exception error) when (error is BackupFailure or OperationCanceledException)
         {
-            reason = cancellation.IsCancellationRequested ? "It was interrupted." : (error as BackupFailure)?.Message ?? reason;
+            reason = cancellation.IsCancellationRequested
+                ? "It was interrupted."
+                : (error as BackupFailure)?.Message ?? reason;
             throw new BackupFailure($"The switchover has not finished. {reason} {await UnsealAsync(source.Role)}");
         }
     }
@@ -182,7 +186,8 @@ internal sealed class SwitchoverRun(SwitchSide from, SwitchSide to)
         }
     }
 
-    /// <summary>A standby that cannot be asked counts as not promoted. If it was, the source's archiver seals it again.</summary>
+    /// <summary>A standby that cannot be asked counts as not promoted. If it was, the source's archiver seals it
+    /// again.</summary>
     private async Task<bool> IsPromotedAsync(CancellationToken cancellation)
     {
         using var patience = new CancellationTokenSource(UnsealPatience / 4, Time);

@@ -6,7 +6,8 @@ internal sealed record Terminal(bool CanAsk, bool CanDraw, TextReader Input)
 {
     public static Terminal OfProcess => new(!Console.IsInputRedirected, !Console.IsOutputRedirected, Console.In);
 
-    /// <summary>Asks on <paramref name="output"/> for a word to be typed. Without a terminal or an output it refuses.</summary>
+    /// <summary>Asks on <paramref name="output"/> for a word to be typed. Without a terminal or an output it
+    /// refuses.</summary>
     public async Task<CliFailure?> ConfirmAsync(TextWriter? output, string danger, string word)
     {
         if (!CanAsk || output is null)
@@ -17,6 +18,8 @@ internal sealed record Terminal(bool CanAsk, bool CanDraw, TextReader Input)
         await output.WriteLineAsync(danger);
         await output.WriteAsync($"Type {word} to continue: ");
         await output.FlushAsync();
-        return (await Input.ReadLineAsync())?.Trim() == word ? null : CliFailure.Failed("not confirmed. Nothing was changed.");
+        return (await Input.ReadLineAsync())?.Trim() == word
+            ? null
+            : CliFailure.Failed("not confirmed. Nothing was changed.");
     }
 }

@@ -22,7 +22,8 @@ internal sealed class PromoteVerb(ParseResult parsed, bool isConfirmed, Terminal
         if (!role.IsActive && !isConfirmed)
         {
             var output = parsed.WantsJson() ? null : parsed.InvocationConfiguration.Output;
-            var danger = Screen.Safe(string.Join(' ', run.Warnings.Append(DangerOf(role, isNoted: repository is not null))));
+            var danger = Screen.Safe(
+                string.Join(' ', run.Warnings.Append(DangerOf(role, isNoted: repository is not null))));
             if (await terminal.ConfirmAsync(output, danger, "promote") is { } refused)
             {
                 return BackupOutcome.Of(refused);

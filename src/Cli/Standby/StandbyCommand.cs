@@ -30,7 +30,8 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
     private Command Follow()
     {
         var id = BackupOptions.Id("The backup that an empty cluster begins with. Default: the source's newest.");
-        var command = new Command("follow", "Make an empty cluster a standby, and apply the source's archive until stopped.")
+        var command = new Command(
+            "follow", "Make an empty cluster a standby, and apply the source's archive until stopped.")
         {
             id,
         };
@@ -52,7 +53,8 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
     private Command Promote()
     {
         var yes = ClusterOptions.Yes();
-        var command = new Command("promote", "Make a standby active when its source is lost. The last writes may be lost.")
+        var command = new Command(
+            "promote", "Make a standby active when its source is lost. The last writes may be lost.")
         {
             yes,
         };
@@ -70,8 +72,11 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
                     : CliFailure.Usage("--key-file and --aws-credential-chain need --from.");
             }
 
-            var failure = await repository.RunAsync(parsed, terminal, time, session => RunAsync(session.Repository), cancellation);
-            return failure is null || hasCluster ? failure : failure with { Message = $"{failure.Message} {PromoteVerb.WithoutRepository}" };
+            var failure = await repository.RunAsync(
+                parsed, terminal, time, session => RunAsync(session.Repository), cancellation);
+            return failure is null || hasCluster
+                ? failure
+                : failure with { Message = $"{failure.Message} {PromoteVerb.WithoutRepository}" };
 
             Task<BackupOutcome> RunAsync(BackupRepository? archive)
             {
@@ -93,8 +98,10 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
             CustomParser = result => ConnectionOptions.ParseAddress(result, result.Tokens[0].Value),
         };
         var to = BackupOptions.Location("--to");
-        (to.Required, to.Description) = (false, "The repository of the standby's own archive, with the same key. Default: --from.");
-        var command = new Command("switchover", "Make the standby of --node active, and its source a standby. Nothing is lost.")
+        (to.Required, to.Description) =
+            (false, "The repository of the standby's own archive, with the same key. Default: --from.");
+        var command = new Command(
+            "switchover", "Make the standby of --node active, and its source a standby. Nothing is lost.")
         {
             active, to,
         };

@@ -22,7 +22,8 @@ internal static class StandbyOutcomes
     public static BackupOutcome OfPromotion(ClusterRole before, IReadOnlyList<string> warnings)
     {
         var (keysMs, claimsMs, pointsMs, settingsMs) = before.Applied;
-        (string Name, long Ms)[] all = [("keys", keysMs), ("assertions", claimsMs), ("timeseries", pointsMs), ("users", settingsMs)];
+        (string Name, long Ms)[] all =
+            [("keys", keysMs), ("assertions", claimsMs), ("timeseries", pointsMs), ("users", settingsMs)];
         var models = Array.FindAll(all, model => model.Ms > 0);
         var text = before.Kind switch
         {

@@ -29,7 +29,8 @@ internal sealed class SlotLocks(Keyspace keys)
     /// <summary>Whether several tables' effects may share a record. If not, each table gets its own.</summary>
     public bool IsAtomic { get; private set; }
 
-    /// <summary><see cref="Keyspace.WriteRefusal"/> when the hold began, so that a script runs whole or not at all.</summary>
+    /// <summary><see cref="Keyspace.WriteRefusal"/> when the hold began, so that a script runs whole or not at
+    /// all.</summary>
     public string? WriteRefusal { get; private set; }
 
     /// <summary>In the order in which they were joined.</summary>

@@ -4,7 +4,8 @@ using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Store;
 
-/// <summary>Applies records of another cluster's log on a standby's primary, which logs them under its own LSNs.</summary>
+/// <summary>Applies records of another cluster's log on a standby's primary, which logs them under its own
+/// LSNs.</summary>
 /// <remarks>The caller holds <see cref="SlotLocks"/> throughout, and ends with <see cref="Commit"/>. So the records
 /// become one, together with the position after them.</remarks>
 /// <param name="keys">A standalone store.</param>
@@ -113,7 +114,8 @@ internal sealed class SourceReplay(Keyspace keys, SourcePosition position, long 
         return true;
     }
 
-    /// <summary>A snapshot or backup that runs here may need the value in the log, although the source's did not.</summary>
+    /// <summary>A snapshot or backup that runs here may need the value in the log, although the source's did
+    /// not.</summary>
     private void Move(KeyMove move)
     {
         var (from, to) = (keys.Locks.Join(move.From), keys.Locks.Join(move.To));

@@ -29,7 +29,8 @@ internal sealed class ClockFile : IAsyncDisposable
     private ClockFile(IDisk disk, string path, TimeProvider time, HybridClock clock, Action<IOException> diskFailed) =>
         (_disk, _path, _time, _clock, _diskFailed) = (disk, path, time, clock, diskFailed);
 
-    /// <summary>Every reading is later than this Unix time. A promoted standby has writes of other clocks up to it.</summary>
+    /// <summary>Every reading is later than this Unix time. A promoted standby has writes of other clocks up to
+    /// it.</summary>
     public Func<long> FloorMs { get; set; } = static () => 0;
 
     /// <summary>Reads the bound back; null, and why, if the file is not what was written.</summary>

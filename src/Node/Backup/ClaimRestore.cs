@@ -16,7 +16,8 @@ internal sealed class ClaimRestore(AssertionService service, AssertionCluster cl
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>False while a quorum is enough: a standby must not fall behind because one of its nodes is slow.</summary>
+    /// <summary>False while a quorum is enough: a standby must not fall behind because one of its nodes is
+    /// slow.</summary>
     public Func<bool> AwaitsAll { get; init; } = static () => true;
 
     public void AddTo(BackupCalls calls) => calls.Writes[ClaimMessages.Merge] = MergeAsync;

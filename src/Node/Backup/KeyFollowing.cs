@@ -70,7 +70,8 @@ internal sealed class KeyFollowing(KeyValueServer server, KeyRestore restore)
             + $"goes on with record {record.Lsn} of epoch {record.Epoch}: one cluster has lost writes. {CopyAgain}");
     }
 
-    /// <summary>Applies the next records under one hold of their tables, and returns the LSN that it has reached.</summary>
+    /// <summary>Applies the next records under one hold of their tables, and returns the LSN that it has
+    /// reached.</summary>
     private ulong ApplySome(Pending pending, KeyTerm term)
     {
         using var hold = server.Store.Locks.Enter();
@@ -105,11 +106,13 @@ internal sealed class KeyFollowing(KeyValueServer server, KeyRestore restore)
 
         if (!replay.TryApply(record.Epoch, record.Bytes.Span))
         {
-            throw BackupRefusal.Malformed($"record {record.Lsn} of the source does not fit the standby's keys. {CopyAgain}");
+            throw BackupRefusal.Malformed(
+                $"record {record.Lsn} of the source does not fit the standby's keys. {CopyAgain}");
         }
     }
 
-    /// <summary>Checks under the locks what clients' writes check there too, so that none can come before these.</summary>
+    /// <summary>Checks under the locks what clients' writes check there too, so that none can come before
+    /// these.</summary>
     private SourcePosition PositionIn(ClusterRole role, KeyTerm term)
     {
         var (catalog, view) = (server.Store.Locks.Join(Tables.Catalog), server.Member.View);

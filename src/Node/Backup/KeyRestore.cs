@@ -84,7 +84,8 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
     }
 
     /// <summary>Refuses before the memory limit is reached, since past it restored keys may be evicted.</summary>
-    /// <remarks>A standby evicts nothing. It may exceed the limit a little, as its source does before it evicts.</remarks>
+    /// <remarks>A standby evicts nothing. It may exceed the limit a little, as its source does before it
+    /// evicts.</remarks>
     public void RequireRoom(long bytes)
     {
         var limit = server.Member.MaxMemory;

@@ -63,7 +63,8 @@ internal sealed class PointFollowing(NodeContext node, TimeSeriesApi api, TimeSe
         List<Task> released = [];
         foreach (var some in writes.Chunk(WritesAtOnce))
         {
-            var pending = Array.ConvertAll(some, write => Coordinator.Repeat(write.Stored, write.Batch, WriteRoute.Deadline));
+            var pending = Array.ConvertAll(
+                some, write => Coordinator.Repeat(write.Stored, write.Batch, WriteRoute.Deadline));
             released.AddRange(pending.Select(write => write.Released));
             foreach (var result in await Task.WhenAll(pending.Select(write => write.Done)))
             {
@@ -80,7 +81,8 @@ internal sealed class PointFollowing(NodeContext node, TimeSeriesApi api, TimeSe
         return BackupMessage.Write();
     }
 
-    /// <summary>Succeeds once all that this node has taken is in a store: it keeps no hints, and has the whole schema.</summary>
+    /// <summary>Succeeds once all that this node has taken is in a store: it keeps no hints, and has the whole
+    /// schema.</summary>
     public async Task<ReadOnlyMemory<byte>> SettleAsync() =>
         api.Coordinator?.HintBytes() > 0 ? throw BackupRefusal.Busy("it still keeps hints of points for another node")
         : !await service.ReachesSchemaAsync(node.Cluster.Topology.Schema.Index, SchemaWait)
@@ -94,7 +96,8 @@ internal sealed class PointFollowing(NodeContext node, TimeSeriesApi api, TimeSe
     {
         if (ms - (service.NowNs / 1_000_000) is > PointCalls.MaxAheadMs and var aheadMs)
         {
-            throw BackupRefusal.Malformed($"a change was made {aheadMs / 1000} s ahead of this node's clock; set the clock");
+            throw BackupRefusal.Malformed(
+                $"a change was made {aheadMs / 1000} s ahead of this node's clock; set the clock");
         }
     }
 

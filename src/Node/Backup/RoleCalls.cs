@@ -44,7 +44,8 @@ internal sealed class RoleCalls(NodeContext node, KeyValueServer keys)
             : throw SettingsCalls.NotConfirmed(ClusterRole.Key, result);
     }
 
-    /// <summary>The request is a generation. It succeeds once this node has that role, and no write from before.</summary>
+    /// <summary>The request is a generation. It succeeds once this node has that role, and no write from
+    /// before.</summary>
     private ReadOnlyMemory<byte> Settle(ReadOnlySpan<byte> request)
     {
         _settings.RequireRoles();

@@ -9,7 +9,8 @@ namespace Trefoil.Node.Backup;
 /// <summary>A WAL record of a standby's source.</summary>
 internal readonly record struct SourceRecord(ulong Epoch, ulong Lsn, ReadOnlyMemory<byte> Bytes);
 
-/// <summary>Reads and checks a <see cref="ChangeRecord"/> for a standby, which follows one shard with all slots.</summary>
+/// <summary>Reads and checks a <see cref="ChangeRecord"/> for a standby, which follows one shard with all
+/// slots.</summary>
 internal static class SourceLog
 {
     /// <summary>The records of <paramref name="followed"/>. Another shard must have none that stores a key.</summary>

@@ -35,7 +35,8 @@ internal sealed class SourceSettings(NodeContext node, KeyValueServer keys)
 
         if (FeatureLevel.Of(Topology) < FeatureLevel.Standby)
         {
-            throw BackupRefusal.Malformed($"roles need feature level {FeatureLevel.Standby}: run 'trefoil cluster upgrade'");
+            throw BackupRefusal.Malformed(
+                $"roles need feature level {FeatureLevel.Standby}: run 'trefoil cluster upgrade'");
         }
     }
 
@@ -135,7 +136,8 @@ internal sealed class SourceSettings(NodeContext node, KeyValueServer keys)
         }
 
         // Removals come first, so that the number of users stays within its limit.
-        foreach (var (name, rules, _) in changes.Where(change => change != withheld).OrderBy(change => change.Rules != ""))
+        var ordered = changes.Where(change => change != withheld).OrderBy(change => change.Rules != "");
+        foreach (var (name, rules, _) in ordered)
         {
             await StoreAsync(name, rules, cancellation);
         }
@@ -163,6 +165,7 @@ internal sealed class SourceSettings(NodeContext node, KeyValueServer keys)
     private Task StoreAsync(string name, string rules, CancellationToken cancellation)
     {
         var key = UserSettings.Prefix + name;
-        return _calls.SetAsync(key, rules.Length == 0 ? "" : UserSettings.ValueOf(Topology.SettingOf(key), rules), cancellation);
+        return _calls.SetAsync(
+            key, rules.Length == 0 ? "" : UserSettings.ValueOf(Topology.SettingOf(key), rules), cancellation);
     }
 }

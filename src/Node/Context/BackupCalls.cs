@@ -67,13 +67,15 @@ internal sealed class BackupCalls
         Reads["cluster/report"] = Metrics.ReportAsync;
         Reads[HoldReport.Call] = (request, _) => Task.FromResult(Hold(node, request.Span));
         var roles = new RoleCalls(node, keys);
-        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, keys.Guard, exchange, FindRead(exchange));
+        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange =>
+            AnswerAsync(node, keys.Guard, exchange, FindRead(exchange));
         node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(
             node, keys.Guard, exchange,
             roles.Find(exchange.Variable, exchange.Identity.Caller) ?? FindWrite(exchange, node.Role.Current));
     }
 
-    /// <summary>Only a follower writes to a cluster that is not active, and only in the generation that it names.</summary>
+    /// <summary>Only a follower writes to a cluster that is not active, and only in the generation that it
+    /// names.</summary>
     private static BackupRefusal? FenceOf(Exchange exchange, ClusterRole role)
     {
         if (exchange.Parameter("generation") is not { } text)

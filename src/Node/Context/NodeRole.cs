@@ -35,7 +35,8 @@ internal sealed class NodeRole
         }
     }
 
-    /// <summary>For claims and points. Keys follow the topology of their primary, which an election has made new.</summary>
+    /// <summary>For claims and points. Keys follow the topology of their primary, which an election has made
+    /// new.</summary>
     public RoleGate Gate { get; }
 
     /// <summary>The time by which points expire. A standby's source may have lengthened a policy since.</summary>

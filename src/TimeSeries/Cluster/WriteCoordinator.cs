@@ -71,7 +71,8 @@ public sealed class WriteCoordinator
         Write(new(database, policy, batch, null, within) { Groups = groups });
 
     /// <summary>Writes what a standby's source has stored, with its versions. The source has applied the limits, and
-    /// its schema has the types. For groups, the arguments are as in <see cref="Restore"/> with their highest version.</summary>
+    /// its schema has the types. For groups, the arguments are as in <see cref="Restore"/> with their highest
+    /// version.</summary>
     internal PendingWrite Repeat(VersionedPoints stored, PointBatch batch, TimeSpan within)
     {
         var hasGroups = GroupBatch.Is(stored.Points.Span);

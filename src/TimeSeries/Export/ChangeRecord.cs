@@ -46,10 +46,13 @@ internal sealed record ChangeRecord(long AtMs, VersionedPoints? Points, IReadOnl
     public static List<byte[]> Of(long nowMs, IEnumerable<SchemaRecord> records) =>
         [.. records.Select(record => Of(nowMs, record))];
 
-    /// <summary>A continuous query's progress has the time of its run, so that a restore to an earlier time leaves it out.</summary>
+    /// <summary>A continuous query's progress has the time of its run, so that a restore to an earlier time leaves it
+    /// out.</summary>
     public static byte[] Of(long nowMs, SchemaRecord record)
     {
-        var atMs = record is SchemaRecord.KeepQuery { Last.AtMs: > 0 and var ranMs } ? ranMs : Provisional.MadeAtMs(record.At);
+        var atMs = record is SchemaRecord.KeepQuery { Last.AtMs: > 0 and var ranMs }
+            ? ranMs
+            : Provisional.MadeAtMs(record.At);
         var writer = Begin(Math.Min(nowMs, atMs), SchemaKind);
         BackupMessage.WriteSchema(writer, [record]);
         return writer.ToArray();

@@ -3,7 +3,8 @@ using Trefoil.Cluster.Security;
 
 namespace Trefoil.Cluster.Standby;
 
-/// <summary>Writes whose effects depend on their order and number: counters, queues, expiry, moves and deletions.</summary>
+/// <summary>Writes whose effects depend on their order and number: counters, queues, expiry, moves and
+/// deletions.</summary>
 /// <remarks>Their outcomes do not matter here. Two clusters that have applied them alike have equal digests.</remarks>
 internal sealed class ChurningLoad : IAsyncDisposable
 {

@@ -24,7 +24,8 @@ public sealed class FollowTests
         await File.WriteAllTextAsync(east.PathOf("key"), new string('7', 64), TestContext.Current.CancellationToken);
         east.Options = west.Options = ["--key-file", east.PathOf("key")];
         var data = await FixedData.WriteAsync(east.Site, bulkKeys: 300, usesDatabases: true);
-        await east.Site.InsistAsync("/write?db=d&precision=s", string.Join('\n', Enumerable.Range(0, 2000).Select(n => $"dense v={n} {n}")));
+        await east.Site.InsistAsync(
+            "/write?db=d&precision=s", string.Join('\n', Enumerable.Range(0, 2000).Select(n => $"dense v={n} {n}")));
         east.Archive();
         await west.Follow(east).SaysAsync("Following");
         await data.CompareAsync(west.Site);
@@ -44,7 +45,8 @@ public sealed class FollowTests
         Assert.Contains("may be lost", unconfirmed.Error, StringComparison.Ordinal);
         Assert.Equal(RoleKind.Standby, (await west.RoleAsync()).Kind);
 
-        var promotion = JsonElement.Parse((await west.StandbyAsync("promote", "--from", east.Location, "--yes", "-o", "json")).Ok().Output);
+        var promotion = JsonElement.Parse(
+            (await west.StandbyAsync("promote", "--from", east.Location, "--yes", "-o", "json")).Ok().Output);
         Assert.InRange(WriteHistory.NowMs - Disaster.TimeOf(promotion, "recovery_point"), 0, 60_000);
         Assert.Equal(200, await StatusWithTokenAsync(west.Site, token));
         await TakesWritesAsync(west.Site);
@@ -52,7 +54,9 @@ public sealed class FollowTests
 
         await east.Archive().SaysAsync("is now sealed");
         Assert.StartsWith("READONLY", (await blocked).Text, StringComparison.Ordinal);
-        await Eventually.See("the old source", "503", () => east.Site.SendAsync("/write?db=d", "m v=1"), reply => reply.Status == 503, Site.Deadline);
+        await Eventually.See(
+            "the old source", "503", () => east.Site.SendAsync("/write?db=d", "m v=1"), reply => reply.Status == 503,
+            Site.Deadline);
         Assert.Equal("yes", (await east.Site.Keys.SendAsync("GET", "lost")).Text);
         Assert.Null((await west.Site.Keys.SendAsync("GET", "lost")).Text);
 
@@ -81,7 +85,8 @@ public sealed class FollowTests
 
         await east.Site.Keys.SendAsync("INCR", "n");
         var role = await west.RoleAsync();
-        string SegmentAfter(int ahead) => Path.Combine(east.Location, Layout.Segment($"{role.Peer}", role.Segment + ahead));
+        string SegmentAfter(int ahead) =>
+            Path.Combine(east.Location, Layout.Segment($"{role.Peer}", role.Segment + ahead));
         await Eventually.True("three more segments", () => File.Exists(SegmentAfter(3)), Site.Deadline);
         (await east.Archiver!.TerminateAsync()).Ok();
         var intact = File.ReadAllBytes(SegmentAfter(1));
@@ -91,8 +96,10 @@ public sealed class FollowTests
         })
         {
             File.Delete(SegmentAfter(1));
-            await (content is null ? Task.CompletedTask : File.WriteAllBytesAsync(SegmentAfter(1), content, TestContext.Current.CancellationToken));
-            Assert.Contains($"{SegmentAfter(1)} {error}", (await west.Follow(east).EndAsync()).Error, StringComparison.Ordinal);
+            await (content is null ? Task.CompletedTask : File.WriteAllBytesAsync(
+                SegmentAfter(1), content, TestContext.Current.CancellationToken));
+            Assert.Contains(
+                $"{SegmentAfter(1)} {error}", (await west.Follow(east).EndAsync()).Error, StringComparison.Ordinal);
             Assert.Contains(error, (await west.RoleAsync()).Problem, StringComparison.Ordinal);
             Assert.Null((await west.Site.Keys.SendAsync("GET", "n")).Text);
         }
@@ -101,7 +108,9 @@ public sealed class FollowTests
         File.WriteAllBytes(SegmentAfter(1), intact);
         west.Follow(east);
         var last = Directory.GetFiles(Path.GetDirectoryName(SegmentAfter(1))!).Max()!;
-        await Eventually.See("the standby", last, west.RoleAsync, now => last.EndsWith($"{now.Segment:D12}", StringComparison.Ordinal), Site.Deadline);
+        await Eventually.See(
+            "the standby", last, west.RoleAsync, now => last.EndsWith($"{now.Segment:D12}", StringComparison.Ordinal),
+            Site.Deadline);
         Assert.Equal("", (await west.RoleAsync()).Problem);
         File.Delete(last);
         File.WriteAllBytes(last, [1, 2, 3]);
@@ -117,16 +126,21 @@ public sealed class FollowTests
     [InlineData("--sharded", "", "The source's keys are sharded")]
     [InlineData("", "--sharded", "A standby must be standalone")]
     [InlineData("", "", "is a lone node")]
-    public async Task What_cannot_be_followed_is_refused_before_anything_is_written(string source, string target, string error)
+    public async Task What_cannot_be_followed_is_refused_before_anything_is_written(
+        string source, string target, string error)
     {
-        await using var east = new Region(await Site.StartAsync(1, null, source.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
-        await using var west = new Region(await Site.StartAsync(1, null, target.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
+        await using var east = new Region(
+            await Site.StartAsync(1, null, source.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
+        await using var west = new Region(
+            await Site.StartAsync(1, null, target.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
         await east.Archive().SaysAsync("is complete");
         var refused = await west.Follow(east).EndAsync();
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains(error, refused.Error, StringComparison.Ordinal);
         await west.Site.ChangeAsync("SET", "mine", "1");
-        Assert.Contains(target == "" ? "is not empty" : error, (await west.Follow(east).EndAsync()).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            target == "" ? "is not empty" : error, (await west.Follow(east).EndAsync()).Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -194,7 +208,8 @@ public sealed class FollowTests
             foreach (var (target, body) in requests)
             {
                 var reply = await site.SendAsync(target, body, turn);
-                Assert.Equal((target, 503, true), (target, reply.Status, reply.Body.Contains(Standby, StringComparison.Ordinal)));
+                Assert.Equal((target, 503, true), (target, reply.Status, reply.Body.Contains(
+                    Standby, StringComparison.Ordinal)));
             }
 
             foreach (var statement in new[] { "DROP DATABASE d", "SELECT * INTO copy FROM room", "DELETE FROM room" })
@@ -205,7 +220,9 @@ public sealed class FollowTests
         }
 
         Assert.Contains(Standby, (await site.SendAsync("/v1/restore/keys/import", "x")).Body, StringComparison.Ordinal);
-        Assert.Contains("role has changed", (await site.SendAsync("/v1/restore/keys/import?generation=1", "x")).Body, StringComparison.Ordinal);
+        Assert.Contains(
+            "role has changed", (await site.SendAsync("/v1/restore/keys/import?generation=1", "x")).Body,
+            StringComparison.Ordinal);
         Assert.Equal(0, (await site.InsistAsync("/v1/query?prefix=drug/")).Json.GetProperty("stableThrough").GetInt64());
     }
 
@@ -214,7 +231,8 @@ public sealed class FollowTests
         // The key expires on the standby's clock before the record that keeps it arrives there.
         await WriteAsync(east.Site, "SET", "kept", "yes", "PX", "6000");
         var expiryMs = WriteHistory.NowMs + 6000;
-        await Eventually.Equals("the key", "yes", async () => (await west.Site.Keys.SendAsync("GET", "kept")).Text ?? "", Site.Deadline);
+        await Eventually.Equals(
+            "the key", "yes", async () => (await west.Site.Keys.SendAsync("GET", "kept")).Text ?? "", Site.Deadline);
         await west.Follower!.SignalAsync("-STOP");
         var isKept = (await east.Site.Keys.SendAsync("PERSIST", "kept")).Integer == 1;
 
@@ -270,6 +288,8 @@ public sealed class FollowTests
             Assert.Equal(201, (await site.SendAsync("/v1/assertions", claim, turn)).Status);
         }
 
-        Assert.Contains("[1500,2]", (await site.QueryAsync("SELECT v FROM dense WHERE time = 1500s")).Body, StringComparison.Ordinal);
+        Assert.Contains(
+            "[1500,2]", (await site.QueryAsync("SELECT v FROM dense WHERE time = 1500s")).Body,
+            StringComparison.Ordinal);
     }
 }

@@ -35,7 +35,8 @@ internal sealed class Region(Site site) : IAsyncDisposable
         }
         catch
         {
-            await Task.WhenAll(starts.Where(start => start.IsCompletedSuccessfully).Select(start => start.Result.DisposeAsync().AsTask()));
+            await Task.WhenAll(starts.Where(start => start.IsCompletedSuccessfully).Select(
+                start => start.Result.DisposeAsync().AsTask()));
             throw;
         }
     }

@@ -138,7 +138,7 @@ public sealed class StandbyMonitoringTests
         "the metrics", text, () => NodeCalls.GetAsync($"{node.Api}/metrics"),
         reply => reply.Body.Contains(text, StringComparison.Ordinal), Site.Deadline)).Body;
 
-    private static Task AwaitReadyAsync(string[] roots) => Task.WhenAll(roots.Select(root => Eventually.See(
+    private static Task<(int Status, string Body)[]> AwaitReadyAsync(string[] roots) => Task.WhenAll(roots.Select(root => Eventually.See(
         $"{root}/readyz", "200", () => NodeCalls.GetAsync($"{root}/readyz"), reply => reply.Status == 200,
         Site.Deadline)));
 

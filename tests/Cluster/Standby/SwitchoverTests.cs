@@ -56,7 +56,8 @@ public sealed class SwitchoverTests
                 (RoleKind.Standby, RoleKind.Standby), (RoleKind.Standby, RoleKind.Active),
             },
             seen);
-        Assert.Contains("is active, and nothing was lost", (await west.TakeOverAsync(east)).Ok().Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "is active, and nothing was lost", (await west.TakeOverAsync(east)).Ok().Output, StringComparison.Ordinal);
         await west.AssertEqualsAsync(east);
 
         // A silent node may still take writes, so nothing is sealed without it.
@@ -111,7 +112,8 @@ public sealed class SwitchoverTests
     }
 
     /// <summary>In each round, both processes and the primaries of both clusters die, in a random order.</summary>
-    private static async Task KillAtRandomAsync(Region active, Region standby, WriteHistory history, Prng random, int rounds)
+    private static async Task KillAtRandomAsync(
+        Region active, Region standby, WriteHistory history, Prng random, int rounds)
     {
         Func<Task>[] faults =
         [
@@ -179,7 +181,9 @@ public sealed class SwitchoverTests
 
         public bool IsOver => Volatile.Read(ref _left) < 0;
 
-        public void Spend(bool isLast) => _ = isLast ? Interlocked.Exchange(ref _left, -1) : Interlocked.Decrement(ref _left);
+        public void Spend(bool isLast) => _ = isLast
+            ? Interlocked.Exchange(ref _left, -1)
+            : Interlocked.Decrement(ref _left);
     }
 
     private sealed class MortalLink(ClusterLink link, Life life) : IClusterLink

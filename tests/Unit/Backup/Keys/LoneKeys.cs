@@ -111,7 +111,8 @@ internal sealed class LoneKeys : IDisposable
         if (ClusterRole.Of(node.Server.Cluster.Topology) is var before && before != Role)
         {
             var value = Role.Encode(before.Generation);
-            var change = node.Server.Cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, ClusterRole.Key, value), default);
+            var change = node.Server.Cluster.ProposeAsync(
+                id => new TopologyCommand.SetSetting(id, ClusterRole.Key, value), default);
             Assert.True(change.IsCompletedSuccessfully);
             Assert.Equal(Role, node.Server.Member.View.Role);
         }

@@ -66,7 +66,8 @@ public sealed class KeyFollowingTests : IDisposable
         using var restored = new LoneKeys(standalone: true);
         await restored.Link.Model.RestoreAsync(backup, Cancellation);
         Assert.Null(Catalog.PositionOf(restored.Node.Keys.Table(Tables.Catalog)));
-        Assert.Equal(await _source.Link.Model.DigestAsync(0, Cancellation), await _standby.Link.Model.DigestAsync(0, Cancellation));
+        Assert.Equal(await _source.Link.Model.DigestAsync(0, Cancellation), await _standby.Link.Model.DigestAsync(
+            0, Cancellation));
     }
 
     [Fact]
@@ -108,7 +109,9 @@ public sealed class KeyFollowingTests : IDisposable
         Assert.Equal(_source.Everything(), _standby.Everything());
         var catalog = _standby.Node.Keys.Table(Tables.Catalog);
         Catalog.SetPosition(catalog, Assert.IsType<SourcePosition>(Catalog.PositionOf(catalog)) with { IsTorn = true });
-        Assert.Contains("only partly applied", (await Assert.ThrowsAsync<BackupFailure>(FollowAsync)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "only partly applied", (await Assert.ThrowsAsync<BackupFailure>(FollowAsync)).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -50,7 +50,8 @@ public sealed class SwitchoverRulesTests
         Assert.Null(ClusterRole.Parse(standby.Encode(1).Replace("1 3 2", "1 4 2", StringComparison.Ordinal)));
         Assert.Null(ClusterRole.Parse("0 0"));
 
-        var topology = Topology.Empty with { Settings = [new(FeatureLevel.Key, "5"), new(ClusterRole.Key, standby.Encode(1))] };
+        var topology =
+            Topology.Empty with { Settings = [new(FeatureLevel.Key, "5"), new(ClusterRole.Key, standby.Encode(1))] };
         Assert.Null(ProblemOf(standby with { Segment = 8 }, basedOn: 2));
         Assert.Null(ProblemOf(standby.Become(RoleKind.Active, Ids[0]), basedOn: 2));
         Assert.Equal(ClusterRole.Conflict, ProblemOf(standby with { Segment = 6 }, basedOn: 2));
