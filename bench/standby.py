@@ -1,4 +1,4 @@
-"""Runs two clusters of three nodes, and measures the standby's lag, its highest write rate, a switchover and a promotion."""
+"""Measures a standby's lag, its highest write rate, a switchover and a promotion, with two clusters of three nodes."""
 import argparse
 import json
 import os
@@ -207,7 +207,7 @@ def measure(program: str, items: int, has_rates: bool) -> Figures:
         figures["promotion s"] = seconds_of(east.standby("promote", west, "--yes"))
         if not all(probe.write(east.nodes[0], time.time_ns()) for probe in PROBES.values()):
             sys.exit("the promoted cluster refuses a write")
-        return figures
+    return figures
 
 
 def main() -> None:
@@ -221,10 +221,11 @@ def main() -> None:
     if options.program == LAUNCHED:
         subprocess.run(["./trefoil", "--version"], stdout=subprocess.DEVNULL, check=True)  # Builds on first use.
 
-    print(f"Items: {', '.join(f'{model.share:.0%} {model.name}' for model in MODELS)}. The lag is the longest in "
-          f"{STEADY_SECONDS} s of writing, a second,\n{', '.join(f'{rate} {name}' for name, rate in STEADY_RATES.items())}."
-          f" Targets: lag {LAG_TARGET} s, pause and promotion {TAKEOVER_TARGET} s.")
-    rows = []
+    shares = ", ".join(f"{model.share:.0%} {model.name}" for model in MODELS)
+    rates = ", ".join(f"{rate} {name}" for name, rate in STEADY_RATES.items())
+    print(f"Items: {shares}. The lag is the longest in {STEADY_SECONDS} s of writing, a second,\n"
+          f"{rates}. Targets: lag {LAG_TARGET} s, pause and promotion {TAKEOVER_TARGET} s.")
+    rows: list[Figures] = []
     for size in sorted(options.sizes):
         rows.append(measure(options.program, size, has_rates=not rows))
         show("standby", rows[-1])

@@ -53,7 +53,7 @@ internal sealed class BackupBench
     }
 
     /// <summary>A second later, stores one segment. Returns its time.</summary>
-    public async Task<long> ArchiveAsync(FakeCluster? cluster = null)
+    public async Task<long> ArchiveAsync(FakeCluster? cluster = null, bool isPassive = false)
     {
         cluster ??= Source;
         Pass();
@@ -68,6 +68,7 @@ internal sealed class BackupBench
             await new ChangePoller(Repository, model, archiver.Buffer, new()).DrainAsync(Cancellation);
         }
 
+        archiver.Buffer.IsPassive = isPassive;
         archiver.Buffer.Seal(isStop: false);
         await archiver.Writer.FlushAsync(Cancellation);
         return Now;

@@ -11,6 +11,19 @@ public sealed class RestoreRunTests
     private BackupBench _bench = new();
 
     [Fact]
+    public async Task The_latest_time_is_the_active_clusters_although_its_standby_has_a_newer_backup()
+    {
+        await BeginAsync();
+        var standby = _bench.NewCluster();
+        await _bench.WriteAsync("outdated", standby);
+        await _bench.CreateAsync(standby);
+        await _bench.WriteAsync("current");
+        await _bench.ArchiveAsync(standby, isPassive: true);
+
+        Assert.Equal("current", await _bench.ValueAtAsync(Latest));
+    }
+
+    [Fact]
     public async Task Each_time_in_the_window_is_restored_from_the_newest_backup_before_it()
     {
         var first = await BeginAsync();

@@ -1,11 +1,13 @@
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
+using Trefoil.Node.Context;
 using Trefoil.Node.Overview;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Unit.Cli.Cluster;
 using Xunit;
+using StaticClusterSource = Trefoil.KeyValue.Cluster.StaticClusterSource;
 
 namespace Trefoil.Unit.Node.Overview;
 
@@ -29,6 +31,20 @@ public sealed class RoleTests
         Assert.Equal(code, string.Join(' ', RoleChecks.Of(view).Select(finding => finding.Code)));
         Assert.StartsWith(level, _scene.Judge(view), StringComparison.Ordinal);
         Assert.DoesNotContain(RoleChecks.Of(view), CopyChecks.MeansMissingCopy);
+    }
+
+    [Theory]
+    [InlineData(RoleKind.Active, 9000)]
+    [InlineData(RoleKind.Standby, 5000)]
+    [InlineData(RoleKind.Copying, 5000)]
+    internal void A_standby_expires_points_only_up_to_the_time_that_it_has_applied(RoleKind kind, long expectedMs)
+    {
+        var role = Standby with { Kind = kind, Applied = new(7000, 7000, 5000, 7000) };
+        var topology = Topology.Empty with { Settings = [new(ClusterRole.Key, role.Encode(1))] };
+
+        var node = new NodeRole(new StaticClusterSource(NodeId.None, topology), topology);
+
+        Assert.Equal(expectedMs, node.RetentionMs(9000));
     }
 
     [Fact]
