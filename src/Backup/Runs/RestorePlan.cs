@@ -10,6 +10,13 @@ namespace Trefoil.Backup.Runs;
 internal sealed record RestorePlan(
     Manifest Manifest, long? UntilMs, IReadOnlyDictionary<string, List<long>> Changes, long Segments)
 {
+    public bool IsLatest { get; init; }
+
+    /// <summary>A change of users or settings has the time at which the archiver read it, which is up to one poll
+    /// late. So the latest time also takes those of the segment that reaches it.</summary>
+    public long? UntilMsOf(string model) =>
+        IsLatest && UntilMs is not null && model == BackupCluster.Settings ? long.MaxValue : UntilMs;
+
     public static BackupFailure Lacks(BackupSummary backup, string model) =>
         new($"The backup {backup.Id} has no {model}: that model was off when it was taken.");
 
@@ -29,7 +36,8 @@ internal sealed record RestorePlan(
 
         verifier.Expected = verifier.Segments + chunks.Count;
         await verifier.CheckChunksAsync(chunks, _ => "", cancellation);
-        return verifier.Problems.Count == 0 ? new(manifest, mark.UntilMs, changes, verifier.Segments)
+        return verifier.Problems.Count == 0
+            ? new(manifest, mark.UntilMs, changes, verifier.Segments) { IsLatest = mark.IsLatest }
             : throw new BackupFailure($"The backup {manifest.Id} cannot be restored. {Faults.Join(verifier.Problems)}");
     }
 

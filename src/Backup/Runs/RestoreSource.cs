@@ -16,7 +16,7 @@ internal sealed class RestoreSource(BackupRepository repository, RestorePlan pla
     public IReadOnlyList<SnapshotPart> Parts { get; } =
         [.. model.Parts.Select(part => new SnapshotPart(part.Name, part.Items, part.Bytes, part.Note))];
 
-    public long? UntilMs => plan.UntilMs;
+    public long? UntilMs => plan.UntilMsOf(model.Name);
 
     public required long HorizonMs { get; init; }
 

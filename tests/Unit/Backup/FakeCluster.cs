@@ -84,12 +84,12 @@ internal sealed class FakeModel(string name, TimeProvider time) : IModelBackup
     private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>A write is a millisecond after what the archiver was told.</summary>
-    public void Set(string key, string value)
+    public void Set(string key, string value, long delayMs = 1)
     {
         lock (_log)
         {
             Data[key] = value;
-            _log.Add($"{Now + 1} {key} {value}");
+            _log.Add($"{Now + delayMs} {key} {value}");
         }
     }
 

@@ -24,6 +24,20 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
+    public async Task The_latest_time_has_the_users_that_the_archiver_read_just_after_it()
+    {
+        await BeginAsync();
+        _bench.Source.Settings.Set("user", "changed", delayMs: 1002);
+        var end = await _bench.WriteAsync("1");
+        var (latest, atTime) = (_bench.NewCluster(), _bench.NewCluster());
+
+        await _bench.RestoreAsync(latest, new() { UntilMs = Latest });
+        await _bench.RestoreAsync(atTime, new() { UntilMs = end });
+
+        Assert.Equal(("changed", "admin"), (latest.Settings.Data["user"], atTime.Settings.Data["user"]));
+    }
+
+    [Fact]
     public async Task Each_time_in_the_window_is_restored_from_the_newest_backup_before_it()
     {
         var first = await BeginAsync();
