@@ -135,6 +135,9 @@ internal static class FeatureLevel
     /// <summary>A cluster's role, and a standby's position in its source's log of keys.</summary>
     public const int Standby = 5;
 
+    /// <summary>One connection that carries many relayed clients.</summary>
+    public const int SharedLinks = 5;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 5;
 

@@ -31,6 +31,7 @@ public sealed class KeyProxy : IAsyncDisposable
     private readonly TopologyFollower? _topology;
     private readonly ConcurrentDictionary<int, Session> _sessions = [];
     private readonly CancellationTokenSource _stop = new();
+    private readonly PrimaryDialers _dialers;
     private readonly int _mostClients;
     private readonly Prng _random; // under its own lock
     private readonly Task _accepting;
@@ -51,7 +52,7 @@ public sealed class KeyProxy : IAsyncDisposable
         (options, _gate) = (options with { Dialer = config.Tls?.Dialer }, TlsGate.ForResp(config.Tls));
         Logins = new(config, options, time) { Revoked = CloseSessionsOf };
         Primary = new(this);
-        Dial = () => Descriptors.MayConnect() ? new TcpRelaySocket(time, config.Tls?.Dialer, connector: null) : null;
+        _dialers = new(config.Tls?.Dialer, () => Primary.SharesLinks, time);
         topology?.Changed += FollowPrimary;
         _accepting = AcceptAsync();
         _tending = TendAsync(time);
@@ -80,7 +81,7 @@ public sealed class KeyProxy : IAsyncDisposable
     internal PrimaryFollower Primary { get; }
 
     /// <summary>Makes the sockets of relayed clients.</summary>
-    internal RelayDialer Dial { get; }
+    internal RelayDialer Dial => _dialers.Dial;
 
     /// <summary>Empty until a node has sent its topology. Until then the cluster is assumed to be sharded.</summary>
     internal SeenCluster Seen => _topology?.Seen ?? SeenCluster.Empty;
@@ -138,6 +139,7 @@ public sealed class KeyProxy : IAsyncDisposable
             session.Close();
         }
 
+        _dialers.Dispose();
         await Logins.DisposeAsync();
         _stop.Dispose();
     }

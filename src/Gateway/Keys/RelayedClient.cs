@@ -14,14 +14,10 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action 
     private readonly PrimaryFollower _primary = proxy.Primary;
     private readonly RelayedReplies _replies = new(client, proxy.Output, evict);
     private readonly Lock _following = new();
-    private readonly CancellationTokenSource _closed = new();
     private readonly SemaphoreSlim _sending = new(0, 1); // also held while there is no link
-    private readonly (string Client, string Dialed) _addresses =
-        ($"{client.RemoteEndPoint}", $"{client.Socket.LocalEndPoint}");
-
-    private volatile RelayLink? _link;
-    private volatile PrimarySearch? _idleSearch;
+    private readonly LinkCycle _cycle = new(proxy.Primary, proxy.Dial, proxy.Time, PreamblesOf(client));
     private volatile bool _inputEnded;
+    private volatile bool _isClosed;
     private (RelayLink? Link, long Since) _broken;
 
     /// <summary>Returns when the connection must close, with the error for a client that has reached no primary.</summary>
@@ -29,8 +25,8 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action 
     /// <param name="receive">The client's next bytes, valid until the next call; none at the end of its input.</param>
     public async Task<string?> RunAsync(Replay session, Func<ValueTask<ReadOnlyMemory<byte>>> receive)
     {
-        var keep = _primary.NewRequest(session.Silent);
-        if (await LinkAsync(keep, isUrgent: true, unkept: keep is null ? session : null) is { } refusal)
+        var keep = _cycle.Keep = _primary.NewRequest(session.Silent);
+        if (await LinkAsync(isUrgent: true, unkept: keep is null ? session : null) is { } refusal)
         {
             return refusal;
         }
@@ -45,49 +41,52 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action 
         return null;
     }
 
-    /// <summary>Ends a link to a node that is no longer the primary. TCP would not notice a frozen one.</summary>
+    /// <summary>Ends a link to a node that is no longer the primary.</summary>
     public void Follow(SeenCluster seen)
     {
-        if (_link is not { } link || (seen.IsStandalone && !_primary.Paths.IsBroken(link.Hop)))
+        if (_cycle.Link is not { } link || !_cycle.IsStale(link, seen.IsStandalone))
         {
             return;
         }
 
+        long since;
         lock (_following)
         {
             _broken = _broken.Link == link ? _broken : (link, proxy.Time.GetTimestamp());
-            var mayEndItself = !seen.IsStandalone || _primary.Paths.IsHandingOver(link.Hop);
-            if (mayEndItself && proxy.Time.GetElapsedTime(_broken.Since) < PrimaryWatch.Grace)
-            {
-                return;
-            }
+            since = _broken.Since;
         }
 
-        link.Stop();
+        _cycle.StopStale(link, seen.IsStandalone, isOverdue: proxy.Time.GetElapsedTime(since) >= PrimaryWatch.Grace);
     }
 
     /// <summary>Ends the connection at once. Any thread.</summary>
     public void Close()
     {
-        _closed.Cancel();
-        _link?.Stop();
+        _isClosed = true;
+        _cycle.Close();
         client.Dispose();
     }
 
-    /// <summary>Neither the token source nor the semaphore has a handle, and other threads may still use them.</summary>
+    /// <summary>The semaphore has no handle, and other threads may still use it.</summary>
     public void Dispose()
     {
-        _link?.Stop();
+        _cycle.Close();
         _replies.CloseAccount();
     }
 
-    /// <summary>Gives each link its first input, and decides at its end where the client goes.</summary>
+    private static Func<Hop, Preamble> PreamblesOf(SecureSocket client)
+    {
+        var (address, dialed) = ($"{client.RemoteEndPoint}", $"{client.Socket.LocalEndPoint}");
+        return hop => new(hop.Node.Id, Preamble.NoProof, address, dialed, hop.IsDetour);
+    }
+
+    /// <summary>Gives each link its first input, and follows the client to the next one.</summary>
     private async Task FollowAsync(byte[] input)
     {
-        while (_link is { } link)
+        while (_cycle.Link is { } link)
         {
             await link.SendAsync(input);
-            if (_inputEnded)
+            if (_cycle.HasInputEnded)
             {
                 link.EndInput();
             }
@@ -95,53 +94,50 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action 
             _sending.Release();
             await link.Ended;
             await _sending.WaitAsync();
-            _link = null;
-            if (!_closed.IsCancellationRequested && link.Decide() is LinkEnd.Move move && move.IsAllowed(_inputEnded))
+            if (_cycle.EndLink() is not { } move)
             {
-                input = move.Input;
-                await LinkAsync(move.Keep, isUrgent: move.From != LinkState.Idle);
-                if (move.From == LinkState.InFlight && _inputEnded)
-                {
-                    Close();
-                }
+                break;
+            }
+
+            input = move.Input;
+            await LinkAsync(isUrgent: move.From != LinkState.Idle);
+            if (move.From == LinkState.InFlight && _inputEnded)
+            {
+                Close();
             }
         }
 
         _sending.Release();
     }
 
-    /// <summary>Finds the primary and sets the link; else returns the error.</summary>
-    /// <param name="keep">For the preamble.</param>
+    /// <summary>Finds the primary and starts the link; else returns the error.</summary>
     /// <param name="isUrgent">The client waits for a reply.</param>
     /// <param name="unkept">A session for a primary that knows no silent commands.</param>
-    private async Task<string?> LinkAsync(KeepRequest? keep, bool isUrgent, Replay? unkept = null)
+    private async Task<string?> LinkAsync(bool isUrgent, Replay? unkept = null)
     {
-        var ended = new CancellationTokenSource();
-        using var closing = _closed.Token.UnsafeRegister(_ => ended.Cancel(), null);
-        var search = new PrimarySearch(_primary, proxy.Time, proxy.Dial, hop => PreambleFor(hop, keep), ended.Token);
-        var searching = search.RunAsync(isUrgent);
-        _idleSearch = isUrgent ? null : search;
-        await searching;
-        _idleSearch = null;
-        if (search.Found is not { } primary)
+        FoundPrimary? primary;
+        do
         {
-            return search.Refusal ?? "TRYAGAIN the cluster has just become sharded: connect again";
+            await _cycle.SearchAsync(isUrgent);
+            primary = _cycle.TakeFound();
+        }
+        while (primary is null && _cycle.Refusal is null && _primary.MustRelay);
+
+        if (primary is null)
+        {
+            return _cycle.Refusal ?? "TRYAGAIN the cluster has just become sharded: connect again";
         }
 
         if (unkept is not null && await RebuildAsync(primary.Socket, unkept) is { } refusal)
         {
-            await ended.CancelAsync();
+            _cycle.Close();
             return refusal;
         }
 
-        var link = _link = _replies.Attach(() => new RelayLink(_replies, primary, ended, keep, proxy.Time));
-        link.Start();
+        _replies.Attach(() => _cycle.Connect(_replies, primary)).Start();
         Follow(proxy.Seen); // The primary may have changed since it replied.
         return null;
     }
-
-    private Preamble PreambleFor(Hop hop, KeepRequest? keep) =>
-        new(hop.Node.Id, Preamble.NoProof, _addresses.Client, _addresses.Dialed, hop.IsDetour, keep?.Now(proxy.Time));
 
     /// <summary>Runs the session's commands and drops their replies. Returns the first error.</summary>
     private static async Task<string?> RebuildAsync(IRelaySocket primary, Replay session)
@@ -188,11 +184,11 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action 
     {
         try
         {
-            for (var round = 1; !_inputEnded && !_closed.IsCancellationRequested; round++)
+            for (var round = 1; !_inputEnded && !_isClosed; round++)
             {
                 var bytes = await receive();
                 _inputEnded = bytes.IsEmpty;
-                _idleSearch?.Hurry();
+                _cycle.Hurry();
                 await _sending.WaitAsync();
                 await ForwardAsync(bytes);
                 _sending.Release();
@@ -212,10 +208,10 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action 
     {
         if (bytes.IsEmpty)
         {
-            _link?.EndInput();
+            _cycle.EndInput();
             return Task.CompletedTask;
         }
 
-        return _link?.SendAsync(bytes.Span) ?? Task.CompletedTask;
+        return _cycle.Link?.SendAsync(bytes.Span) ?? Task.CompletedTask;
     }
 }

@@ -17,4 +17,7 @@ internal enum LoopState
 
     /// <summary>Close at once.</summary>
     Abort,
+
+    /// <summary>The socket carries the clients of a relay from now on. Only the epoll transport allows it.</summary>
+    Shared,
 }

@@ -15,6 +15,9 @@ internal enum Opening
 
     /// <summary>To pass a client on to this node: a <see cref="Preamble"/> follows.</summary>
     Relay,
+
+    /// <summary>To carry many clients: see <see cref="Multiplexer"/>.</summary>
+    Shared,
 }
 
 /// <summary>Recognizes the first command without consuming it, so that an ordinary client's bytes stay untouched.</summary>
@@ -28,6 +31,7 @@ internal static class FirstCommand
         ("TREFOIL.LOCAL\n"u8.ToArray(), Opening.Local),
         ("*1\r\n$12\r\nTREFOIL.PEER\r\n"u8.ToArray(), Opening.Local),
         (Encoding.ASCII.GetBytes(Preamble.Name + " "), Opening.Relay),
+        (Encoding.ASCII.GetBytes(Multiplexer.Greeting), Opening.Shared),
     ];
 
     public static Opening Read(ReadOnlySpan<byte> input)

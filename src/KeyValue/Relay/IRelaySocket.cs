@@ -4,7 +4,7 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Makes a socket that is not connected yet; null if the process has no descriptor to spare.</summary>
-internal delegate IRelaySocket? RelayDialer();
+internal delegate IRelaySocket? RelayDialer(HostPort address);
 
 /// <summary>A relay's connection to another node, over TCP or in the simulator. Any thread may dispose it.</summary>
 internal interface IRelaySocket : IDisposable

@@ -109,13 +109,13 @@ internal sealed class PrimarySearch(
 
     private async Task DialAsync(Hop hop)
     {
-        if (dialer() is not { } socket)
+        var address = new HostPort(hop.Node.Endpoints.Host, hop.Node.Endpoints.RespPort);
+        if (dialer(address) is not { } socket)
         {
             Refusal = "ERR max number of clients reached";
             return;
         }
 
-        var address = new HostPort(hop.Node.Endpoints.Host, hop.Node.Endpoints.RespPort);
         var reply = await AskAsync(socket, address, hop);
         if (reply is { IsError: false })
         {
@@ -125,6 +125,12 @@ internal sealed class PrimarySearch(
         }
 
         socket.Dispose();
+        if (socket is MuxSocket && reply?.Text == MuxDialer.Refusal)
+        {
+            await DialAsync(hop);
+            return;
+        }
+
         _paths.Doubt(hop.Node.Id);
         _failure = $"{address} did not take the connection ({reply?.Text ?? socket.Failure})";
         Refusal = reply?.Text == Preamble.NotPrimary ? null : reply?.Text;

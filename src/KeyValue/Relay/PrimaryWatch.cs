@@ -68,6 +68,9 @@ internal sealed class PrimaryWatch(
     /// <summary>Whether all nodes can resume commands that are in flight, blocked, or behind a watch.</summary>
     public bool ResumesCommands => View.Supports(FeatureLevel.Receipts);
 
+    /// <summary>Whether relayed clients may share a connection.</summary>
+    public bool SharesLinks => View.Supports(FeatureLevel.SharedLinks);
+
     /// <summary>Signals when to check again. Read it before checking. All waiters share one timer.</summary>
     /// <remarks>A closed gate also signals every topology change.</remarks>
     public Task Changed => _changed is { IsCompleted: false } pending

@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.KeyValue.Relay;
 
 /// <summary>What a relay knows about the commands and the session of its client.</summary>
@@ -137,6 +139,9 @@ internal sealed class RelayLedger(KeepRequest? keep, Acceptance accepted, TimePr
             Replied: hasCheckpoint ? start.Delivered + checkpoints.Replied : start.Replied,
             Delivered: start.Delivered + checkpoints.Delivered, lsn,
             Doubtful: Math.Max(start.Doubtful, start.Origin + _sent.Length));
+        Invariant.Check(
+            progress.Replied <= progress.Delivered, "the client has every reply before the checkpoint",
+            progress.Replied, progress.Delivered);
         return isCovered ? new KeepRequest(keep.Token, newest.Silent, accepted.Epoch) { Once = progress } : null;
     }
 }

@@ -5,30 +5,24 @@ namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Decides where a connection's commands run, and moves or closes it when that route ends.</summary>
 /// <remarks>Used only on the connection's event loop, except <see cref="Sweep"/> and <see cref="Close"/>.</remarks>
-#pragma warning disable CA1001 // A token source without a timer holds nothing, and other threads may still cancel it.
 internal sealed class RelayRoute(
     Connection client, Guard guard, PrimaryWatch watch, ServingGate gate, RelayDialer dialer, TimeProvider time)
     : ConnectionRoute, IRelayedClient
-#pragma warning restore CA1001
 {
     /// <summary>How long a preamble waits on a node that may be about to learn that it is the primary.</summary>
     private static readonly TimeSpan PreambleWait = TimeSpan.FromSeconds(1);
 
     private SpareSeat? _spare; // until the first command shows who has connected
-    private CancellationTokenSource? _closed;
-    private PrimarySearch? _search;
-    private volatile RelayLink? _link;
+    private volatile LinkCycle? _cycle; // from the first search on
     private Task? _idleSearch; // runs while the client waits for no reply
-    private KeepRequest? _keep;
     private bool _isReleased;
     private long? _preambleAt;
     private int _detourBytes; // a detour's preamble stays in the buffer until the primary has accepted this node's
-    private bool _inputEnded;
     private int _term;
 
     /// <summary>Whether the route must run when woken, even without new input.</summary>
     public bool WantsTurn =>
-        _spare?.IsLate ?? _idleSearch?.IsCompleted ?? _link?.Ended.IsCompleted ?? (!_isReleased && IsMisplaced);
+        _spare?.IsLate ?? _idleSearch?.IsCompleted ?? Link?.Ended.IsCompleted ?? (!_isReleased && IsMisplaced);
 
     /// <summary>Null unless the commands run here, and the connection was relayed or has moved.</summary>
     public Arrival? Arrival { get; private set; }
@@ -42,9 +36,16 @@ internal sealed class RelayRoute(
     /// <summary>What <see cref="LoopState.Deferred"/> waits for.</summary>
     public Task Work { get; private set; } = Task.CompletedTask;
 
+    /// <summary>Whether the transport can let this connection carry the clients of a relay.</summary>
+    public Func<bool> MayBeShared { get; set; } = static () => false;
+
     long IRelayedClient.Pending => client.Pending;
 
     bool IRelayedClient.LacksRoom => client.Account.LacksRoom;
+
+    private LinkCycle Cycle => _cycle ??= new(watch, dialer, time, PreambleFor);
+
+    private RelayLink? Link => _cycle?.Link;
 
     /// <summary>This node is the third node of another node's detour.</summary>
     private bool IsDetour => _detourBytes > 0;
@@ -63,16 +64,15 @@ internal sealed class RelayRoute(
         RouteState.New => Open(buffer, ref start, end),
         RouteState.Waiting when _idleSearch is { IsCompleted: false } search => AwaitSearch(search, start < end),
         RouteState.Waiting => EndSearch(buffer, ref start, end),
-        RouteState.Outgoing => Forward(_link!, buffer, ref start, end),
+        RouteState.Outgoing => Forward(Link!, buffer, ref start, end),
         _ => _isReleased || IsMisplaced || client.Interrupted is not null ? Leave(ref start, end) : null,
     };
 
     /// <summary>Marks the end of input. True if replies may still come, so the connection must stay open.</summary>
     public bool OutlivesInput()
     {
-        _inputEnded = true;
-        _link?.EndInput();
-        return _link is not null;
+        _cycle?.EndInput();
+        return Link is not null;
     }
 
     public override bool WriteNews()
@@ -83,19 +83,19 @@ internal sealed class RelayRoute(
 
     void IRelayedClient.Post(byte[] replies) => client.Post(replies);
 
-    public override void Sent(int bytes) => _link?.Sent(bytes);
+    public override void Sent(int bytes) => Link?.Sent(bytes);
 
     public override void ReserveForOperators(Action refused) => _spare = new(time, () => client.Wake(), refused);
 
     public override void Close()
     {
         _spare?.Dispose();
-        _closed?.Cancel();
+        _cycle?.Close();
     }
 
     public override void Sweep(bool isOverdue)
     {
-        if (_link is { } link)
+        if (Link is { } link)
         {
             SweepLink(link, isOverdue);
         }
@@ -107,9 +107,8 @@ internal sealed class RelayRoute(
 
     private void SweepLink(RelayLink link, bool isOverdue)
     {
-        // When standalone mode ends, the primary closes first, after replying to the command that ended it.
-        var mustEnd = watch.View.IsStandalone ? watch.Paths.IsBroken(link.Hop) : isOverdue;
-        if (!mustEnd)
+        var isStandalone = watch.View.IsStandalone;
+        if (!Cycle.IsStale(link, isStandalone))
         {
             return;
         }
@@ -120,9 +119,9 @@ internal sealed class RelayRoute(
         {
             client.Abort();
         }
-        else if (isOverdue || !watch.Paths.IsHandingOver(link.Hop))
+        else
         {
-            link.Stop();
+            Cycle.StopStale(link, isStandalone, isOverdue);
         }
     }
 
@@ -172,6 +171,10 @@ internal sealed class RelayRoute(
                 return null;
             case Opening.Relay:
                 return Accept(buffer, ref start, end);
+            case Opening.Shared:
+                var waitsForReply = end - start == Multiplexer.Greeting.Length;
+                start = end;
+                return waitsForReply && MayBeShared() ? LoopState.Shared : Refuse(MuxDialer.Refusal);
             case Opening.Ordinary when !watch.HasPort:
                 State = RouteState.Unrouted;
                 return null;
@@ -236,11 +239,11 @@ internal sealed class RelayRoute(
     /// <summary>Begins again as a new connection with this first input.</summary>
     private LoopState? Move(KeepRequest keep, byte[] input, bool isIdle)
     {
-        (_link, _closed, Arrival, client.Interrupted) = (null, null, null, null);
+        (Arrival, client.Interrupted) = (null, null);
         (client.Repetition, client.Waited) = (Repetition.None, default);
         client.Reset(authenticated: !guard.NeedsLogin);
         Backlog = new([.. input, .. Backlog is null ? [] : Backlog.Rest]);
-        _keep = keep;
+        Cycle.Keep = keep;
         Moves++;
         return Place(isIdle);
     }
@@ -256,10 +259,10 @@ internal sealed class RelayRoute(
         if (!watch.MustRelay)
         {
             State = watch.IsStandalone ? RouteState.Direct : RouteState.Cluster;
-            return Moves == 0 || TryArrive(_keep!.Now(time), isRelayed: false) ? null : LoopState.Closing;
+            return Moves == 0 || TryArrive(Cycle.Keep!.Now(time), isRelayed: false) ? null : LoopState.Closing;
         }
 
-        _keep ??= watch.KeepsConnections ? KeepRequest.New(watch.ResumesCommands) : null;
+        Cycle.Keep ??= watch.KeepsConnections ? KeepRequest.New(watch.ResumesCommands) : null;
         return Search(isIdle);
     }
 
@@ -271,15 +274,14 @@ internal sealed class RelayRoute(
 
     private LoopState Search(bool isIdle = false)
     {
-        _closed ??= new();
-        _search = new PrimarySearch(watch, time, dialer, PreambleFor, _closed.Token) { IsForNode = IsDetour };
         State = RouteState.Waiting;
+        var search = Cycle.SearchAsync(isUrgent: !isIdle, isForNode: IsDetour);
         if (!isIdle)
         {
-            return Wait(_search.RunAsync());
+            return Wait(search);
         }
 
-        _idleSearch = _search.RunAsync(isUrgent: false);
+        _idleSearch = search;
         _idleSearch.GetAwaiter().UnsafeOnCompleted(client.Wake);
         return LoopState.Hungry;
     }
@@ -291,29 +293,25 @@ internal sealed class RelayRoute(
             return LoopState.Hungry;
         }
 
-        _search!.Hurry();
+        Cycle.Hurry();
         return Wait(search);
     }
 
-    private Preamble PreambleFor(Hop hop) =>
-        Preamble.For(guard.Access, hop, client.Address, client.LocalAddress) with { Keep = _keep?.Now(time) };
+    private Preamble PreambleFor(Hop hop) => Preamble.For(guard.Access, hop, client.Address, client.LocalAddress);
 
     private LoopState? EndSearch(byte[] buffer, ref int start, int end)
     {
         _idleSearch = null;
-        if (_search!.Refusal is { } refusal)
+        if (Cycle.Refusal is { } refusal)
         {
             // A client that has moved may have asked nothing, and an error must not deny a command that may have run.
-            var isSilent = Moves > 0 && (refusal == Preamble.Closed || start == end || _keep!.Resumes);
+            var isSilent = Moves > 0 && (refusal == Preamble.Closed || start == end || Cycle.Keep!.Resumes);
             start = end;
             return isSilent ? LoopState.Closing : Refuse(refusal);
         }
 
-        // The primary may have changed since it replied. Nothing has been sent to it yet.
-        if (_search.Found is not { } primary || watch.Paths.IsBroken(primary.Hop))
+        if (Cycle.TakeFound() is not { } primary)
         {
-            Close();
-            _closed = null;
             return IsDetour ? Accept(buffer, ref start, end) : Place();
         }
 
@@ -326,11 +324,9 @@ internal sealed class RelayRoute(
         // The primary handles logins, so this node must not close the connection when its own users change.
         client.Authenticated = false;
 
-        // On a detour the first relay reads the checkpoints.
-        var link = new RelayLink(this, primary, _closed!, IsDetour ? null : _keep, time);
+        var link = Cycle.Connect(this, primary);
         link.Start();
         link.Ended.GetAwaiter().UnsafeOnCompleted(client.Wake);
-        (_link, _search) = (link, null);
         State = RouteState.Outgoing;
         return Forward(link, buffer, ref start, end);
     }
@@ -342,7 +338,7 @@ internal sealed class RelayRoute(
         client.TakeMail();
         if (hasEnded)
         {
-            return EndLink(link, hasInput: start < end);
+            return EndLink(hasInput: start < end);
         }
 
         if (Backlog is { } backlog && Send(link, backlog.Bytes, ref backlog.Start, backlog.Bytes.Length) is { } wait)
@@ -356,22 +352,23 @@ internal sealed class RelayRoute(
             return waiting;
         }
 
-        if (_inputEnded)
+        if (!Cycle.HasInputEnded)
         {
-            link.EndInput();
+            return LoopState.Hungry;
         }
 
-        return _inputEnded ? Wait(link.Ended) : LoopState.Hungry;
+        link.EndInput();
+        return Wait(link.Ended);
     }
 
-    private LoopState? EndLink(RelayLink link, bool hasInput)
+    private LoopState? EndLink(bool hasInput)
     {
         if (client.IsClosing || !watch.KeepsConnections)
         {
             return LoopState.Closing;
         }
 
-        return link.Decide() is LinkEnd.Move move && move.IsAllowed(_inputEnded)
+        return Cycle.EndLink() is { } move
             ? Move(move.Keep, move.Input, isIdle: move.From == LinkState.Idle && !hasInput && Backlog is null)
             : LoopState.Closing;
     }
@@ -432,7 +429,7 @@ internal sealed class RelayRoute(
         if (!isServing)
         {
             _detourBytes = length;
-            _keep = preamble.Keep;
+            Cycle.Keep = preamble.Keep;
             return Search();
         }
 

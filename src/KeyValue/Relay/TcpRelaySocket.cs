@@ -12,7 +12,9 @@ internal sealed class TcpRelaySocket(TimeProvider time, TlsDialer? tls, SocketCo
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
 
     private readonly RespSocket _socket = new(time, tls) { ConnectTimeout = ConnectTimeout, Connector = connector };
+#pragma warning disable CA2213 // A token source without a timer holds nothing, and other threads may still cancel it.
     private readonly CancellationTokenSource _abandoned = new();
+#pragma warning restore CA2213
     private readonly PreambleReply _reply = new();
     private string? _failure;
 
@@ -51,9 +53,5 @@ internal sealed class TcpRelaySocket(TimeProvider time, TlsDialer? tls, SocketCo
 
     public void ShutdownSend() => _socket.ShutdownSend();
 
-    public void Dispose()
-    {
-        _socket.Dispose();
-        _abandoned.Dispose();
-    }
+    public void Dispose() => _socket.Dispose();
 }

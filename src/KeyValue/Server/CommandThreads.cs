@@ -14,6 +14,11 @@ internal sealed class CommandThreads(int count)
 
     public int Count => _clients.Length;
 
+    /// <summary>Held while a thread admits a client, so that <c>maxclients</c> is exact.</summary>
+    public Lock Admission { get; } = new();
+
+    public StreamPorts Ports { get; } = new();
+
     /// <summary>Half of the cores. The others are left to the kernel's network stack, replication and the log.</summary>
     public static int DefaultFor(int cores) => Math.Clamp(cores / 2, 1, MaxByDefault);
 
@@ -29,9 +34,11 @@ internal sealed class CommandThreads(int count)
             best = ClientsOf(thread) < ClientsOf(best) ? thread : best;
         }
 
-        Interlocked.Increment(ref _clients[best]);
+        Add(best);
         return _last = best;
     }
+
+    public void Add(int thread) => Interlocked.Increment(ref _clients[thread]);
 
     /// <summary>A client of this thread is gone.</summary>
     public void Release(int thread) => Interlocked.Decrement(ref _clients[thread]);

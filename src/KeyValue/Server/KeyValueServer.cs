@@ -269,7 +269,7 @@ public sealed class KeyValueServer : IDisposable
     }
 
     /// <summary>Makes the sockets of relays, with <paramref name="connector"/> or else the runtime's sockets.</summary>
-    internal RelayDialer TcpDialer(SocketConnector? connector = null) => () =>
+    internal RelayDialer TcpDialer(SocketConnector? connector = null) => _ =>
     {
         if (Descriptors.MayConnect())
         {

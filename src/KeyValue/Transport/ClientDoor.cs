@@ -26,4 +26,26 @@ internal static class ClientDoor
             < SpareSeats => Seat.Spare,
             _ => Seat.None,
         };
+
+    /// <summary>Opens and registers a client of an event loop; null if the caller must refuse it.</summary>
+    public static EpollConnection? Admit(KeyValueServer server, bool isShortOfDescriptors, Func<EpollConnection> open)
+    {
+        using var admitting = server.Threads.Admission.EnterScope();
+        var seat = SeatAt(server);
+        if (seat == Seat.None)
+        {
+            server.Statistics.RejectedConnections++;
+            return null;
+        }
+
+        var connection = open();
+        if (seat == Seat.Spare || isShortOfDescriptors)
+        {
+            connection.Client.Route.ReserveForOperators(() => server.Statistics.RejectedConnections++);
+        }
+
+        server.Statistics.Connections++;
+        server.Clients.Add(connection.Client);
+        return connection;
+    }
 }

@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;
 
-/// <summary>Accepts clients and hands each to a loop for good. Only the first loop calls it, so maxclients is exact.</summary>
+/// <summary>Accepts clients and hands each to a loop for good. Only the first loop calls it.</summary>
 internal sealed unsafe class EpollAcceptor(KeyValueServer server, int[] listening, IReadOnlyList<EpollLoop> loops)
 {
     /// <summary>Connections accepted per round, so that a storm of them does not starve the others.</summary>
@@ -33,30 +33,37 @@ internal sealed unsafe class EpollAcceptor(KeyValueServer server, int[] listenin
 
     private void Welcome(int descriptor, string address)
     {
-        var seat = ClientDoor.SeatAt(server);
-        if (seat == Seat.None || !Descriptors.AdmitsSpare(descriptor))
+        if (!Descriptors.AdmitsSpare(descriptor))
         {
             server.Statistics.RejectedConnections++;
-            fixed (byte* text = ClientListener.RespRefusal)
-            {
-                _ = LibC.Send(descriptor, text, ClientListener.RespRefusal.Length, LibC.NoSignal);
-            }
+            Refuse(descriptor);
+            return;
+        }
 
-            _ = LibC.Close(descriptor);
+        EpollLoop? loop = null;
+        var connection = ClientDoor.Admit(server, isShortOfDescriptors: !Descriptors.Admits(descriptor), () =>
+        {
+            loop = loops[server.Threads.Assign()];
+            return new(new SocketChannel(descriptor, loop), address, SocketAddresses.Local(descriptor), server, loop);
+        });
+        if (connection is null)
+        {
+            Refuse(descriptor);
             return;
         }
 
         SetOptions(descriptor);
-        var loop = loops[server.Threads.Assign()];
-        var connection = new EpollConnection(descriptor, address, SocketAddresses.Local(descriptor), server, loop);
-        if (seat == Seat.Spare || !Descriptors.Admits(descriptor))
+        loop!.Post(connection, Posted.Accepted);
+    }
+
+    private static void Refuse(int descriptor)
+    {
+        fixed (byte* text = ClientListener.RespRefusal)
         {
-            connection.Client.Route.ReserveForOperators(() => server.Statistics.RejectedConnections++);
+            _ = LibC.Send(descriptor, text, ClientListener.RespRefusal.Length, LibC.NoSignal);
         }
 
-        server.Statistics.Connections++;
-        server.Clients.Add(connection.Client);
-        loop.Post(connection, Posted.Accepted);
+        _ = LibC.Close(descriptor);
     }
 
     private void SetOptions(int descriptor)

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Dispatch;
 using Trefoil.KeyValue.Server;
@@ -6,7 +5,7 @@ using Trefoil.KeyValue.Server;
 namespace Trefoil.KeyValue.Transport;
 
 /// <summary>One client on an epoll loop. Other threads than the loop's only post to it, or send held replies.</summary>
-internal sealed unsafe class EpollConnection : IDisposable
+internal sealed class EpollConnection : IDisposable
 {
     /// <summary>Milliseconds without a command after which an empty buffer is released.</summary>
     private const int IdleMs = 2000;
@@ -16,29 +15,34 @@ internal sealed unsafe class EpollConnection : IDisposable
 
     private readonly EpollLoop _loop;
     private readonly KeyValueServer _server;
+    private readonly ClientChannel _channel;
     private readonly CommandLoop _commands;
     private readonly QueryBuffer _query = new();
     private TlsAdmission? _admission; // until the client may send commands
-    private TlsChannel? _tls;
     private LoopState _state;
-    private int _interest = LibC.EpollIn;
     private bool _blocked;
     private bool _inputEnded;
     private bool _resumesAlone;
 
-    public EpollConnection(int descriptor, string address, string localAddress, KeyValueServer server, EpollLoop loop)
+    public EpollConnection(
+        ClientChannel channel, string address, string localAddress, KeyValueServer server, EpollLoop loop)
     {
-        (_loop, _server) = (loop, server);
-        Descriptor = descriptor;
-        _commands = server.Open(address, localAddress, Abort, server.TcpDialer(loop.Dialer.ConnectAsync));
+        (_channel, _loop, _server) = (channel, loop, server);
+        _commands = server.Open(address, localAddress, Abort, loop.DialRelay);
         Client = _commands.Client;
         (Client.Descriptor, Client.Loops, Client.Parking.Completions) =
-            (descriptor, loop.Lock, TaskCreationOptions.None);
+            (Descriptor, loop.Lock, TaskCreationOptions.None);
         Client.Wake = () => loop.Post(this, Posted.Mail);
-        _admission = server.Tls is { } tls ? new(tls, descriptor, loop, () => loop.Post(this, Posted.Handshake)) : null;
+        if (channel is SocketChannel)
+        {
+            _commands.Route.MayBeShared = loop.Muxes.HasRoom;
+            _admission = server.Tls is { } tls
+                ? new(tls, Descriptor, loop, () => loop.Post(this, Posted.Handshake))
+                : null;
+        }
     }
 
-    public int Descriptor { get; }
+    public int Descriptor => _channel.Descriptor;
 
     public Connection Client { get; }
 
@@ -55,7 +59,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         if (_admission is not null)
         {
             Admit((events & (LibC.EpollError | LibC.EpollHangUp)) != 0 ? TlsAdmission.State.Refused
-                : _interest == LibC.EpollIn ? _admission.OnReadable()
+                : _channel.PollsOnlyInput ? _admission.OnReadable()
                 : _admission.OnStepped());
             return;
         }
@@ -108,14 +112,15 @@ internal sealed unsafe class EpollConnection : IDisposable
             return;
         }
 
-        SetInterest(state == TlsAdmission.State.Working ? 0 : state == TlsAdmission.State.Writing ? LibC.EpollOut : LibC.EpollIn);
+        _channel.Poll(state == TlsAdmission.State.Working ? 0 : state == TlsAdmission.State.Writing ? LibC.EpollOut : LibC.EpollIn);
         if (state == TlsAdmission.State.Admitted)
         {
-            (_tls, _admission) = (_admission!.Channel, null);
-            if (_tls is not null)
+            var tls = _admission!.Channel;
+            _admission = null;
+            if (tls is not null)
             {
                 // Commands may have come with the end of the handshake.
-                Run(_loop.Shared, Decrypt(0, _loop.Shared));
+                Run(_loop.Shared, Received(((SocketChannel)_channel).Secure(tls, _loop.Shared)));
             }
         }
     }
@@ -317,7 +322,7 @@ internal sealed unsafe class EpollConnection : IDisposable
         if (!IsClosed)
         {
             IsClosed = true;
-            _tls?.SayGoodbye();
+            _channel.Close();
             using (_loop.Loan.Offer(this))
             {
                 _server.Clients.Remove(Client);
@@ -331,8 +336,11 @@ internal sealed unsafe class EpollConnection : IDisposable
     {
         _query.Dispose();
         _admission?.Abandon();
-        _tls?.Dispose();
         ReleaseOutput();
+        if (_state != LoopState.Shared)
+        {
+            _channel.Release();
+        }
     }
 
     /// <summary>For a client that gets no more output. Deferred work may still write to the buffer.</summary>
@@ -359,6 +367,9 @@ internal sealed unsafe class EpollConnection : IDisposable
             case LoopState.Abort:
                 Close();
                 return;
+            case LoopState.Shared:
+                Share();
+                return;
             case LoopState.Deferred:
                 _resumesAlone = _loop.Lock is { IsAlone: true };
                 _commands.Work.GetAwaiter().UnsafeOnCompleted(() => _loop.Post(this, Posted.Done));
@@ -369,6 +380,18 @@ internal sealed unsafe class EpollConnection : IDisposable
         _loop.MarkDirty(this);
     }
 
+    /// <summary>This client ends, and its socket goes on to carry the clients of a relay.</summary>
+    private void Share()
+    {
+        IsClosed = true;
+        using (_loop.Loan.Offer(this))
+        {
+            _server.Clients.Remove(Client);
+        }
+
+        _loop.Share(this, (SocketChannel)_channel);
+    }
+
     /// <summary>Polls for input while commands may run, or the client is blocked or not reading. Polls for writability
     /// only while output is pending.</summary>
     private void UpdateInterest()
@@ -376,119 +399,51 @@ internal sealed unsafe class EpollConnection : IDisposable
         // A blocked client may wait forever, and its EOF arrives only after all the data that it has sent.
         var blocked = _state == LoopState.Deferred && Client.Blocked is not null;
         var reading = !_inputEnded && (blocked || _state == LoopState.Hungry || (_state == LoopState.Full && _blocked));
-        SetInterest((reading ? LibC.EpollIn : 0) | (_blocked ? LibC.EpollOut : 0) | (blocked ? LibC.EpollReadHangUp : 0));
-    }
-
-    private void SetInterest(int interest)
-    {
-        if (interest != _interest)
-        {
-            _interest = interest;
-            _loop.Interest(Descriptor, interest);
-        }
-    }
-
-    private bool SendEncrypted(TlsChannel tls)
-    {
-        var sendable = 0;
-        while (!(_blocked = !tls.TrySend()) && (sendable = Client.Sendable()) > 0)
-        {
-            var sent = tls.Encrypt(Client.Output.WrittenMemory[..sendable]);
-            _server.Statistics.OutputBytes += sent;
-            _server.Statistics.WritesProcessed++;
-            Client.Sent(sent);
-        }
-
-        return !tls.IsBroken && sendable != Connection.Deposed;
+        _channel.Poll((reading ? LibC.EpollIn : 0) | (_blocked ? LibC.EpollOut : 0) | (blocked ? LibC.EpollReadHangUp : 0));
     }
 
     /// <summary>False if the connection must be closed.</summary>
     private bool Send()
     {
-        if (_tls is not null)
+        var sendable = 0;
+        _blocked = !_channel.Drain();
+        while (!_blocked && (sendable = Client.Sendable()) > 0)
         {
-            return SendEncrypted(_tls);
-        }
-
-        var output = Client.Output;
-        _blocked = false;
-        int sendable;
-        while ((sendable = Client.Sendable()) > 0)
-        {
-            nint sent;
-            fixed (byte* bytes = output.Written)
+            var sent = _channel.Send(Client.Output.WrittenMemory[..sendable]);
+            if (sent > 0)
             {
-                sent = LibC.Send(Descriptor, bytes, sendable, LibC.NoSignal);
+                _server.Statistics.OutputBytes += sent;
+                _server.Statistics.WritesProcessed++;
+                Client.Sent(sent);
             }
 
-            if (sent < 0)
-            {
-                var error = Marshal.GetLastPInvokeError();
-                if (error == LibC.Interrupted)
-                {
-                    continue;
-                }
-
-                _blocked = error == LibC.WouldBlock;
-                return _blocked;
-            }
-
-            _server.Statistics.OutputBytes += sent;
-            _server.Statistics.WritesProcessed++;
-            Client.Sent((int)sent);
+            _blocked = sent == 0 || !_channel.Drain();
         }
 
         // The writes behind a deposed node's replies may be lost. As after a crash, the client must check for itself.
-        return sendable != Connection.Deposed;
+        return !_channel.IsBroken && sendable != Connection.Deposed;
     }
 
-    /// <summary>Returns the bytes received; 0 or less if none are available or the input has ended.</summary>
-    private int Receive(Span<byte> room)
+    /// <summary>Returns the bytes received; 0 if none are available or the input has ended.</summary>
+    private int Receive(Span<byte> room) => Received(_channel.Receive(room));
+
+    private int Received(int count)
     {
-        nint count;
-        var target = _tls is null ? room : _loop.Encrypted;
-        fixed (byte* bytes = target)
-        {
-            count = LibC.Receive(Descriptor, bytes, target.Length, 0);
-        }
-
-        if (count > 0)
-        {
-            _server.Statistics.InputBytes += count;
-            Client.InputBytes += count;
-            return _tls is null ? (int)count : Decrypt((int)count, room);
-        }
-
-        if (count == 0)
-        {
-            // The client may have only half-closed, so its commands still get replies.
-            _inputEnded = true;
-            _loop.MarkDirty(this);
-        }
-        else if (Marshal.GetLastPInvokeError() is not (LibC.WouldBlock or LibC.Interrupted))
-        {
-            Close();
-        }
-
-        return (int)count;
-    }
-
-    /// <summary>As <see cref="Receive"/>, for the first <c>count</c> bytes of the loop's TLS buffer.</summary>
-    private int Decrypt(int count, Span<byte> room)
-    {
-        var length = _tls!.Decrypt(_loop.Encrypted.AsMemory(0, count), room);
-        if (_tls.IsBroken)
+        if (_channel.IsBroken)
         {
             Close();
             return 0;
         }
 
-        if (_tls.HasEnded)
+        if (_channel.HasEnded)
         {
+            // The client may have only half-closed, so its commands still get replies.
             _inputEnded = true;
             _loop.MarkDirty(this);
         }
 
-        return length;
+        _server.Statistics.InputBytes += count;
+        Client.InputBytes += count;
+        return count;
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 using Trefoil.Storage;
 
@@ -27,9 +28,12 @@ internal sealed class EpollLoop : IDisposable
     private readonly int _index;
     private readonly EpollAcceptor? _acceptor;
     private readonly EpollSet _epoll = new();
+    private readonly LoopDialer _dialer;
     private readonly byte[] _shared = GC.AllocateArray<byte>(ReceiveBytes, pinned: true);
     private readonly ConcurrentQueue<(EpollConnection Connection, Posted What)> _posted = new();
     private readonly ConcurrentQueue<EpollConnection> _aborted = new();
+    private readonly ConcurrentQueue<Action> _afterRound = new();
+    private readonly MuxDialer _relays;
     private readonly List<EpollConnection> _dirty = [];
     private readonly List<EpollConnection> _closing = [];
     private readonly HeldReplies _held;
@@ -53,8 +57,11 @@ internal sealed class EpollLoop : IDisposable
     public EpollLoop(KeyValueServer server, int index, LoopLock? shared, EpollAcceptor? acceptor)
     {
         (_server, _index, Lock, _acceptor) = (server, index, shared, acceptor);
-        Dialer = new(_epoll);
-        _held = new(shared);
+        _dialer = new(_epoll);
+        _relays = new(server.TcpDialer(_dialer.ConnectAsync), () => server.Primary.SharesLinks, server.Time, AfterRound);
+        DialRelay = _relays.Dial;
+        Muxes = new(server, this, index);
+        _held = new(shared, Muxes);
         _gathering = server.Store.Log is { } log ? new(log) : null;
         foreach (var listener in acceptor?.Listeners ?? [])
         {
@@ -67,7 +74,12 @@ internal sealed class EpollLoop : IDisposable
 
     public LoopLoan Loan { get; } = new();
 
-    public LoopDialer Dialer { get; }
+    /// <summary>Makes the sockets of the clients that this loop relays.</summary>
+    public RelayDialer DialRelay { get; }
+
+    public MuxAcceptor Muxes { get; }
+
+    private IEnumerable<EpollConnection> Clients => _connections.OfType<EpollConnection>().Concat(Muxes.Clients);
 
     public void Start()
     {
@@ -103,10 +115,7 @@ internal sealed class EpollLoop : IDisposable
     public void Post(EpollConnection connection, Posted what)
     {
         _posted.Enqueue((connection, what));
-        if (Interlocked.Exchange(ref _sleep, Awake) != Awake)
-        {
-            _epoll.Wake();
-        }
+        WakeForWork();
     }
 
     /// <summary>Closes a connection before the round ends. From any thread, under any lock.</summary>
@@ -175,17 +184,28 @@ internal sealed class EpollLoop : IDisposable
         _epoll.Add(descriptor, LibC.EpollIn);
     }
 
+    public void StopPolling(int descriptor)
+    {
+        _epoll.Remove(descriptor);
+        if (descriptor < _connections.Length)
+        {
+            _connections[descriptor] = null;
+        }
+    }
+
     /// <summary>Closes the descriptor at the round's end, so its events cannot reach a new connection.</summary>
     public void Remove(EpollConnection connection)
     {
-        _epoll.Remove(connection.Descriptor);
-        if (connection.Descriptor < _connections.Length)
-        {
-            _connections[connection.Descriptor] = null;
-        }
-
         _server.Threads.Release(_index);
         _closing.Add(connection);
+    }
+
+    /// <summary>Gives a connection's socket to <see cref="Muxes"/>.</summary>
+    public void Share(EpollConnection connection, SocketChannel socket)
+    {
+        _connections[socket.Descriptor] = null;
+        _closing.Add(connection);
+        Muxes.Add(socket, connection.Client.Address, connection.Client.LocalAddress);
     }
 
     /// <summary>Used by a borrowing thread to leave work to the loop's own thread.</summary>
@@ -216,6 +236,21 @@ internal sealed class EpollLoop : IDisposable
         }
     }
 
+    /// <summary>From any thread: runs the action once the ready clients have had their turn.</summary>
+    private void AfterRound(Action action)
+    {
+        _afterRound.Enqueue(action);
+        WakeForWork();
+    }
+
+    private void WakeForWork()
+    {
+        if (Interlocked.Exchange(ref _sleep, Awake) != Awake)
+        {
+            _epoll.Wake();
+        }
+    }
+
     private void Run()
     {
         try
@@ -235,7 +270,8 @@ internal sealed class EpollLoop : IDisposable
         var nextTick = Environment.TickCount64 + period;
         while (!_stopping)
         {
-            _ready = Wait(_resuming.Count > 0 ? 0 : (int)Math.Clamp(nextTick - Environment.TickCount64, 0, TendMs));
+            var hasInput = _resuming.Count > 0 || Muxes.Signaled > 0;
+            _ready = Wait(hasInput ? 0 : (int)Math.Clamp(nextTick - Environment.TickCount64, 0, TendMs));
             RunRound();
             if (Environment.TickCount64 >= nextTick || (_isDormant && _server.Clients.Count > 0))
             {
@@ -246,14 +282,16 @@ internal sealed class EpollLoop : IDisposable
         }
 
         FinishRound();
-        foreach (var connection in _connections.OfType<EpollConnection>())
+        foreach (var connection in Clients.ToList())
         {
             Guarded(connection, 0, static (connection, _) => connection.Flush());
             Guarded(connection, 0, static (connection, _) => connection.Close());
         }
 
         FinishRound();
-        Dialer.Dispose();
+        Muxes.Close(all: true);
+        _relays.Dispose();
+        _dialer.Dispose();
         _epoll.Dispose();
     }
 
@@ -265,7 +303,7 @@ internal sealed class EpollLoop : IDisposable
             var (descriptor, events) = _epoll.Event(i);
             if (LoopDialer.Owns(descriptor))
             {
-                Dialer.OnReady(descriptor, events);
+                _dialer.OnReady(descriptor, events);
             }
             else if (_acceptor?.Listeners.Contains(descriptor) == true)
             {
@@ -275,16 +313,34 @@ internal sealed class EpollLoop : IDisposable
             {
                 Guarded(connection, events, static (connection, events) => connection.OnReady(events));
             }
+            else
+            {
+                Muxes.OnReady(descriptor, events);
+            }
         }
 
         // Also drops the remaining events of a round that a borrower interrupted. Epoll repeats those that still apply.
         _ready = 0;
+        RunStreams();
         for (; resuming > 0 && _resuming.TryDequeue(out var paused); resuming--)
         {
             Guarded(paused, 0, static (connection, _) => connection.Resume());
         }
 
         FinishRound();
+    }
+
+    /// <summary>Gives each stream that has events one turn, as a socket gets.</summary>
+    private void RunStreams()
+    {
+        for (var left = Muxes.Signaled; left > 0 && Muxes.NextSignaled() is { } stream; left--)
+        {
+            if (stream.Events is not 0 and var events)
+            {
+                Guarded(stream.Connection!, events, static (connection, events) => connection.OnReady(events));
+                stream.Signal();
+            }
+        }
     }
 
     /// <summary>Sets the sleep flag before the last check for work. Others make a wake call only if set.</summary>
@@ -305,7 +361,8 @@ internal sealed class EpollLoop : IDisposable
         var hasUncommitted = _server.Store.Log is { IsFollowing: false } log && log.CommittedLsn != log.LastLsn;
         var awaitsLog = _held.Count > 0 || (_acceptor is not null && hasUncommitted);
         Interlocked.Exchange(ref _sleep, awaitsLog ? AwaitsLog : Asleep);
-        var hasWork = !_posted.IsEmpty || _postponed.Count > 0 || (awaitsLog && Volatile.Read(ref _released) != 0);
+        var hasPosts = !_posted.IsEmpty || !_afterRound.IsEmpty || _postponed.Count > 0;
+        var hasWork = hasPosts || (awaitsLog && Volatile.Read(ref _released) != 0);
         _held.Lend();
         var ready = _epoll.Wait(hasWork ? 0 : timeoutMs);
         _held.Reclaim();
@@ -357,9 +414,9 @@ internal sealed class EpollLoop : IDisposable
         {
             _nextTend = Environment.TickCount64 + TendMs;
             var nowMs = _server.NowMs;
-            foreach (var connection in _connections)
+            foreach (var connection in Clients)
             {
-                connection?.Tend(nowMs);
+                connection.Tend(nowMs);
             }
         }
 
@@ -452,8 +509,13 @@ internal sealed class EpollLoop : IDisposable
             _postponed.Clear();
         }
 
-        while (_dirty.Count > 0 || !_posted.IsEmpty)
+        while (_dirty.Count > 0 || !_posted.IsEmpty || !_afterRound.IsEmpty)
         {
+            while (_afterRound.TryDequeue(out var action))
+            {
+                action();
+            }
+
             while (_posted.TryDequeue(out var posted))
             {
                 if (posted.Connection == Loan.InUse)
@@ -474,11 +536,13 @@ internal sealed class EpollLoop : IDisposable
             }
 
             _dirty.Clear();
+            Muxes.Flush();
         }
 
+        Muxes.Flush();
+        Muxes.Close(all: false);
         foreach (var connection in _closing)
         {
-            _ = LibC.Close(connection.Descriptor);
             connection.Dispose();
         }
 

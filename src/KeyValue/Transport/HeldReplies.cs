@@ -6,7 +6,7 @@ namespace Trefoil.KeyValue.Transport;
 /// <remarks>While the loop sleeps, the thread that receives an acknowledgement may send the replies itself, which saves
 /// waking the loop. That thread runs no command and closes no connection, so it waits for neither a slot nor a disk.
 /// </remarks>
-internal sealed class HeldReplies(LoopLock? loops)
+internal sealed class HeldReplies(LoopLock? loops, MuxAcceptor muxes)
 {
     /// <summary>With more, the first clients would be back with requests while the loop is still lent.</summary>
     public const int Few = 4;
@@ -67,7 +67,7 @@ internal sealed class HeldReplies(LoopLock? loops)
             {
                 var areSent = _connections.TrueForAll(static connection => connection.TrySendHeld());
                 _connections.RemoveAll(static connection => !connection.IsHeld);
-                return areSent;
+                return muxes.Flush() && areSent;
             }
             finally
             {

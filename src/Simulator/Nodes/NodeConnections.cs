@@ -38,7 +38,7 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
     public Func<Connection, int, int> Sendable { get; init; } = (_, bytes) => bytes;
 
     /// <summary>Makes the sockets of relayed clients.</summary>
-    public RelayDialer Dialer { get; init; } = static () => null;
+    public RelayDialer Dialer { get; init; } = static _ => null;
 
     public int Count => _connections.Count;
 

@@ -26,7 +26,7 @@ internal sealed class SimulatedMember
         Connections = new NodeConnections(world.Queue, () => world.Now, delays)
         {
             PostponedWhilePaused = node.PostponedWhilePaused,
-            Dialer = () => new VirtualRelaySocket(this),
+            Dialer = _ => new VirtualRelaySocket(this),
             Sendable = (client, bytes) => world.Sabotage.Sendable(node, client, bytes),
         };
     }
