@@ -125,4 +125,5 @@ def main():
     print(path)
 
 
-main()
+if __name__ == "__main__":
+    main()

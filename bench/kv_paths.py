@@ -9,6 +9,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from pathlib import Path
 
+from gateway import start_gateway
 from kv_cluster import as_server, online_replicas, valkey_with_replicas
 from kv_load import CLIENTS, OK
 from kv_programs import Programs
@@ -21,7 +22,19 @@ LOADS = ((1, 1), (1, CLIENTS), (16, CLIENTS))  # The depth of the pipeline, and 
 LONE_SET_BAR = 0.6  # Trefoil waits for a replica, and Valkey does not.
 WAIT_BAR = 1.1
 RECEIPTS_BAR = 0.93
+RELAY_BAR = 1.3
+SHARING_BARS = {1: 0.97, CLIENTS: 1.25}  # By the number of clients.
 RUN_SECONDS = 1.0
+
+
+@contextmanager
+def behind_gateway(program: str, server: Server) -> Iterator[Server]:
+    process, port = start_gateway(program, server.port)
+    try:
+        yield replace(server, port=port, pids=[*server.pids, process.pid])
+    finally:
+        process.terminate()
+        process.wait()
 
 
 @contextmanager
@@ -64,6 +77,12 @@ def beside_wait(servers: list[Server], options: Namespace) -> tuple[Row, Runs]:
     return Row("SET -c 1, Valkey with WAIT 1, 1000/s", rates, ratio, f">= {WAIT_BAR} x valkey", ratio >= WAIT_BAR), runs
 
 
+def bar_of(route: str, case: Case) -> float:
+    if case == Case("SET", 1, 1):
+        return LONE_SET_BAR
+    return RELAY_BAR if (route, case.pipeline, case.clients) == ("relay", 1, CLIENTS) else 1.0
+
+
 def paths(options: Namespace, programs: Programs) -> Result:
     result = Result()
     cases = [Case(test, *load) for test in ("SET", "GET") for load in LOADS]
@@ -77,7 +96,7 @@ def paths(options: Namespace, programs: Programs) -> Result:
             measured = compare(servers, cases, 64, options.rounds or ROUNDS, options.scale, RUN_SECONDS)
             for case, runs in measured.items():
                 what = f"{route}: {case.test} -c {case.clients} -P {case.pipeline}"
-                result.rows += judge(what, runs, LONE_SET_BAR if case == Case("SET", 1, 1) else 1.0)
+                result.rows += judge(what, runs, bar_of(route, case))
                 result.runs[what] = runs
         row, result.runs["WAIT 1"] = beside_wait(routes["primary"], options)
         result.rows.append(row)
@@ -105,5 +124,27 @@ def receipts(options: Namespace, _programs: Programs) -> Result:
                 rates = medians(runs, "rps", 1000)
                 ratio = rates["level 4"] / rates["level 3"]
                 result.rows.append(Row(what, rates, ratio, f">= {RECEIPTS_BAR} x level 3", ratio >= RECEIPTS_BAR))
+                result.runs[what] = runs
+    return result
+
+
+def sharing(options: Namespace, _programs: Programs) -> Result:
+    """Two clusters take turns. At feature level 4, each relayed client has its own connection to the primary."""
+    result = Result()
+    cases = [Case(test, 1, clients) for test in ("SET", "GET") for clients in SHARING_BARS]
+    with ExitStack() as stack:
+        routes: dict[str, list[Server]] = {"relay": [], "gateway": []}
+        for name, level in (("trefoil", "5"), ("level 4", "4")):
+            flags = ("--save", "", "--replication-ack", "received", "--feature-level", level)
+            nodes = stack.enter_context(cluster(options.program, *flags))
+            primary = as_server(nodes, name)
+            relay = next(node.ports["resp"] for node in nodes if node.ports["resp"] != primary.port)
+            routes["relay"].append(replace(primary, port=relay))
+            routes["gateway"].append(stack.enter_context(behind_gateway(options.program, primary)))
+        for route, servers in routes.items():
+            measured = compare(servers, cases, 64, options.rounds or ROUNDS, options.scale, RUN_SECONDS)
+            for case, runs in measured.items():
+                what = f"{route}: {case.test} -c {case.clients}"
+                result.rows += judge(what, runs, SHARING_BARS[case.clients])
                 result.runs[what] = runs
     return result

@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Server;
+using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;
@@ -9,7 +10,7 @@ using Xunit;
 namespace Trefoil.Unit.KeyValue.Relay;
 
 /// <summary>The relay over real sockets, with scripted topologies.</summary>
-public sealed class RelayTests : IDisposable
+public abstract class RelayTests(bool isUpgraded) : IDisposable
 {
     private static readonly TimeSpan Deadline = StandaloneNodes.Deadline;
 
@@ -20,14 +21,17 @@ public sealed class RelayTests : IDisposable
     public static MatrixTheoryData<RespTransport, bool> WithAndWithoutTls =>
         new([RespTransport.Epoll, RespTransport.Kestrel], [false, true]);
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose()
+    {
+        Directory.Delete(_directory, recursive: true);
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [MemberData(nameof(WithAndWithoutTls))]
     public async Task A_pipeline_that_is_read_only_after_a_half_close_comes_back_whole(RespTransport transport, bool tls)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(
-            transport, tls ? StandaloneNodes.NewTls(_directory) : null);
+        await using var nodes = await StartAsync(transport, tls ? StandaloneNodes.NewTls(_directory) : null);
         using var client = await nodes[1].ConnectAsync();
         var values = Enumerable.Range(0, 50).Select(i => new string((char)('A' + i), 1 + (i * 9973))).ToList();
 
@@ -43,7 +47,7 @@ public sealed class RelayTests : IDisposable
     [MemberData(nameof(Transports))]
     public async Task A_subscriber_that_does_not_read_meets_the_primarys_limit_not_the_relays_memory(RespTransport transport)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(transport);
+        await using var nodes = await StartAsync(transport);
         using var subscriber = await nodes[1].ConnectAsync();
         using var publisher = await nodes[0].ConnectAsync();
         await publisher.CallAsync("CONFIG", "SET", "client-output-buffer-limit", "pubsub 1mb 0 0");
@@ -65,7 +69,7 @@ public sealed class RelayTests : IDisposable
     [MemberData(nameof(Transports))]
     public async Task What_a_relay_holds_for_its_clients_counts_towards_its_own_bound(RespTransport transport)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(transport);
+        await using var nodes = await StartAsync(transport);
         using var subscriber = await nodes[1].ConnectAsync();
         using var publisher = await nodes[0].ConnectAsync();
         await subscriber.CallAsync("SUBSCRIBE", "c");
@@ -84,7 +88,7 @@ public sealed class RelayTests : IDisposable
     [MemberData(nameof(Transports))]
     public async Task A_blocked_client_that_leaves_takes_nothing(RespTransport transport)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(transport);
+        await using var nodes = await StartAsync(transport);
         using var other = await nodes[2].ConnectAsync();
         using (var blocked = await nodes[1].ConnectAsync())
         {
@@ -101,7 +105,7 @@ public sealed class RelayTests : IDisposable
     [Fact]
     public async Task The_primary_sees_the_client_and_not_the_node()
     {
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, secret: "shared");
+        await using var nodes = await StartAsync(RespTransport.Epoll, secret: "shared");
         nodes[0].Server.Guard.SetPassword("right");
         using var client = await nodes[1].ConnectAsync();
 
@@ -124,7 +128,7 @@ public sealed class RelayTests : IDisposable
     public async Task Only_a_node_can_name_another_address_where_logins_are_checked(
         string secret, string password, string claim, string? address)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, secret: secret);
+        await using var nodes = await StartAsync(RespTransport.Epoll, secret: secret);
         nodes[0].Server.Guard.SetPassword(password);
         using var client = await nodes[0].ConnectAsync();
 
@@ -145,7 +149,7 @@ public sealed class RelayTests : IDisposable
     [Fact]
     public async Task Nodes_that_take_each_other_for_the_primary_make_no_loop()
     {
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll);
+        await using var nodes = await StartAsync(RespTransport.Epoll);
         nodes.Promote(1, seenBy: 0);
         using var client = await nodes[1].ConnectAsync();
 
@@ -162,7 +166,7 @@ public sealed class RelayTests : IDisposable
     [MemberData(nameof(Transports))]
     public async Task A_new_connection_waits_for_the_next_primary(RespTransport transport)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(transport);
+        await using var nodes = await StartAsync(transport);
         nodes[0].Server.Gate.Close();
         using var first = await nodes[0].ConnectAsync();
         using var second = await nodes[1].ConnectAsync();
@@ -180,7 +184,7 @@ public sealed class RelayTests : IDisposable
     [Fact]
     public async Task The_wait_ends_with_the_reason_and_a_full_primary_is_reported_at_once()
     {
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll);
+        await using var nodes = await StartAsync(RespTransport.Epoll);
         nodes[1].Server.Primary.Patience = TimeSpan.FromMilliseconds(200);
         nodes[1].Cluster.HasMajority = false;
         Declare(nodes[1], NodeLiveness.Dead);
@@ -200,7 +204,7 @@ public sealed class RelayTests : IDisposable
         RespTransport transport, bool usesTls)
     {
         var tls = usesTls ? StandaloneNodes.NewTls(_directory) : null;
-        await using var nodes = await StandaloneNodes.StartAsync(transport, tls);
+        await using var nodes = await StartAsync(transport, tls);
         var (primary, value) = (nodes[0].Server, new string('v', 20_000_000));
         foreach (var (node, command) in new[] { (0, "BLPOP q 0"), (1, "BZPOPMIN q 0"), (1, "WAIT 9 0") })
         {
@@ -222,7 +226,7 @@ public sealed class RelayTests : IDisposable
     public async Task What_a_blocked_client_sends_runs_after_it_and_counts_against_the_query_limit(
         RespTransport transport)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(transport);
+        await using var nodes = await StartAsync(transport);
         using var client = await nodes[1].ConnectAsync();
         using var other = await nodes[0].ConnectAsync();
         var append = $"*3\r\n$6\r\nAPPEND\r\n$1\r\nx\r\n$900000\r\n{new string('v', 900_000)}\r\n";
@@ -246,7 +250,7 @@ public sealed class RelayTests : IDisposable
     public async Task A_new_connection_waits_for_a_primary_that_is_only_busy(bool usesTls)
     {
         var tls = usesTls ? StandaloneNodes.NewTls(_directory) : null;
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, tls);
+        await using var nodes = await StartAsync(RespTransport.Epoll, tls);
         nodes[1].Server.Primary.Patience = TimeSpan.FromSeconds(1);
         using var sleeper = await nodes[0].ConnectAsync();
         using var client = await nodes[1].ConnectAsync();
@@ -262,7 +266,7 @@ public sealed class RelayTests : IDisposable
     [Slow]
     public async Task A_relay_closes_its_clients_when_a_silent_primary_is_replaced_or_given_up(RespTransport transport)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(transport);
+        await using var nodes = await StartAsync(transport);
         using var first = await nodes[1].ConnectAsync();
         using var second = await nodes[2].ConnectAsync();
         await second.CallAsync("SUBSCRIBE", "c");
@@ -278,31 +282,9 @@ public sealed class RelayTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task A_deposed_primary_closes_its_ordinary_connections_without_a_redirect(RespTransport transport)
-    {
-        await using var nodes = await StandaloneNodes.StartAsync(transport);
-        using var busy = await nodes[0].ConnectAsync();
-        using var blocked = await nodes[0].ConnectAsync();
-        using var subscriber = await nodes[1].ConnectAsync();
-        using var local = await nodes[0].ConnectAsync();
-        await busy.CallAsync("PING");
-        await subscriber.CallAsync("SUBSCRIBE", "c");
-        await local.CallAsync("TREFOIL.LOCAL");
-        await blocked.SendAsync("BLPOP l 0\r\n");
-        await BlockedAsync(nodes[0]);
-
-        nodes.Promote(2, seenBy: 0);
-        await busy.SendAsync("GET k\r\n");
-
-        Assert.Equal(["", "", ""], await Task.WhenAll(new[] { busy, blocked, subscriber }.Select(each => each.ReadToEndAsync())));
-        Assert.StartsWith("-MOVED", await local.CallAsync("GET", "k"));
-    }
-
-    [Theory]
-    [MemberData(nameof(Transports))]
     public async Task The_end_of_the_mode_closes_connections_behind_the_reply_that_they_wait_for(RespTransport transport)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(transport);
+        await using var nodes = await StartAsync(transport);
         using var idle = await nodes[0].ConnectAsync();
         using var asking = await nodes[1].ConnectAsync();
         await idle.CallAsync("PING");
@@ -320,7 +302,10 @@ public sealed class RelayTests : IDisposable
         Assert.StartsWith("-MOVED", await later.CallAsync("GET", "k"));
     }
 
-    private static Task BlockedAsync(LoopbackServer node) => Eventually.True(
+    private protected Task<StandaloneNodes> StartAsync(RespTransport transport, Tls? tls = null, string secret = "") =>
+        StandaloneNodes.StartAsync(transport, tls, secret, isUpgraded);
+
+    private protected static Task BlockedAsync(LoopbackServer node) => Eventually.True(
         "a client is blocked", () => node.Server.Clients.All.Any(client => client.Blocked is not null), Deadline);
 
     /// <summary>What a node thinks of the first one.</summary>
@@ -330,3 +315,33 @@ public sealed class RelayTests : IDisposable
         node.Cluster.Changed();
     }
 }
+
+/// <summary>At the first feature level, each client has a connection of its own to the primary.</summary>
+public sealed class OwnConnectionRelayTests() : RelayTests(isUpgraded: false)
+{
+    /// <summary>At later levels they move to the next primary.</summary>
+    [Theory]
+    [MemberData(nameof(Transports))]
+    public async Task A_deposed_primary_closes_its_ordinary_connections_without_a_redirect(RespTransport transport)
+    {
+        await using var nodes = await StartAsync(transport);
+        using var busy = await nodes[0].ConnectAsync();
+        using var blocked = await nodes[0].ConnectAsync();
+        using var subscriber = await nodes[1].ConnectAsync();
+        using var local = await nodes[0].ConnectAsync();
+        await busy.CallAsync("PING");
+        await subscriber.CallAsync("SUBSCRIBE", "c");
+        await local.CallAsync("TREFOIL.LOCAL");
+        await blocked.SendAsync("BLPOP l 0\r\n");
+        await BlockedAsync(nodes[0]);
+
+        nodes.Promote(2, seenBy: 0);
+        await busy.SendAsync("GET k\r\n");
+
+        Assert.Equal(["", "", ""], await Task.WhenAll(new[] { busy, blocked, subscriber }.Select(each => each.ReadToEndAsync())));
+        Assert.StartsWith("-MOVED", await local.CallAsync("GET", "k"));
+    }
+}
+
+/// <summary>At the newest level, clients share one if the primary has epoll.</summary>
+public sealed class SharedConnectionRelayTests() : RelayTests(isUpgraded: true);

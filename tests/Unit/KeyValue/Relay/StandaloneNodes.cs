@@ -17,6 +17,7 @@ internal sealed class StandaloneNodes : IAsyncDisposable
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     private readonly List<LoopbackServer> _nodes = [];
+    private readonly List<LoopbackServer> _stopped = [];
 
     public ConcurrentQueue<AuditEvent> Audit { get; } = [];
 
@@ -70,9 +71,15 @@ internal sealed class StandaloneNodes : IAsyncDisposable
     public Task CountAsync(int node, RouteState state, int count) => Eventually.True(
         $"node {node} has {count} {state}", () => this[node].Server.Primary.Count(state) == count, Deadline);
 
+    public async Task StopAsync(int node)
+    {
+        _stopped.Add(this[node]);
+        await this[node].DisposeAsync();
+    }
+
     public async ValueTask DisposeAsync()
     {
-        foreach (var node in _nodes)
+        foreach (var node in _nodes.Except(_stopped))
         {
             await node.DisposeAsync();
         }
