@@ -5,9 +5,11 @@ namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Decides where a connection's commands run, and moves or closes it when that route ends.</summary>
 /// <remarks>Used only on the connection's event loop, except <see cref="Sweep"/> and <see cref="Close"/>.</remarks>
+#pragma warning disable CA1001 // Close disposes the spare seat.
 internal sealed class RelayRoute(
     Connection client, Guard guard, PrimaryWatch watch, ServingGate gate, RelayDialer dialer, TimeProvider time)
     : ConnectionRoute, IRelayedClient
+#pragma warning restore CA1001
 {
     /// <summary>How long a preamble waits on a node that may be about to learn that it is the primary.</summary>
     private static readonly TimeSpan PreambleWait = TimeSpan.FromSeconds(1);
