@@ -123,6 +123,11 @@ internal sealed class MuxAcceptor(KeyValueServer server, EpollLoop loop, int loo
             _closing.UnionWith(_connections.Values);
         }
 
+        if (_closing.Count == 0)
+        {
+            return;
+        }
+
         foreach (var shared in _closing)
         {
             _connections.Remove(shared.Descriptor);
