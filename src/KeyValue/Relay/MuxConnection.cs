@@ -8,8 +8,14 @@ namespace Trefoil.KeyValue.Relay;
 /// <remarks>It never stops reading, and no stream's continuation runs under its lock.</remarks>
 internal sealed class MuxConnection : IDisposable
 {
+    /// <summary>Reads without a wait, after which a busy connection lets the thread serve other sockets.</summary>
+    private const int MostReadsInRow = 16;
+
     /// <summary>How long it stays open without a stream, for clients that connect for each request.</summary>
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
+
+    /// <summary>A connection that leaves a new stream unanswered for so long may be dead without TCP knowing.</summary>
+    private static readonly TimeSpan MostSilence = TimeSpan.FromMilliseconds(300);
 
     private readonly IRelaySocket _socket;
     private readonly TimeProvider _time;
@@ -21,7 +27,8 @@ internal sealed class MuxConnection : IDisposable
     private readonly byte[] _sending = new byte[RelayLink.ChunkBytes];
     private bool _isSending = true; // also before the node has accepted the connection, and after a failed write
     private bool _awaitsReply;
-    private bool _isRetired;
+    private bool _isRetired; // New clients get a new connection.
+    private long? _silentSince; // when the first stream was opened after the last input
 
     public MuxConnection(IRelaySocket socket, TimeProvider time, Action<Action>? afterRound)
     {
@@ -52,16 +59,9 @@ internal sealed class MuxConnection : IDisposable
     {
         lock (Lock)
         {
+            _isRetired |= _silentSince is { } since && _time.GetElapsedTime(since) > MostSilence;
+            _silentSince ??= _time.GetTimestamp();
             return _isRetired ? null : new MuxSocket(this, _streams.Open());
-        }
-    }
-
-    /// <summary>New clients get a new connection, because this one may be dead without TCP knowing.</summary>
-    public void Retire()
-    {
-        lock (Lock)
-        {
-            _isRetired = true;
         }
     }
 
@@ -118,6 +118,14 @@ internal sealed class MuxConnection : IDisposable
     private static bool IsEnd(Exception error) =>
         error is SocketException or ObjectDisposedException or OperationCanceledException or InvalidDataException;
 
+    private void Retire()
+    {
+        lock (Lock)
+        {
+            _isRetired = true;
+        }
+    }
+
     private void CloseIfIdle()
     {
         lock (Lock)
@@ -167,16 +175,34 @@ internal sealed class MuxConnection : IDisposable
     private async Task ReceiveAsync()
     {
         var buffer = new byte[RelayLink.ChunkBytes];
-        while (await _socket.ReadAsync(buffer) is > 0 and var count)
+        for (var inRow = 0; ;)
         {
-            lock (Lock)
+            var reading = _socket.ReadAsync(buffer);
+            inRow = reading.IsCompleted ? inRow + 1 : 0;
+            var count = await reading;
+            if (count == 0)
             {
-                _awaitsReply = false;
-                _streams.Receive(buffer.AsSpan(0, count));
+                return;
             }
 
-            ContinueStreams();
+            Take(buffer.AsSpan(0, count));
+            if (inRow >= MostReadsInRow)
+            {
+                await Task.Yield();
+            }
         }
+    }
+
+    private void Take(ReadOnlySpan<byte> bytes)
+    {
+        lock (Lock)
+        {
+            _awaitsReply = false;
+            _silentSince = null;
+            _streams.Receive(bytes);
+        }
+
+        ContinueStreams();
     }
 
     private async Task SendAsync()

@@ -56,7 +56,6 @@ internal sealed class MuxSocket : IRelaySocket
     {
         if (_isAsking)
         {
-            _connection.Retire();
             Dispose();
         }
     }
