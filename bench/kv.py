@@ -16,6 +16,7 @@ import kv_paths
 import kv_scripts
 import kv_streams
 import kv_throughput
+import kv_zones
 from kv_programs import Programs
 from kv_report import Row, show
 from sizing import LAUNCHED
@@ -29,6 +30,7 @@ SECTIONS = {
     "huge": ("one hash of a million fields", kv_memory.huge),
     "maxmemory": ("100 MiB, mixed sizes", kv_memory.maxmemory),
     "durable": ("two replicas, every write synced", kv_cluster.durable),
+    "zones": ("two distant replicas, every write synced", kv_zones.zones),
     "replicated": ("two replicas, synced every second", kv_cluster.replicated),
     "paths": ("three nodes, direct and relayed", kv_paths.paths),
     "receipts": ("three nodes, with and without receipts", kv_paths.receipts),
@@ -57,6 +59,8 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
     parser.add_argument("--peers", default="artifacts/peers", metavar="DIR", help="where the peers are installed")
     parser.add_argument("--valkey", default="", metavar="PROGRAM", help="a valkey-server in place of the pinned one")
+    parser.add_argument("--round-trips", type=numbers, default=[1, 2], metavar="MS",
+                        help="between the nodes of the section zones, which needs root (1,2)")
     group = parser.add_argument_group("throughput", "Without --only, each of these selects that section alone.")
     group.add_argument("--sizes", type=numbers, help="value sizes in bytes (64)")
     group.add_argument("--pipelines", type=numbers, help="depths (1,16,64 for SET and GET, otherwise 16)")

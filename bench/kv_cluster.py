@@ -4,14 +4,16 @@ import sys
 import time
 from argparse import Namespace
 from collections import Counter
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from threading import Event
 
 from kv_load import drive, in_order, many, scaled, sets
 from kv_programs import Programs
 from kv_report import Result, Row, Runs, medians
 from kv_throughput import OVERHEAD_BAR, ROUNDS, Case, against_best, compare, judge
+from recovery_net import Host, inside
 from servers import Server, Setup, call, cpu_seconds, expect, info, memory
 from sizing import MIB, Node, cluster, wait
 
@@ -43,13 +45,16 @@ def online_replicas(server: Server) -> int:
     return call(server.port, "info", "replication").count("state=online")
 
 
-def valkey_with_replicas(programs: Programs, stack: ExitStack, log: str) -> Server:
-    primary = stack.enter_context(programs.start("valkey", Setup(log)))
+def valkey_with_replicas(programs: Programs, stack: ExitStack, log: str, hosts: Sequence[Host] = ()) -> Server:
+    """With three hosts, the replicas run on the last two, and the caller must be inside the first."""
+    setup, address = Setup(log, is_open=bool(hosts)), hosts[0].address if hosts else "127.0.0.1"
+    primary = stack.enter_context(programs.start("valkey", setup))
     name = call(primary.port, "cluster", "myid")
-    for _ in range(2):
-        replica = stack.enter_context(programs.start("valkey", Setup(log), slots=False))
-        expect("OK", replica.port, "cluster", "meet", "127.0.0.1", str(primary.port), str(primary.port + 1))
-        wait("a replica of Valkey", lambda: call(replica.port, "cluster", "replicate", name) == "OK")
+    for number in (1, 2):
+        with inside(hosts[number]) if hosts else nullcontext():
+            replica = stack.enter_context(programs.start("valkey", setup, slots=False))
+            expect("OK", replica.port, "cluster", "meet", address, str(primary.port), str(primary.port + 1))
+            wait("a replica of Valkey", lambda: call(replica.port, "cluster", "replicate", name) == "OK")
         primary.pids += replica.pids
     wait("the replicas of Valkey", lambda: online_replicas(primary) == 2)
     return primary

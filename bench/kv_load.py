@@ -38,14 +38,21 @@ def benchmark(server: Server, test: str, pipeline: int, size: int, requests: int
     # Its own MSET draws ten keys of ten slots, which no cluster takes: the same with a tag.
     words = ["mset"] + ["key:{mset}:__rand_int__", "x" * size] * 10 if test == "MSET" else words
     command += words or ["-t", test.lower()]
+    return generate(server, command, requests / 20_000, lambda _: requests)
+
+
+def generate(server: Server, command: list[str], seconds: float, count: Callable[[float], float],
+             share: float = 1) -> Figures:
+    """Runs a generator that prints CSV. A share of its commands are requests, and count gives their number by rate."""
     switched, server_cpu, own_cpu = switches(server.pids), cpu_seconds(server.pids), children_cpu()
-    output = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE + requests / 20_000)
+    output = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE + seconds)
     own_cpu = children_cpu() - own_cpu
     rows = list(csv.DictReader(output.stdout.splitlines()))
     if output.returncode != 0 or not rows:
-        sys.exit(f"redis-benchmark, {test} against {server.name}: {output.stderr.strip() or 'no such test'}")
+        sys.exit(f"{' '.join(command)[:200]} against {server.name}: {output.stderr.strip() or 'no such test'}")
     settle(server.pids)  # What the server puts off is part of its cost.
-    rate = float(rows[-1]["rps"])
+    rate = float(rows[-1]["rps"]) * share
+    requests = count(rate)
     return {"requests": requests, "rps": rate, "generator_share": own_cpu * rate / requests,
             "cpu_us_per_request": (cpu_seconds(server.pids) - server_cpu) / requests * 1e6,
             "switches_per_request": (switches(server.pids) - switched) / requests,

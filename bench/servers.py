@@ -106,6 +106,7 @@ class Setup:
     """What is the same for all servers of a comparison. Snapshots are never scheduled."""
     log: str = "off"
     certs: str = ""
+    is_open: bool = False  # Redis or Valkey listens on all addresses of its namespace.
 
     def trefoil(self, program: str, port: int, folder: str) -> list[str]:
         command = [program, "serve", "--data-dir", f"{folder}/data", "--save", ""]
@@ -115,8 +116,9 @@ class Setup:
 
     def redis(self, program: str, port: int, folder: str) -> list[str]:
         """Also Valkey."""
-        command = [program, "--bind", "127.0.0.1", "--dir", folder, "--save", "", "--repl-diskless-sync-delay", "0",
+        command = [program, "--dir", folder, "--save", "", "--repl-diskless-sync-delay", "0",
                    "--cluster-enabled", "yes", "--cluster-port", str(port + 1)]
+        command += ["--bind", "0.0.0.0", "--protected-mode", "no"] if self.is_open else ["--bind", "127.0.0.1"]
         command += [] if self.log == "off" else ["--appendonly", "yes", "--appendfsync", self.log]
         if not self.certs:
             return command + ["--port", str(port)]
