@@ -2,14 +2,15 @@ namespace Trefoil.Replication;
 
 /// <summary>Decides when a primary's new records go to each follower and to its own disk.</summary>
 /// <remarks>
-/// One batch is on its way at a time, and later records wait until a quorum holds it. So batches grow with the load,
-/// and each costs a copy one message and one sync. A follower that the last quorum did not include is <i>trailing</i>,
-/// and joins only one batch in each interval. If it is then the faster one, it takes the other's place.
+/// Near followers have one batch on its way at a time, and later records wait until a quorum holds it. So batches grow
+/// with the load, and each costs a copy one message and one sync. Each <paramref name="roundTripPerBatch"/> of distance
+/// lets one more batch overlap. One batch at a time is a <i>race</i>: a follower that its quorum did not include is
+/// <i>trailing</i>, and joins only one race in each interval. If it is then the faster one, it takes the other's place.
 /// This class only delays records. It has no say in what is acknowledged.
 /// </remarks>
-internal sealed class Batching(List<Follower> followers)
+internal sealed class Batching(List<Follower> followers, TimeSpan roundTripPerBatch)
 {
-    /// <summary>A batch without a quorum after this time holds nothing back.</summary>
+    /// <summary>A batch without a quorum after this time holds nothing back, nor does a quorum this far away.</summary>
     public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(5);
 
     /// <summary>How often a trailing follower joins a batch while batches follow each other closely.</summary>
@@ -19,7 +20,7 @@ internal sealed class Batching(List<Follower> followers)
     private const int LargeBytes = 256 << 10;
 
     private ulong _batchEnd;
-    private bool _isOnItsWay;
+    private ulong? _raceEnd;
     private TimeSpan _overdueAt;
 
     /// <summary>Until then no follower trails, because clients count the copies.</summary>
@@ -35,15 +36,23 @@ internal sealed class Batching(List<Follower> followers)
     public void Plan(IReplicatedLog log, ulong heldLsn, AckKind ack, TimeSpan now)
     {
         var lastLsn = log.LastLsn;
-        if (_isOnItsWay && heldLsn >= _batchEnd)
+        if (_raceEnd is { } raceEnd && heldLsn >= raceEnd)
         {
-            EndBatch(ack, now);
+            EndRace(raceEnd, ack, now);
         }
 
-        var isReady = lastLsn > _batchEnd && (!log.IsGathering || now >= _overdueAt);
-        if (!_isOnItsWay && isReady)
+        if (lastLsn > _batchEnd)
         {
-            BeginBatch(lastLsn, now);
+            var isIdle = heldLsn >= _batchEnd;
+            var isReady = isIdle
+                ? !log.IsGathering || now >= _overdueAt
+                : MayOverlap(waiting: lastLsn - _batchEnd, onTheirWay: _batchEnd - heldLsn);
+            if (isReady)
+            {
+                // A batch that overlaps does not extend the time of those before it.
+                _overdueAt = isIdle ? now + MaxDelay : _overdueAt;
+                BeginBatch(lastLsn, now);
+            }
         }
 
         if (now >= _overdueAt || followers.Exists(IsTooSlowToWaitFor))
@@ -80,7 +89,7 @@ internal sealed class Batching(List<Follower> followers)
     }
 
     private static bool IsTooSlowToWaitFor(Follower follower) =>
-        !follower.IsTrailing && (!follower.IsNear || follower.InFlightBytes >= LargeBytes);
+        !follower.IsTrailing && (follower.RoundTrip >= MaxDelay || follower.InFlightBytes >= LargeBytes);
 
     private static void Release(Follower follower, ulong lsn, TimeSpan now)
     {
@@ -91,27 +100,44 @@ internal sealed class Batching(List<Follower> followers)
         }
     }
 
-    private void BeginBatch(ulong lastLsn, TimeSpan now)
+    /// <summary>A further batch needs its share of the records, which spreads batches over the round trip.</summary>
+    /// <remarks>A limit on their number would send the first few with one record each. A timer is too coarse.</remarks>
+    private bool MayOverlap(ulong waiting, ulong onTheirWay)
     {
-        _batchEnd = lastLsn;
-        _isOnItsWay = true;
-        _overdueAt = now + MaxDelay;
+        var roundTrip = TimeSpan.Zero;
         foreach (var follower in followers)
         {
-            if (!follower.IsTrailing || now >= follower.NextTurnAt)
+            if (!follower.IsTrailing && follower.RoundTrip > roundTrip)
+            {
+                roundTrip = follower.RoundTrip;
+            }
+        }
+
+        var batches = roundTrip / roundTripPerBatch;
+        return batches >= 1 && waiting >= onTheirWay / batches;
+    }
+
+    private void BeginBatch(ulong lastLsn, TimeSpan now)
+    {
+        var isRace = _raceEnd is null;
+        _raceEnd ??= lastLsn;
+        _batchEnd = lastLsn;
+        foreach (var follower in followers)
+        {
+            if (!follower.IsTrailing || (isRace && now >= follower.NextTurnAt))
             {
                 Release(follower, lastLsn, now);
             }
         }
     }
 
-    private void EndBatch(AckKind ack, TimeSpan now)
+    private void EndRace(ulong raceEnd, AckKind ack, TimeSpan now)
     {
         _overdueAt = now + MaxDelay;
-        _isOnItsWay = false;
+        _raceEnd = null;
         foreach (var follower in followers)
         {
-            follower.IsTrailing = follower.Position(ack) < _batchEnd;
+            follower.IsTrailing = follower.Position(ack) < raceEnd;
         }
     }
 }

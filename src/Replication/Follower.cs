@@ -26,11 +26,10 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
 
     public int InFlightBytes { get; set; }
 
-    /// <summary>It has once answered within <see cref="ReplicationConfig.NearRoundTrip"/> in this session. Longer
-    /// round trips are then load, not distance.</summary>
-    public bool IsNear { get; set; }
+    /// <summary>The shortest of this session. Longer ones are load, not distance.</summary>
+    public TimeSpan RoundTrip { get; set; } = TimeSpan.MaxValue;
 
-    /// <summary>A quorum had the last batch before it did; see <see cref="Batching"/>.</summary>
+    /// <summary>A quorum had the last race before it did; see <see cref="Batching"/>.</summary>
     public bool IsTrailing { get; set; }
 
     /// <summary>Records up to this LSN are sent as soon as the window allows.</summary>
@@ -140,6 +139,8 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
     }
 
     public void Heard(TimeSpan now) => (LastHeard, RefusedAt) = (now, null);
+
+    public void Measured(TimeSpan? roundTrip) => RoundTrip = roundTrip < RoundTrip ? roundTrip.Value : RoundTrip;
 
     /// <summary>It has answered the heartbeat with this stamp, or another message if that is 0.</summary>
     public void Answered(ulong stamp) => _answeredStamp = Math.Max(_answeredStamp, stamp);

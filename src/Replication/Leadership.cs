@@ -46,7 +46,7 @@ internal sealed class HandOver(ulong token, NodeId to, bool isRemote, TimeSpan n
 }
 
 /// <summary>All that a primary keeps for the epoch it has begun.</summary>
-internal sealed class Leadership(ulong epoch, ulong epochLsn)
+internal sealed class Leadership(ulong epoch, ulong epochLsn, ReplicationConfig config)
 {
     public ulong Epoch => epoch;
 
@@ -56,7 +56,7 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn)
     /// <summary>Everyone else in the shard, sorted.</summary>
     public List<Follower> Followers { get; } = [];
 
-    public Batching Batching => field ??= new Batching(Followers);
+    public Batching Batching => field ??= new Batching(Followers, config.RoundTripPerBatch);
 
     /// <summary>Never goes backwards.</summary>
     public ulong Acked { get; set; }

@@ -44,7 +44,7 @@ public sealed partial class ReplicaNode
         var begun = _log.History.LastEpoch(_cluster);
         Invariant.Check(begun == view.Epoch, "a primary's log has the record of its epoch", begun, view.Epoch);
         _floor = view.Epoch; // Never again.
-        _lead = new Leadership(view.Epoch, first) { WasHandedOver = before is { HasCandidate: true } };
+        _lead = new Leadership(view.Epoch, first, _config) { WasHandedOver = before is { HasCandidate: true } };
         UpdateFollowers(_lead, view);
         foreach (var follower in _lead.Followers)
         {
@@ -145,7 +145,7 @@ public sealed partial class ReplicaNode
             var shared = _log.History.CommonPrefix(hello.History, _log.LastLsn, position);
             follower.HasReturned |= follower.Session != 0 && follower.Session >> 32 != hello.Session >> 32;
             follower.Session = hello.Session;
-            follower.IsNear = false;
+            follower.RoundTrip = TimeSpan.MaxValue;
             if (follower.Transfer is { Ready: true } had && follower.PartsAcked == had.Length && hello.LastLsn < had.CoveredLsn)
             {
                 had.IsSuspect = true;
@@ -188,7 +188,7 @@ public sealed partial class ReplicaNode
     {
         follower.Heard(_now);
         follower.Answered(ack.Stamp);
-        follower.IsNear |= Promises.RoundTrip(ack.Stamp, _now) < _config.NearRoundTrip;
+        follower.Measured(Promises.RoundTrip(ack.Stamp, _now));
         Promises.Take(follower, ack.Stamp, _now);
         if (follower.State != FollowerState.Online)
         {
@@ -217,7 +217,7 @@ public sealed partial class ReplicaNode
             follower.InFlightBytes -= oldest.Bytes;
             follower.InFlight.Dequeue();
             follower.Window.Acknowledged(oldest.Bytes, _now - oldest.SentAt, _config.CatchUpDelay);
-            follower.IsNear |= _now - oldest.SentAt < _config.NearRoundTrip;
+            follower.Measured(_now - oldest.SentAt);
         }
 
         if (follower.Sent < ack.Next)
@@ -378,7 +378,7 @@ public sealed partial class ReplicaNode
     {
         var waitsForReplicas = _view is { ReplicaSet.Count: > 1, Mode: not ReplicationMode.Asynchronous };
         var isSettled = lead is { Serving: true, HandOver: null, Proposals.Count: 0 };
-        if (waitsForReplicas && isSettled && _config.NearRoundTrip > TimeSpan.Zero)
+        if (waitsForReplicas && isSettled && _config.RoundTripPerBatch > TimeSpan.Zero)
         {
             lead.Batching.Plan(_log, Held(_view!.ReplicaSet, _view.Mode), _own.Ack, _now);
         }

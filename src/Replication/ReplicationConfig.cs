@@ -79,8 +79,8 @@ public sealed record ReplicationConfig
     /// <summary>The bytes of a message to send are valid only until the next tick, which uses their buffer again.</summary>
     internal bool ReusesBuffer { get; init; }
 
-    /// <summary>Records are <see cref="Batching">batched</see> for a quorum this near. Zero turns that off.</summary>
-    internal TimeSpan NearRoundTrip { get; init; }
+    /// <summary>So much of a round trip lets one more batch overlap. Zero turns <see cref="Batching"/> off.</summary>
+    internal TimeSpan RoundTripPerBatch { get; init; }
 
     /// <summary>As <see cref="TransferTimeout"/>, for a streamed snapshot, which goes on where its link broke.</summary>
     internal TimeSpan StreamTimeout { get; init; } = TimeSpan.FromSeconds(60);
@@ -108,7 +108,7 @@ public sealed record ReplicationConfig
         Incarnation = incarnation,
         HandOverSettle = TimeSpan.Zero,
         ReusesBuffer = true,
-        NearRoundTrip = TimeSpan.FromMicroseconds(500),
+        RoundTripPerBatch = TimeSpan.FromMicroseconds(500),
         BeginsUnderLease = true,
         UsesPromises = true,
     };

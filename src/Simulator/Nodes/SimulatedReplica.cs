@@ -42,7 +42,6 @@ internal sealed class SimulatedReplica(SimulatedMember member, Simulation world,
         var log = world.Sabotage.Log(_node, world.Oracles.Shards.Watch(member, replica));
         var config = world.Plan.Replication.ForNode(_node.Identity.BootEpoch) with
         {
-            NearRoundTrip = TimeSpan.FromMilliseconds(4), // about half of the simulated links
             FirstNumber = member.FirstNumber,
         };
         _keys = new ServedKeys(server.Gate, replica, server.Replication);

@@ -6,15 +6,15 @@ namespace Trefoil.Unit.Replication;
 
 public sealed class BatchingTests
 {
-    private static readonly ReplicationConfig Near = new() { NearRoundTrip = TimeSpan.FromMilliseconds(1) };
+    private static readonly ReplicationConfig Near = new() { RoundTripPerBatch = TimeSpan.FromMilliseconds(1) };
 
     [Fact]
     public void Records_behind_a_small_message_leave_together_when_it_is_answered() =>
         Assert.Equal(2, MessagesForFiveWrites(Near));
 
     [Fact]
-    public void A_distant_replica_gets_each_record_at_once() =>
-        Assert.Equal(5, MessagesForFiveWrites(Near with { NearRoundTrip = TimeSpan.Zero }));
+    public void Without_batching_a_replica_gets_each_record_at_once() =>
+        Assert.Equal(5, MessagesForFiveWrites(Near with { RoundTripPerBatch = TimeSpan.Zero }));
 
     [Fact]
     public void No_record_waits_before_the_epoch_is_acknowledged() =>

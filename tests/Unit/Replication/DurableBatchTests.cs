@@ -126,11 +126,111 @@ public sealed class DurableBatchTests
         Assert.Equal((lsn, lsn), (bench.Logs[1].LastLsn, bench.Logs[0].SyncLimit));
     }
 
+    [Theory]
+    [InlineData(1, 8)]
+    [InlineData(2, 4)]
+    [InlineData(4, 2)]
+    public void A_batch_overlaps_once_it_has_the_share_that_the_round_trip_gives_it(double roundTripMs, int share)
+    {
+        var bench = new DistantBench(roundTripMs, roundTripMs + 0.2);
+        var first = bench.Write(16);
+        bench.Write(share - 1);
+        Assert.Equal((first, first), (bench.Logs[1].LastLsn, bench.Logs[0].SyncLimit));
+
+        var last = bench.Write();
+        Assert.Equal((last, last), (bench.Logs[1].LastLsn, bench.Logs[0].SyncLimit));
+        Assert.Equal([0, 2, 0], bench.Messages);
+    }
+
+    [Fact]
+    public void No_batch_overlaps_for_a_near_quorum_however_far_the_other_replica_is()
+    {
+        var bench = new DistantBench(0.4, 20);
+        var first = bench.Write();
+        bench.Write(100);
+        Assert.Equal(first, bench.Logs[1].LastLsn);
+    }
+
+    [Fact]
+    public void Records_below_their_share_leave_when_the_batch_before_them_is_acknowledged()
+    {
+        var bench = new DistantBench(1, 1.2);
+        bench.Write(16);
+        Assert.Equal(2, bench.Await(bench.Write()));
+    }
+
+    [Theory]
+    [InlineData(1, 1.2)]
+    [InlineData(1, 20)]
+    [InlineData(4, 2)]
+    [InlineData(20, 21)]
+    public void One_client_waits_for_one_round_trip_to_the_nearer_replica(double firstMs, double secondMs)
+    {
+        var bench = new DistantBench(firstMs, secondMs);
+        for (var i = 0; i < 50; i++)
+        {
+            Assert.Equal(Math.Min(firstMs, secondMs), bench.Await(bench.Write()));
+        }
+    }
+
+    [Theory]
+    [InlineData(1, 1.2)]
+    [InlineData(2, 2.2)]
+    [InlineData(1, 20)]
+    public void A_steady_load_leaves_about_every_half_millisecond_and_only_for_the_quorum(double nearMs, double farMs)
+    {
+        var bench = new DistantBench(nearMs, farMs);
+        WriteSteadily(bench, milliseconds: 100);
+        Assert.InRange(bench.Messages[1], 150, 300);
+        Assert.InRange(bench.Messages[2], 4, 5);
+    }
+
+    [Fact]
+    public void Nothing_waits_for_a_quorum_that_is_farther_than_a_batch_may_be_late()
+    {
+        var bench = new DistantBench(20, 21);
+        bench.Write(1000);
+        var last = bench.Write();
+        Assert.Equal((last, last), (bench.Logs[1].LastLsn, bench.Logs[2].LastLsn));
+        Assert.Equal(ulong.MaxValue, bench.Logs[0].SyncLimit);
+    }
+
+    [Fact]
+    public void A_replica_that_becomes_slower_than_the_other_trails_although_batches_overlap()
+    {
+        var bench = new DistantBench(1, 1.5);
+        bench.RoundTripsMs[1] = 2.5;
+        WriteSteadily(bench, milliseconds: 30);
+        Array.Clear(bench.Messages);
+        WriteSteadily(bench, milliseconds: 100);
+        Assert.InRange(bench.Messages[1], 4, 5);
+    }
+
+    [Fact]
+    public void Batches_that_overlap_do_not_put_off_the_deadline_when_a_replica_stalls()
+    {
+        var bench = new DistantBench(1, 1.2);
+        bench.RoundTripsMs[1] = 500;
+        var stalled = bench.Write();
+        WriteSteadily(bench, Batching.MaxDelay.TotalMilliseconds);
+        Assert.Equal(1.2, bench.Await(stalled));
+    }
+
+    private static void WriteSteadily(DistantBench bench, double milliseconds)
+    {
+        for (var i = 0; i < TimeSpan.FromMilliseconds(milliseconds) / DistantBench.Step; i++)
+        {
+            bench.Write();
+            bench.Pass(DistantBench.Step.TotalMilliseconds);
+        }
+    }
+
     /// <summary>After one batch, in which the nodes with the lowest numbers were the fastest.</summary>
     private static ReplicaBench Start(int nodes, ReplicationMode mode = ReplicationMode.Quorum)
     {
         int[] all = [.. Enumerable.Range(0, nodes)];
-        var bench = new ReplicaBench(nodes, new() { NearRoundTrip = Millisecond, Ack = AckKind.Durable }) { Wanted = mode };
+        var config = new ReplicationConfig { RoundTripPerBatch = Millisecond, Ack = AckKind.Durable };
+        var bench = new ReplicaBench(nodes, config) { Wanted = mode };
         bench.Commit(view => view with { Mode = mode });
         bench.Elect(0, all);
         Sync(bench, all);

@@ -45,7 +45,7 @@ internal sealed record WorldPlan
         MaxMessageBytes = 256,
         WindowBytes = 4096,
         WindowMessages = 16,
-        NearRoundTrip = TimeSpan.FromMilliseconds(1),
+        RoundTripPerBatch = TimeSpan.FromMilliseconds(1),
     };
 }
 
