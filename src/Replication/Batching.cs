@@ -51,7 +51,10 @@ internal sealed class Batching(List<Follower> followers, TimeSpan roundTripPerBa
             {
                 // A batch that overlaps does not extend the time of those before it.
                 _overdueAt = isIdle ? now + MaxDelay : _overdueAt;
-                BeginBatch(lastLsn, now);
+
+                // A lone client keeps the faster of all replicas, which shortens its slowest writes.
+                var isAlone = isIdle && lastLsn == _batchEnd + 1;
+                BeginBatch(lastLsn, isForAll: isAlone && BatchesPerRoundTrip() >= 1, now);
             }
         }
 
@@ -102,7 +105,10 @@ internal sealed class Batching(List<Follower> followers, TimeSpan roundTripPerBa
 
     /// <summary>A further batch needs its share of the records, which spreads batches over the round trip.</summary>
     /// <remarks>A limit on their number would send the first few with one record each. A timer is too coarse.</remarks>
-    private bool MayOverlap(ulong waiting, ulong onTheirWay)
+    private bool MayOverlap(ulong waiting, ulong onTheirWay) =>
+        BatchesPerRoundTrip() is >= 1 and var batches && waiting >= onTheirWay / batches;
+
+    private double BatchesPerRoundTrip()
     {
         var roundTrip = TimeSpan.Zero;
         foreach (var follower in followers)
@@ -113,18 +119,17 @@ internal sealed class Batching(List<Follower> followers, TimeSpan roundTripPerBa
             }
         }
 
-        var batches = roundTrip / roundTripPerBatch;
-        return batches >= 1 && waiting >= onTheirWay / batches;
+        return roundTrip / roundTripPerBatch;
     }
 
-    private void BeginBatch(ulong lastLsn, TimeSpan now)
+    private void BeginBatch(ulong lastLsn, bool isForAll, TimeSpan now)
     {
         var isRace = _raceEnd is null;
         _raceEnd ??= lastLsn;
         _batchEnd = lastLsn;
         foreach (var follower in followers)
         {
-            if (!follower.IsTrailing || (isRace && now >= follower.NextTurnAt))
+            if (isForAll || !follower.IsTrailing || (isRace && now >= follower.NextTurnAt))
             {
                 Release(follower, lastLsn, now);
             }

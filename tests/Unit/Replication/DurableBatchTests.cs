@@ -173,6 +173,14 @@ public sealed class DurableBatchTests
         }
     }
 
+    [Fact]
+    public void A_lone_write_does_not_wait_for_a_distant_replica_that_stalls()
+    {
+        var bench = new DistantBench(1, 1.2);
+        bench.RoundTripsMs[1] = 500;
+        Assert.Equal(1.2, bench.Await(bench.Write()));
+    }
+
     [Theory]
     [InlineData(1, 1.2)]
     [InlineData(2, 2.2)]
@@ -180,6 +188,7 @@ public sealed class DurableBatchTests
     public void A_steady_load_leaves_about_every_half_millisecond_and_only_for_the_quorum(double nearMs, double farMs)
     {
         var bench = new DistantBench(nearMs, farMs);
+        bench.Write(2);
         WriteSteadily(bench, milliseconds: 100);
         Assert.InRange(bench.Messages[1], 150, 300);
         Assert.InRange(bench.Messages[2], 4, 5);
@@ -211,7 +220,7 @@ public sealed class DurableBatchTests
     {
         var bench = new DistantBench(1, 1.2);
         bench.RoundTripsMs[1] = 500;
-        var stalled = bench.Write();
+        var stalled = bench.Write(2);
         WriteSteadily(bench, Batching.MaxDelay.TotalMilliseconds);
         Assert.Equal(1.2, bench.Await(stalled));
     }
