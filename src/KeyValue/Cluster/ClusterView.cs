@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Effects;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
@@ -12,12 +13,14 @@ namespace Trefoil.KeyValue.Cluster;
 internal sealed class ClusterView
 {
     private readonly int _self;
+    private readonly bool _ownsAll;
 
     private ClusterView(Topology topology, NodeId self)
     {
         Topology = topology;
         Self = self;
         _self = topology.PositionOf(self);
+        _ownsAll = topology.SlotCountOf(self) == HashSlot.Count;
         IsStandalone = topology.IsStandalone();
         Role = ClusterRole.Of(topology);
         IsClosing = topology.SettingOf(PlacementSettings.StandaloneKey) == StandaloneRules.Closing;
@@ -101,7 +104,9 @@ internal sealed class ClusterView
 
     /// <summary>True when this node owns <paramref name="slot"/>.</summary>
     /// <remarks>Uses the topology's map, because a separate table would need a scan of all slots per change.</remarks>
-    public bool Owns(int slot) => _self >= 0 && Topology.OwnerPositionOf(Tables.SlotOf(slot)) == _self;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool Owns(int slot) =>
+        _ownsAll || (_self >= 0 && Topology.OwnerPositionOf(Tables.SlotOf(slot)) == _self);
 
     /// <summary>True when this node owns <paramref name="slot"/> or is importing it.</summary>
     public bool Serves(int slot) => Owns(slot) || MarkOf(slot) is { Kind: SlotMarkKind.Importing };

@@ -27,6 +27,7 @@ public sealed partial class CommandContext
     /// <summary>Argument <paramref name="index"/>; 0 is the name as sent.</summary>
     public ReadOnlySpan<byte> this[int index]
     {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count);

@@ -31,7 +31,14 @@ public sealed class CommandSpec
     public IReadOnlyList<string> Tips { get; init; } = [];
 
     /// <summary>The full key specifications, as COMMAND shows them.</summary>
-    public IReadOnlyList<KeySpecification> KeySpecs { get; init; } = [];
+    public IReadOnlyList<KeySpecification> KeySpecs
+    {
+        get;
+        init => (field, HasKeySpecs) = (value, value is [_, ..]);
+    } = [];
+
+    /// <summary>Spares routing an interface call for each command.</summary>
+    internal bool HasKeySpecs { get; private init; }
 
     public string Group { get; init; } = "";
 

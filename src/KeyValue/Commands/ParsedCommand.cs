@@ -18,7 +18,10 @@ internal struct ParsedCommand
     /// <summary>The slot of argument 1 if that is its first key, else -1.</summary>
     public int Slot;
 
-    /// <summary>The hash of that key, if there is a slot.</summary>
+    /// <summary>The same, or else the slot of a script's first key. It serves only to prefetch.</summary>
+    public int LikelySlot;
+
+    /// <summary>The hash of the key, if there is a likely slot.</summary>
     public uint Hash;
 
     /// <summary>The command is fast and small, and the next is the same (see <see cref="CommandTimer"/>).</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Encodings;
 using Trefoil.KeyValue.Store;
@@ -64,25 +65,34 @@ internal sealed class CommandBatch
 
             ref var command = ref commands[count];
             (command.Length, command.FirstRange, command.Count) = (length, used, arguments);
-            (command.Spec, command.SharesClock, command.Slot) = (spec, false, -1);
-            if (spec is { Keys.First: 1 } && arguments > 1)
+            (command.Spec, command.SharesClock, command.Slot, command.LikelySlot) = (spec, false, -1, -1);
+            if (LikelyKeyOf(spec, input, ranges[..arguments]) is > 0 and var position)
             {
-                var key = input.Slice(ranges[1].Start, ranges[1].Length);
-                command.Slot = HashSlot.Of(key);
-                context.Store.PrefetchTable(command.Slot);
-                command.Hash = KeyHash.Of(key);
+                var key = input.Slice(ranges[position].Start, ranges[position].Length);
+                (command.LikelySlot, command.Hash) = (HashSlot.Of(key), KeyHash.Of(key));
+                command.Slot = position == 1 ? command.LikelySlot : -1;
             }
 
             used += arguments;
             input = input[length..];
         }
 
-        if (count > 1)
+        Prefetch(commands[..count], context.Store);
+        return commands[..count];
+    }
+
+    /// <summary>The position of the first key if it is found without parsing the arguments, else 0.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int LikelyKeyOf(CommandSpec? spec, ReadOnlySpan<byte> input, ReadOnlySpan<ArgumentRange> arguments)
+    {
+        if (spec is { Keys.First: 1 } && arguments.Length > 1)
         {
-            Prefetch(commands[..count], context.Store);
+            return 1;
         }
 
-        return commands[..count];
+        var isScriptWithKey = spec is { Reach: CommandReach.Script }
+            && arguments is [_, _, var keyCount, { Length: <= SmallBytes }, ..] && input[keyCount.Start] != '0';
+        return isScriptWithKey ? 3 : 0;
     }
 
     /// <summary>Prefetches tables, then buckets, then entries, each stage for all commands before the next.</summary>
@@ -90,17 +100,30 @@ internal sealed class CommandBatch
     {
         foreach (ref readonly var command in commands)
         {
-            if (command.Slot >= 0)
+            if (command.LikelySlot >= 0)
             {
-                store.ExistingTable(command.Slot)?.PrefetchBucket(command.Hash);
+                store.PrefetchTable(command.LikelySlot);
+            }
+        }
+
+        if (commands.Length <= 1)
+        {
+            return;
+        }
+
+        foreach (ref readonly var command in commands)
+        {
+            if (command.LikelySlot >= 0)
+            {
+                store.ExistingTable(command.LikelySlot)?.PrefetchBucket(command.Hash);
             }
         }
 
         foreach (ref readonly var command in commands)
         {
-            if (command.Slot >= 0)
+            if (command.LikelySlot >= 0)
             {
-                store.ExistingTable(command.Slot)?.PrefetchEntry(command.Hash);
+                store.ExistingTable(command.LikelySlot)?.PrefetchEntry(command.Hash);
             }
         }
     }

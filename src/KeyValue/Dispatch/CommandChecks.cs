@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
@@ -76,6 +77,7 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool RefuseWrite(CommandContext context, CommandSpec spec)
     {
         if (!spec.Has(CommandFlags.Write) || WriteRefusal(context) is not { } refusal)

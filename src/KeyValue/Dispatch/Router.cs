@@ -57,7 +57,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
     {
         var keys = context.Keys;
         keys.Clear();
-        if (spec.KeySpecs.Count == 0 || spec.Keys.First >= context.Count)
+        if (!spec.HasKeySpecs || spec.Keys.First >= context.Count)
         {
             return Keyless;
         }
@@ -83,7 +83,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
 
     private int RouteKeys(CommandContext context, CommandSpec spec, ClusterView view)
     {
-        if (spec.KeySpecs.Count == 0 || spec.Keys.First >= context.Count)
+        if (!spec.HasKeySpecs || spec.Keys.First >= context.Count)
         {
             return Keyless;
         }

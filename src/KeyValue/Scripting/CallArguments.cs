@@ -33,7 +33,9 @@ internal sealed class CallArguments
             }
 
             // Adding 0 turns -0 into 0.
-            var text = type == LuaType.String ? stack.ToBytes(i) : number[..DoubleFormat.Format(stack.ToNumber(i) + 0, number)];
+            var text = type == LuaType.String
+                ? stack.StringAt(i)
+                : number[..DoubleFormat.Format(stack.ToNumber(i) + 0, number)];
             if (text.Length > bytes.Length - used)
             {
                 Array.Resize(ref bytes, LargerSize(stack.State, (long)used + text.Length));

@@ -90,7 +90,8 @@ public sealed class ConsensusClusterSource : IClusterSource
     /// <summary>Why a managed node serves no data model yet; null once it has joined.</summary>
     internal string? NotJoined => _topology switch
     {
-        { AssignedSlots: 0, Machines.Count: <= 1 } when MustJoin =>
+        { AssignedSlots: > 0 } => null,
+        { Machines.Count: <= 1 } when MustJoin =>
             "This node has not joined a cluster yet. Start a majority of its seeds",
         var topology when topology.IsUnopened() => "The cluster is forming. Try again in a moment",
         _ => null,

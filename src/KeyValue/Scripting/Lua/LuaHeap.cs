@@ -109,6 +109,7 @@ internal unsafe struct LuaHeap
     private readonly bool Refuses(long bytes) =>
         (bytes > Limit - Used || bytes >= LargeGrowth || IsKilled) && (Owner.Target.Poll() || bytes > Limit - Used);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void* Take(nuint bytes)
     {
         var size = (bytes + Step - 1) / Step;
@@ -136,6 +137,7 @@ internal unsafe struct LuaHeap
         return block;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Give(void* block, nuint bytes)
     {
         if (bytes >= LargeBlocks.MinSize)

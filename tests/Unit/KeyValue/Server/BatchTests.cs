@@ -41,6 +41,19 @@ public sealed class BatchTests
     }
 
     [Fact]
+    public void Scripts_in_a_pipeline_are_answered_as_one_by_one_whatever_their_count_of_keys()
+    {
+        const string Counter = "return(redis.call('incr',KEYS[1]or'a'))";
+        var longKey = new string('k', 2000);
+        string[] tails = ["", " 1", " 1 a", " 1 b", " 0 b", " 01 b", " 2 {t}a {t}b", " x a", $" 1 {longKey}"];
+        string[] commands = [.. tails.SelectMany(tail => new[] { Encode($"EVAL {Counter}{tail}"), Encode("GET a") })];
+        using RespSession single = new(), piped = new();
+        var replies = piped.Send(string.Concat(commands));
+        Assert.Equal(string.Concat(commands.Select(single.Send)), replies);
+        Assert.EndsWith(":1\r\n$1\r\n2\r\n", replies);
+    }
+
+    [Fact]
     public void A_protocol_error_follows_the_replies_before_it_and_ends_the_pipeline()
     {
         using var session = new RespSession();
