@@ -18,6 +18,13 @@ internal sealed class ColumnBuffer
 
     public void Clear() => (Count, _textBytes) = (0, 0);
 
+    /// <summary>Empties it, and leaves its arrays to others.</summary>
+    public void Release()
+    {
+        Clear();
+        Replace([], []);
+    }
+
     public void Add(long time, ulong value)
     {
         if (Count == _times.Length)
@@ -77,7 +84,7 @@ internal sealed class ColumnBuffer
 
         Array.Sort(order);
         var values = _values;
-        _values = new ulong[_times.Length];
+        _values = BlockArrays.Rent<ulong>(_times.Length);
         var kept = 0;
         for (var i = 0; i < order.Length; i++)
         {
@@ -106,9 +113,18 @@ internal sealed class ColumnBuffer
         if (_times.Length < count)
         {
             var room = Math.Max(Math.Max(16, count), 2 * _times.Length);
-            Array.Resize(ref _times, room);
-            Array.Resize(ref _values, room);
+            var (times, values) = (BlockArrays.Rent<long>(room), BlockArrays.Rent<ulong>(room));
+            Times.CopyTo(times);
+            Values.CopyTo(values);
+            Replace(times, values);
         }
+    }
+
+    private void Replace(long[] times, ulong[] values)
+    {
+        BlockArrays.Return(_times);
+        BlockArrays.Return(_values);
+        (_times, _values) = (times, values);
     }
 
     /// <summary>Adds a text and returns the value that means it.</summary>

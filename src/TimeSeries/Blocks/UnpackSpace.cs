@@ -7,20 +7,35 @@ internal sealed class UnpackSpace(CursorPool cursors) : IDisposable
 {
     private const int MaxKept = 64;
     private readonly Stack<ColumnBuffer> _free = new();
+    private long[]? _times;
+    private long[]? _rows;
+    private ulong[]? _values;
 
     public CursorPool Cursors => cursors;
 
-    public long[] Times => field ??= new long[StoredBlock.MaxRows];
+    public long[] Times => _times ??= BlockArrays.Rent<long>(StoredBlock.MaxRows);
 
-    public long[] Rows => field ??= new long[StoredBlock.MaxRows];
+    public long[] Rows => _rows ??= BlockArrays.Rent<long>(StoredBlock.MaxRows);
 
-    public ulong[] Values => field ??= new ulong[StoredBlock.MaxRows];
+    public ulong[] Values => _values ??= BlockArrays.Rent<ulong>(StoredBlock.MaxRows);
 
     public ByteWriter TimesBlock => field ??= new(4096);
 
     public ColumnBuffer Rent() => _free.TryPop(out var buffer) ? buffer : new ColumnBuffer();
 
-    public void Dispose() => Cursors.Dispose();
+    public void Dispose()
+    {
+        Cursors.Dispose();
+        while (_free.TryPop(out var buffer))
+        {
+            buffer.Release();
+        }
+
+        BlockArrays.Return(_times);
+        BlockArrays.Return(_rows);
+        BlockArrays.Return(_values);
+        (_times, _rows, _values) = (null, null, null);
+    }
 
     /// <summary>Nobody looks at the buffer any more.</summary>
     public void Return(ColumnBuffer buffer)

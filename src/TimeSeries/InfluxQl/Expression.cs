@@ -182,8 +182,10 @@ public abstract record Expression
         public override string ToString() => Print(new StringBuilder()).ToString();
     }
 
+    private bool HasParts => this is Call or Binary or Paren;
+
     /// <summary>This and all that is in it, from the outside in.</summary>
-    public IEnumerable<Expression> All() => Walk().Select(step => step.Part);
+    public IEnumerable<Expression> All() => HasParts ? Walk().Select(step => step.Part) : [this];
 
     /// <summary>The same with each part replaced by what <paramref name="replace"/> gives for it; null means: look inside.</summary>
     public Expression Rewrite(Func<Expression, Expression?> replace)
@@ -201,16 +203,23 @@ public abstract record Expression
     /// <summary>How InfluxQL writes a type.</summary>
     internal static string TypeText(DataType type) => type switch
     {
+        DataType.Float => "float",
+        DataType.Integer => "integer",
+        DataType.Unsigned => "unsigned",
+        DataType.String => "string",
+        DataType.Boolean => "boolean",
+        DataType.Tag => "tag",
         DataType.AnyField => "field",
-        _ => type.ToString().ToLowerInvariant(),
+        _ => "unknown",
     };
 
     /// <summary>The levels of the tree, measured without recursion.</summary>
-    internal int Height() => Walk().Max(step => step.Level);
+    internal int Height() => HasParts ? Walk().Max(step => step.Level) : 1;
 
     private IEnumerable<(Expression Part, int Level)> Walk()
     {
-        var pending = new Stack<(Expression Part, int Level)>([(this, 1)]);
+        var pending = new Stack<(Expression Part, int Level)>();
+        pending.Push((this, 1));
         while (pending.TryPop(out var step))
         {
             yield return step;

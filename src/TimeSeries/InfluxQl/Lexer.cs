@@ -27,7 +27,7 @@ internal sealed class Lexer(string text)
 
     /// <summary>Whether a name has to stand in quotes to be read as one.</summary>
     public static bool NeedsQuotes(string name) =>
-        name.Length == 0 || char.IsAsciiDigit(name[0]) || !name.All(IsNameCharacter) || Keywords.Contains(name) || IsLogical(name);
+        name.Length == 0 || char.IsAsciiDigit(name[0]) || !IsWord(name) || Keywords.Contains(name) || IsLogical(name);
 
     /// <summary>Gives the token again next time.</summary>
     public void Back(Token token) => Position = token.Start;
@@ -119,6 +119,19 @@ internal sealed class Lexer(string text)
     }
 
     private static bool IsNameCharacter(char c) => char.IsAsciiLetterOrDigit(c) || c == '_';
+
+    private static bool IsWord(string name)
+    {
+        foreach (var character in name)
+        {
+            if (!IsNameCharacter(character))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     private static bool IsLogical(string word) => word.Equals("AND", StringComparison.OrdinalIgnoreCase) || word.Equals("OR", StringComparison.OrdinalIgnoreCase);
 

@@ -15,7 +15,11 @@ internal sealed class SourceSchema
             switch (source)
             {
                 case PlannedSource.Points(var measurement):
-                    measurement.Fields.ToList().ForEach(field => Add(field.Name, Typing.Of(field.Type)));
+                    foreach (var field in measurement.Fields)
+                    {
+                        Add(field.Name, Typing.Of(field.Type));
+                    }
+
                     _tags.UnionWith(points.TagKeys(measurement));
                     break;
                 case PlannedSource.Rows rows:

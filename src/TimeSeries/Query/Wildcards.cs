@@ -7,7 +7,7 @@ internal static class Wildcards
 {
     /// <summary>The tags to group by.</summary>
     public static IReadOnlyList<string> Tags(IReadOnlyList<Expression> dimensions, SourceSchema schema) =>
-        [.. dimensions.SelectMany(dimension => dimension switch
+        dimensions.Count == 0 ? [] : [.. dimensions.SelectMany(dimension => dimension switch
         {
             Expression.Reference reference => [reference.Name],
             Expression.Pattern pattern => schema.Tags.Where(tag => pattern.IsMatch(tag)),
@@ -17,16 +17,16 @@ internal static class Wildcards
     /// <summary>The columns. What is grouped by is no column of *; with GROUP BY * no tag is.</summary>
     public static IEnumerable<SelectField> Fields(SelectField field, IReadOnlyList<Expression> dimensions, SourceSchema schema)
     {
-        var all = new Lazy<List<Expression.Reference>>(() => Columns(dimensions, schema));
+        List<Expression.Reference> All() => Columns(dimensions, schema);
         return field.Expression switch
         {
-            Expression.Wildcard wildcard => all.Value
+            Expression.Wildcard wildcard => All()
                 .Where(column => wildcard.Type == DataType.Unknown || (column.Type == DataType.Tag) == (wildcard.Type == DataType.Tag))
                 .Select(column => new SelectField(column)),
-            Expression.Pattern pattern => all.Value.Where(column => pattern.IsMatch(column.Name))
+            Expression.Pattern pattern => All().Where(column => pattern.IsMatch(column.Name))
                 .Select(column => new SelectField(column)),
             Expression.Call call when !MathFunctions.Has(call.Name) && Innermost(call) is { } inner && inner.Arguments[0] is Expression.Wildcard or Expression.Pattern =>
-                Calls(field, call, inner, all.Value),
+                Calls(field, call, inner, All()),
             Expression.Call call when call.All().OfType<Expression.Wildcard>().Any() => throw new QueryFailure($"unsupported expression with wildcard: {call}"),
             _ => [field],
         };
@@ -42,7 +42,9 @@ internal static class Wildcards
             fields.AddRange(schema.Tags.Where(tag => !grouped.Contains(tag)).Select(tag => new Expression.Reference(tag, DataType.Tag)));
         }
 
-        return [.. fields.OrderBy(field => field.Name, StringComparer.Ordinal).ThenBy(field => field.Type)];
+        fields.Sort(static (left, right) =>
+            left.Name == right.Name ? left.Type - right.Type : string.CompareOrdinal(left.Name, right.Name));
+        return fields;
     }
 
     /// <summary>mean(*): a column for each field that the function takes, named mean_field.</summary>

@@ -63,8 +63,19 @@ public sealed class StoreReader : IDisposable
     public IReadOnlyList<string> TagKeys(Measurement measurement)
     {
         ArgumentNullException.ThrowIfNull(measurement);
-        var hot = measurement.Index.Keys.Where(key => measurement.Index.Values(key).Any(value => HasSeries(value.Value)));
-        return [.. hot.ToList().Union(measurement.Cold.TagKeys.Keys).Order(StringComparer.Ordinal)];
+        var keys = new HashSet<string>();
+        foreach (var key in measurement.Index.Keys)
+        {
+            if (measurement.Index.Values(key).Any(value => HasSeries(value.Value)))
+            {
+                keys.Add(key);
+            }
+        }
+
+        keys.UnionWith(measurement.Cold.TagKeys.Keys);
+        var sorted = new List<string>(keys);
+        sorted.Sort(string.CompareOrdinal);
+        return sorted;
     }
 
     /// <summary>The values of a tag that series of a measurement have, in order.</summary>
@@ -129,9 +140,9 @@ public sealed class StoreReader : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _space.Dispose();
         if (!Interlocked.Exchange(ref _isDisposed, true))
         {
+            _space.Dispose();
             _generations.Release();
         }
     }
