@@ -1,5 +1,8 @@
+using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
+using System.Runtime.Intrinsics.X86;
 
 namespace Trefoil.TimeSeries.Blocks;
 
@@ -10,7 +13,11 @@ namespace Trefoil.TimeSeries.Blocks;
 /// </remarks>
 internal static class DecimalFloats
 {
-    private const double MaxInteger = 1L << 51; // conversions of vectors are exact below it
+    private const long MaxInteger = 1L << 51; // conversions of vectors are exact below it
+
+    /// <summary>Adding an integer below <see cref="MaxInteger"/> to this float's bits adds it to its value.</summary>
+    private const double Carrier = 3 * MaxInteger;
+
     private static readonly double[] Powers = [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14];
 
     /// <summary>The integers that the values are at the lowest power of ten that fits all; -1 if none does.</summary>
@@ -48,9 +55,12 @@ internal static class DecimalFloats
         var power = Powers[exponent];
         var floats = MemoryMarshal.Cast<long, double>(integers);
         var at = 0;
-        for (; at <= integers.Length - Vector256<long>.Count; at += Vector256<long>.Count)
+        var (carrier, powers) = (new Vector<double>(Carrier), new Vector<double>(power));
+        for (; at <= integers.Length - Vector<long>.Count; at += Vector<long>.Count)
         {
-            (Vector256.ConvertToDouble(Vector256.Create<long>(integers[at..])) / Vector256.Create(power)).CopyTo(floats[at..]);
+            // Before AVX-512 there is no instruction that converts a vector of 64-bit integers.
+            var carried = Vector.AsVectorDouble(new Vector<long>(integers[at..]) + Vector.AsVectorInt64(carrier));
+            ((carried - carrier) / powers).CopyTo(floats[at..]);
         }
 
         for (; at < integers.Length; at++)
@@ -62,16 +72,16 @@ internal static class DecimalFloats
     /// <summary>Whether a byte is an exponent that <see cref="TryScale(ReadOnlySpan{ulong}, Span{long})"/> gives.</summary>
     public static bool IsExponent(int exponent) => exponent < Powers.Length;
 
+    /// <summary>The nearest integer, and of two the even one. If it is too large, one of the limits.</summary>
+    /// <remarks>The native executable cannot assume SSE4.1, so there <c>Math.Round</c> is a call.</remarks>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static long Nearest(double value) =>
+        Sse2.X64.IsSupported ? Sse2.X64.ConvertToInt64(Vector128.CreateScalarUnsafe(value)) : (long)Math.Round(value);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryScale(ulong bits, double power, out long integer)
     {
-        var scaled = Math.Round(BitConverter.UInt64BitsToDouble(bits) * power);
-        if (!(Math.Abs(scaled) < MaxInteger))
-        {
-            integer = 0;
-            return false;
-        }
-
-        integer = (long)scaled;
-        return BitConverter.DoubleToUInt64Bits(integer / power) == bits;
+        var scaled = integer = Nearest(BitConverter.UInt64BitsToDouble(bits) * power);
+        return scaled is > -MaxInteger and < MaxInteger && BitConverter.DoubleToUInt64Bits(scaled / power) == bits;
     }
 }

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Blocks;
@@ -44,6 +45,7 @@ internal sealed class RowColumn(bool keepsVersions)
 
     public bool Has(int row) => (_has[row >> 6] & (1ul << (row & 63))) != 0;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Set(int row, ulong value, ulong version)
     {
         Encoded.Forget(row);

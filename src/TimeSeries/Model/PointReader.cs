@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 
 namespace Trefoil.TimeSeries.Model;
 
@@ -47,6 +48,7 @@ internal ref struct PointReader(ReadOnlySpan<byte> batch, int start = 0)
     public ReadOnlySpan<byte> Texts { get; private set; }
 
     /// <summary>Goes to the next point; false at the end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool MoveNext()
     {
         if (_next == _batch.Length)
@@ -73,6 +75,7 @@ internal ref struct PointReader(ReadOnlySpan<byte> batch, int start = 0)
     /// <summary>Bytes of the batch that were seen before.</summary>
     public readonly ReadOnlySpan<byte> At(int start, int length) => _batch.Slice(start, length);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReadOnlySpan<byte> Part()
     {
         var length = BinaryPrimitives.ReadInt32LittleEndian(_batch[_next..]);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Trefoil.TimeSeries.Model;
 
@@ -80,6 +81,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         _times = TimeBounds.None;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Next(ref PointReader reader, Policy policy)
     {
         if (!reader.MoveNext())

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
@@ -114,6 +115,7 @@ internal sealed class Memtable(FlushSpace space)
     }
 
     /// <summary>The version of what came with a record: one number for it, and none for each value. 0 where none are kept.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong VersionAt(ulong lsn)
     {
         var versions = Volatile.Read(ref _versions);
@@ -264,6 +266,7 @@ internal sealed class Memtable(FlushSpace space)
         return segment;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int WriteVarint(ulong value, int at)
     {
         for (; value >= 0x80; value >>= 7)

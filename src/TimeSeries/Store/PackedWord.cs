@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using Trefoil.TimeSeries.Blocks;
 
 namespace Trefoil.TimeSeries.Store;
 
@@ -25,10 +26,14 @@ internal static class PackedWord
     public static byte Write(Span<byte> to, long word)
     {
         var tag = 0;
-        var scaled = Math.Round(BitConverter.Int64BitsToDouble(word) * Million);
-        if (Math.Abs(scaled) < MaxExact && BitConverter.DoubleToInt64Bits((long)scaled / Million) == word)
+        var value = BitConverter.Int64BitsToDouble(word);
+
+        // Most integers and times read as subnormal floats, which processors multiply slowly.
+        var isInRange = Math.Abs(value) is >= 1 / Million and < MaxExact / Million;
+        if (isInRange && DecimalFloats.Nearest(value * Million) is var scaled
+            && BitConverter.DoubleToInt64Bits(scaled / Million) == word)
         {
-            (word, tag) = ((long)scaled, IsFloat);
+            (word, tag) = (scaled, IsFloat);
         }
 
         for (var thousands = 0; thousands < 3 && word % 1000 == 0; thousands++)

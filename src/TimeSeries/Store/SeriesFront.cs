@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>How far a series has come, in versions and in time: tells of most points that nothing newer can be there,
@@ -31,6 +33,7 @@ internal sealed class SeriesFront(ulong version, bool knowsLast)
 
     /// <summary>Takes note of a point; false if the series may have something newer at its time.</summary>
     /// <remarks>The first point of a record decides for all that follow: among those of one record the last counts, as on a node by itself.</remarks>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Take(ulong version, ulong lsn, long timeNs)
     {
         if (version > Version)

@@ -42,7 +42,7 @@ internal static class Number
         // Two numbers that a double holds exactly, one operation: the result is the nearest double (Clinger, 1990).
         if (count is > 0 and <= DigitsInUInt64 && digits <= ExactInDouble && (at == text.Length || text[at] is (byte)',' or (byte)' ' or (byte)'\n'))
         {
-            var value = digits / Tens[decimals];
+            var value = (long)digits / Tens[decimals]; // only a signed number converts in one instruction
             (length, kind, bits) = (at, ValueKind.Float, BitConverter.DoubleToUInt64Bits(isNegative ? -value : value));
             return null;
         }
