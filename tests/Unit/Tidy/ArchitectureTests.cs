@@ -62,8 +62,8 @@ public sealed class ArchitectureTests
         "Membership: Hosting Node Simulator",
         "Migration: Drivers KeyValue Simulator",
         "Node: Cli",
-        "Primitives: Assertions Backup Cli Client Consensus ControlPlane Gateway Hosting KeyValue.Engine Migration "
-            + "Node Replication Sharding Storage.Files TimeSeries",
+        "Primitives: Assertions Backup Cli Client Consensus ControlPlane Gateway Hosting KeyValue "
+            + "KeyValue.Engine Migration Node Replication Sharding Storage.Files TimeSeries",
         "Replication: Assertions ControlPlane Drivers KeyValue KeyValue.Engine Node Rpc Simulator TimeSeries",
         "Rpc: Assertions Node TimeSeries",
         "Security: Assertions Cli Client Drivers Gateway Hosting Http KeyValue Node Rpc Sentinel TimeSeries",
