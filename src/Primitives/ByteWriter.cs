@@ -36,6 +36,7 @@ public sealed class ByteWriter(int capacity = 256)
     public void UInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Reserve(8), value);
 
     /// <summary>LEB128: seven bits per byte, least significant first; 1..10 bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Varint(ulong value)
     {
         while (value >= 0x80)

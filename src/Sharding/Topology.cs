@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
@@ -80,7 +81,11 @@ public sealed record Topology
     public ShardPlacement? Placement { get; internal init; }
 
     /// <summary>How many of the 16384 slots have an owner.</summary>
-    public int AssignedSlots => HashSlot.Count - Slots.CountOf(0);
+    public int AssignedSlots
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => HashSlot.Count - Slots.CountOf(0);
+    }
 
     /// <summary>The id that the next range of any kind gets: above every id ever given.</summary>
     internal ulong NextRangeId { get; init; } = 1;

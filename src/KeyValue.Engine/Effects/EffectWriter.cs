@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Memory;
 using Trefoil.Primitives;
 
@@ -40,6 +41,7 @@ internal sealed class EffectWriter
     public ReadOnlySpan<byte> Written => _bytes.Written;
 
     /// <summary>An empty writer, usually the one that this thread used last.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static EffectWriter Rent()
     {
         ref var spare = ref _spare;

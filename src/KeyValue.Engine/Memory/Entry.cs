@@ -45,7 +45,11 @@ internal readonly unsafe struct Entry(byte* address)
     public ReadOnlySpan<byte> Key => new(KeyStart, KeyLength);
 
     /// <summary>The value's bytes. Not valid for an integer-encoded string.</summary>
-    public Span<byte> Value => new(KeyStart + KeyLength, IsWide ? Lengths[1] : address[2]);
+    public Span<byte> Value
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new(KeyStart + KeyLength, IsWide ? Lengths[1] : address[2]);
+    }
 
     public bool IsInteger => (Flags & IntegerFlag) != 0;
 
@@ -96,7 +100,11 @@ internal readonly unsafe struct Entry(byte* address)
 
     private int Lead => LeadOf(KeyLength, Room);
 
-    private long Size => (long)Lead + KeyOffset(Flags) + KeyLength + Room;
+    private long Size
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => (long)Lead + KeyOffset(Flags) + KeyLength + Room;
+    }
 
     public static Entry Create(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs = NoExpiry)
     {

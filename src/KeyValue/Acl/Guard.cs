@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Trefoil.KeyValue.Blocking;
@@ -71,12 +72,14 @@ internal sealed class Guard(
     }
 
     /// <summary>Writes the error and returns true if the client may not run the current command.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Refuse(CommandContext context, CommandSpec spec) =>
         !(context.Client.Granted is (var users, Permissions granted) && users == access.Users
             && (granted.IsUnrestricted || granted.PlainlyAllows(spec, context.Words)))
         && Check(context, spec);
 
     /// <summary>Why the client may not run a script's command in the script's database; null if it may.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Denial? DenialOf(Connection client, CommandSpec spec, CommandArguments words, int database) =>
         client.Granted is (var users, Permissions granted) && users == access.Users
             && (granted.IsUnrestricted || granted.PlainlyAllows(spec, words)) ? null

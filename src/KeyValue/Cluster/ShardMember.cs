@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
@@ -107,7 +108,11 @@ internal sealed class ShardMember : IDisposable
         new(Gate.Term, View.Topology.ShardOf(Cluster.Self)?.ConfigVersion ?? 0, Replication.Status?.Syncs ?? default);
 
     /// <summary>The routing table of <see cref="IClusterSource.Topology"/>.</summary>
-    public ClusterView View => ReferenceEquals(_view.Topology, Cluster.Topology) ? _view : Renew();
+    public ClusterView View
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => ReferenceEquals(_view.Topology, Cluster.Topology) ? _view : Renew();
+    }
 
     /// <summary>Cheaper than comparing with <see cref="View"/>, and sufficient under a slot's lock.</summary>
     public bool IsCurrent(ClusterView view) => ReferenceEquals(view, _view);

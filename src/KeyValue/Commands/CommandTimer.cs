@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Cluster;
 
 namespace Trefoil.KeyValue.Commands;
@@ -36,6 +37,7 @@ internal sealed class CommandTimer(CommandContext context, ShardMember member, S
 
     /// <summary>Records a call. Set <paramref name="mayShare"/> if the same command follows immediately.</summary>
     /// <returns>The call's ticks; -1 if it shares the next clock read.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public long Ran(CommandSpec spec, bool mayShare, long slowTicks)
     {
         if (mayShare && slowTicks >= _sharesFrom && IsInSameStep())

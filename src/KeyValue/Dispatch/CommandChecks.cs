@@ -36,12 +36,12 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
     }
 
     /// <summary>Checks arity, login, permissions, and whether the cluster takes this kind of command now.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Refuse(CommandContext context, CommandSpec spec)
     {
         if (!spec.AcceptsArity(context.Count) || spec.Handler is null)
         {
-            context.Reply.Error($"ERR wrong number of arguments for '{spec.Name}' command");
-            return true;
+            return Fail(context, "ERR wrong number of arguments for '", spec, "' command");
         }
 
         if (guard.Refuse(context, spec))
@@ -51,8 +51,7 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
 
         if (context.Client.Transaction is not null && spec.Has(CommandFlags.NoMulti))
         {
-            context.Reply.Error($"ERR Command '{spec.Name}' not allowed inside a transaction");
-            return true;
+            return Fail(context, "ERR Command '", spec, "' not allowed inside a transaction");
         }
 
         return RefuseWrite(context, spec) || (context.Store.WriteRefusal is not null && RefuseRead(context, spec));
@@ -60,7 +59,11 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
 
     /// <summary>Limits a RESP2 subscriber to subscription commands, because it cannot distinguish replies from
     /// messages. A monitor may not access keys.</summary>
-    public static bool RefuseListener(CommandContext context, CommandSpec spec)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool RefuseListener(CommandContext context, CommandSpec spec) =>
+        (context.Client.IsMonitor || context.Client.IsSubscribed) && RefuseInMode(context, spec);
+
+    private static bool RefuseInMode(CommandContext context, CommandSpec spec)
     {
         if (context.Client.IsMonitor && (spec.IsReplicated || spec.Has(CommandFlags.ReadOnly)))
         {
@@ -90,6 +93,7 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
     }
 
     /// <summary>Null unless this node is offered to another cluster, or its cluster is not active.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static string? WriteRefusal(CommandContext context) =>
         !context.Cluster.AcceptsWrites ? context.Cluster.RefusalReason ?? "CLUSTERDOWN The cluster is down"
         : context.Locks is { } held ? held.WriteRefusal
@@ -125,6 +129,13 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         }
 
         context.Reply.Error(refusal);
+        return true;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static bool Fail(CommandContext context, string before, CommandSpec spec, string after)
+    {
+        context.Reply.Error(before + spec.Name + after);
         return true;
     }
 

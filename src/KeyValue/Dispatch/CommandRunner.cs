@@ -171,6 +171,7 @@ internal sealed class CommandRunner(
     }
 
     /// <summary>With CLIENT NO-TOUCH, this client's reads do not count as accesses, except for TOUCH.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool LeavesNoTrace(CommandContext context, CommandSpec spec) => context.Client.NoTouch && spec.Name != "touch";
 
     /// <summary>Keys in flight to another node cannot be read or changed until their location is known.</summary>

@@ -119,9 +119,11 @@ internal sealed class Dispatcher(
         && MayQueue(context, spec, view)
         && !CommandChecks.RefuseListener(context, spec);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool TryRoute(CommandContext context, CommandSpec spec, ClusterView view) =>
         (context.Slot = router.Route(context, spec, view)) != Router.Refused;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool HasMemory(CommandContext context, CommandSpec spec) =>
         !memory.IsExceeded || !_checks.RefuseGrowth(context, spec);
 
@@ -265,6 +267,7 @@ internal sealed class Dispatcher(
     }
 
     /// <summary>ASKING lasts one command, whatever its outcome. Before MULTI, it lasts the transaction.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void EndAsking(CommandContext context, CommandSpec? spec)
     {
         if (context.Client.Asking && context.Client.Transaction is null && spec?.Name != "asking")

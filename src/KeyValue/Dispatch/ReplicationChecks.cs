@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 
@@ -61,6 +62,7 @@ internal sealed class ReplicationChecks(ShardMember member)
     }
 
     /// <summary>True if there are enough replicas, or no minimum is configured.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool IsCovered(ServerSettings settings) =>
         settings.MinReplicasToWrite == 0 || settings.MinReplicasMaxLag == 0
         || member.Replication.CountGood(settings.MinReplicasMaxLag) >= settings.MinReplicasToWrite;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
@@ -21,6 +22,7 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
     public const int Refused = -2;
 
     /// <summary>The keys' slot if served here, <see cref="Keyless"/>, or <see cref="Refused"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Route(CommandContext context, CommandSpec spec, ClusterView view)
     {
         var slot = context.ParsedSlot;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Diagnostics;
@@ -44,7 +45,11 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     /// <summary>The highest usage that a tick has seen, in bytes.</summary>
     public long Peak { get; private set; }
 
-    public bool IsExceeded => member.Settings.MaxMemory > 0 && Used > member.MaxMemory;
+    public bool IsExceeded
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => member.Settings.MaxMemory > 0 && Used > member.MaxMemory;
+    }
 
     /// <summary>A replica stays below the available memory, so that its keys can be loaded again at the next start.</summary>
     public bool IsTooFullToCopy => member.Settings.MemoryRoom is > 0 and var room && member.Group.KeyBytes > room / 8 * 7;
