@@ -70,7 +70,7 @@ def await_gateway(port):
     sys.exit("the gateway does not get ready")
 
 
-def start_gateway(program, seed):
+def start_gateway(program: str, seed: int) -> tuple[subprocess.Popen[bytes], int]:
     """The process and its RESP port, once it is ready; HTTP is one above."""
     port = free_port()
     command = ["./trefoil" if program == LAUNCHED else program, "gateway", "--seeds", f"127.0.0.1:{seed}", "--resp-port", str(port), "--gateway-port", str(port + 1)]
