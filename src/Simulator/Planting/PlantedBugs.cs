@@ -95,7 +95,7 @@ public static class PlantedBugs
             Scenario = "reads",
         },
         new("refused-change-applied", "a node applies a change of the schema that it has refused",
-            "the coordinator, in scenario `schema`", "`ReadOracle`: no acknowledged point is hidden", 20, 2)
+            "the coordinator, in scenario `schema`", "`ReadOracle`: no acknowledged point is hidden", 40, 29)
         {
             Plant = _ => new SchemaBugs.AppliesRefused(),
             Scenario = "schema",
@@ -194,7 +194,7 @@ public static class PlantedBugs
             Scenario = "relay",
         },
         new("read-after-later-write", "a new primary repeats a read of a pipeline whose later write has survived",
-            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 5)
+            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 2)
         {
             Plant = _ => new RelayBugs.RepeatsReads(),
             Scenario = "relay",

@@ -20,6 +20,8 @@ public sealed class ShownCommandTests : IDisposable
         cp -r certs/10.0.0.1 etc/trefoil/certs
         cp certs/ca.crt .
         echo s3cret >etc/trefoil/password
+        printf '%064d' 1 >backup.key
+        printf '%064d' 2 >new.key
         echo 'appendonly yes' >etc/redis/redis.conf
         printf 'REDIS0009\xff\0\0\0\0\0\0\0\0' >dump.rdb
         """;

@@ -46,8 +46,8 @@ internal sealed class KeyClient(int port, int database = 0) : IDisposable
     private static string? Score(string? text) =>
         double.TryParse(text, CultureInfo.InvariantCulture, out var score) ? $"{score}" : text;
 
-    private static string Field(RespReply map, string name) =>
-        Show(map.Items!.Chunk(2).First(pair => pair[0].Text == name)[1]);
+    private static string Field(IReadOnlyList<RespReply> map, string name) =>
+        Show(map.Chunk(2).First(pair => pair[0].Text == name)[1]);
 
     private RespReply CallAt(int node, params string[] words)
     {
@@ -60,13 +60,32 @@ internal sealed class KeyClient(int port, int database = 0) : IDisposable
         return RespReply.Parse(connection.Call(words));
     }
 
+    private IReadOnlyList<RespReply> ItemsOf(params string[] words)
+    {
+        var reply = Call(words);
+        return reply.Items ?? throw new InvalidDataException($"{words[0]} at port {port}: {Show(reply)}");
+    }
+
+    /// <summary>A key that is replaced between two reads gets a value that no other server has.</summary>
+    private string ValueOf(string key)
+    {
+        try
+        {
+            return Read(key);
+        }
+        catch (InvalidDataException error)
+        {
+            return error.Message;
+        }
+    }
+
     /// <summary>Empty for a key that has just expired, and for a hash whose fields all have.</summary>
-    private string ValueOf(string key) => Call("TYPE", key).Text switch
+    private string Read(string key) => Call("TYPE", key).Text switch
     {
         "string" => "string " + Show(Call("GET", key)),
         "list" => "list " + Show(Call("LRANGE", key, "0", "-1")),
-        "set" => "set " + Sorted(Call("SMEMBERS", key).Items!.Select(Show)),
-        "zset" => "zset " + string.Join(' ', Call("ZRANGE", key, "0", "-1", "WITHSCORES").Items!.Chunk(2)
+        "set" => "set " + Sorted(ItemsOf("SMEMBERS", key).Select(Show)),
+        "zset" => "zset " + string.Join(' ', ItemsOf("ZRANGE", key, "0", "-1", "WITHSCORES").Chunk(2)
             .Select(pair => $"{Show(pair[0])}={Score(pair[1].Text)}")),
         "hash" => HashOf(key),
         "stream" => StreamOf(key),
@@ -75,17 +94,17 @@ internal sealed class KeyClient(int port, int database = 0) : IDisposable
 
     private string HashOf(string key)
     {
-        var pairs = Call("HGETALL", key).Items!.Select(Show).Chunk(2).ToList();
+        var pairs = ItemsOf("HGETALL", key).Select(Show).Chunk(2).ToList();
         var expiries = Call(["HPEXPIRETIME", key, "FIELDS", $"{pairs.Count}", .. pairs.Select(pair => pair[0])]).Items;
         return Sorted(pairs.Select((pair, i) => $"{pair[0]}={pair[1]}@{expiries?[i].Integer ?? -1}"));
     }
 
     private string StreamOf(string key)
     {
-        var info = Call("XINFO", "STREAM", key);
-        var groups = Call("XINFO", "GROUPS", key)
-            .Items!.Select(group => Field(group, "name") + Field(group, "last-delivered-id")
-            + Sorted(Call("XPENDING", key, Field(group, "name"), "-", "+", "1000000").Items!.Select(
+        var info = ItemsOf("XINFO", "STREAM", key);
+        var groups = ItemsOf("XINFO", "GROUPS", key).Select(group => group.Items!)
+            .Select(group => Field(group, "name") + Field(group, "last-delivered-id")
+            + Sorted(ItemsOf("XPENDING", key, Field(group, "name"), "-", "+", "1000000").Select(
                 entry => $"{Show(entry.Items![0])}/{Show(entry.Items[1])}/{entry.Items[3].Integer}")));
         return $"stream {Field(info, "last-generated-id")} {Field(info, "entries-added")} {Sorted(groups)} "
             + Show(Call("XRANGE", key, "-", "+"));
