@@ -25,6 +25,9 @@ internal interface IBlockedCommand
     /// <summary>How long it has been blocked, also at earlier primaries.</summary>
     TimeSpan Waited { get; }
 
+    /// <summary>It has ended, or another thread is serving it.</summary>
+    bool IsOver { get; }
+
     /// <summary>Ends it with this reply; false if it has ended already. The caller holds no slot's lock.</summary>
     bool End(Action<RespWriter> answer);
 

@@ -141,10 +141,12 @@ public sealed partial class Connection : IOutputClient
 
     void IOutputClient.Evict() => Cut(_statistics.EvictedClients, _member.Group.Output.Reason);
 
+    private bool IsBeingAnswered => Waiting && (Blocked is { IsOver: true } || Work.IsCompleted);
+
     private bool TakeMail(int maxLength)
     {
         // A served blocking command gets its reply before the invalidations that it caused.
-        if (Tracker is { } tracker && Running is null && !(Waiting && Work.IsCompleted))
+        if (Tracker is { } tracker && Running is null && !IsBeingAnswered)
         {
             tracker.SendOwed();
         }

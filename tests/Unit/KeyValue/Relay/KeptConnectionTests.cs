@@ -39,6 +39,7 @@ public sealed class KeptConnectionTests
             client.Abort();
         }
 
+        await nodes.CountAsync(1, RouteState.Waiting, 1);
         await nodes.CountAsync(2, RouteState.Waiting, 1);
         await moving.SendAsync("INCR n\r\n");
         Promote(nodes, 1, seenBy: [1, 2]);

@@ -12,18 +12,23 @@ namespace Trefoil.Unit.KeyValue.Relay;
 public sealed class SharedConnectionTests
 {
     [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 3)]
-    public async Task Clients_share_a_socket_only_at_the_new_feature_level(bool isUpgraded, int sockets)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Clients_of_an_event_loop_share_a_socket_only_at_the_new_feature_level(bool isUpgraded)
     {
         await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: isUpgraded);
-        using var first = await RelayedAsync(nodes);
-        using var second = await RelayedAsync(nodes);
-        using var third = await RelayedAsync(nodes);
+        var loops = nodes[1].Server.Threads.Count;
+        var relayed = new List<LoopbackClient>();
+        while (relayed.Count < 3 * loops)
+        {
+            relayed.Add(await RelayedAsync(nodes));
+        }
 
         var clients = nodes[0].Server.Clients.All;
 
-        Assert.Equal((3, sockets), (clients.Count, clients.DistinctBy(client => client.Descriptor).Count()));
+        Assert.Equal(relayed.Count, clients.Count);
+        Assert.Equal(isUpgraded ? loops : relayed.Count, clients.DistinctBy(client => client.Descriptor).Count());
+        relayed.ForEach(client => client.Dispose());
     }
 
     [Fact]

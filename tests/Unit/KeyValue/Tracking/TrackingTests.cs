@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
@@ -33,6 +34,23 @@ public sealed class TrackingTests
         Assert.Equal($"_ {KeyA}", client.Run("SET a 2 XX"));
         node.Server.Tick();
         Assert.Equal(">2 $10 invalidate *1 $1 b", Heard(client));
+    }
+
+    [Fact]
+    public void An_invalidation_waits_for_the_reply_while_another_thread_serves_the_blocked_command()
+    {
+        using var writer = new RespSession();
+        using var client = Tracking(writer);
+        client.Run("GET a");
+        client.Call("BLPOP l 0");
+        var blocked = (BlockedCommand)client.Client.Blocked!;
+
+        Assert.True(blocked.TryClaim());
+        writer.Run("SET a 1");
+        client.Client.TakeMail();
+        blocked.Complete(output => output.Integer(1));
+
+        Assert.Equal($":1 {KeyA}", client.Resume().Flat());
     }
 
     [Fact]
