@@ -116,6 +116,12 @@ public sealed class GuardedCluster : IAsyncLifetime
                 .ToDictionary(header => header.Key, header => header.Value.ToString(), StringComparer.OrdinalIgnoreCase));
     }
 
+    /// <summary>A gateway counts all strangers by their address, so a fast test exceeds the write rate.</summary>
+    internal Task<HttpReply> SendWithinRateAsync(string method, string url, string? login) => Eventually.See(
+        url, "an answer within the rate limit",
+        () => SendAsync(new HttpMethod(method), url, login, method == "POST" ? "" : null),
+        reply => !reply.Body.Contains("the limit is 20 per second", StringComparison.Ordinal), SeededNodes.Deadline);
+
     internal Task<HttpReply> AwaitAsync(int status, string url, string? login, string? body = null) => Eventually.See(
         url, $"{status}", () => SendAsync(url, login, body), reply => reply.Status == status, SeededNodes.Deadline);
 

@@ -69,12 +69,7 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
             var readsPoints = pattern == "/query" || (pattern is Buckets or OneBucket && method == "GET");
             foreach (var root in new[] { port, cluster.Gateway, cluster.Embedded })
             {
-                // A gateway counts all strangers by their address, and a fast machine exceeds the cluster's write rate.
-                Task<HttpReply> AskAsync(string? login) => Eventually.See(
-                    root + path, "an answer within the rate limit",
-                    () => cluster.SendAsync(new HttpMethod(method), root + path, login, method == "POST" ? "" : null),
-                    reply => !reply.Body.Contains("the limit is 20 per second", StringComparison.Ordinal),
-                    SeededNodes.Deadline);
+                Task<HttpReply> AskAsync(string? login) => cluster.SendWithinRateAsync(method, root + path, login);
                 var none = await AskAsync(null);
                 if (need == Need.Open)
                 {
