@@ -122,7 +122,7 @@ public sealed class FullDiskTests
 
         await Eventually.Equals("SAVE", "OK", () => shard[0].CallAsync("SAVE"), Deadline);
 
-        room.DiskOf(shard[2]).LeaveFree(30 << 20);
+        room.DiskOf(shard[2]).LeaveFree(40 << 20);
         shard[2].Flags = [.. shard[2].Flags, "--disk-reserve", "8mb"];
         await StartAsync(shard[2]);
 
