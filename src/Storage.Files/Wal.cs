@@ -75,6 +75,9 @@ public sealed partial class Wal : IDisposable
     /// <summary>The number that the next group is written with, unless <see cref="Commit"/> gives another.</summary>
     internal ulong Mark { get => _mark; set => _mark = value; }
 
+    /// <summary>The newest segment has no group, so the mark would be lost with the older segments.</summary>
+    internal bool LacksMark => _mark != 0 && _end == SegmentHeader.Size;
+
     /// <inheritdoc cref="WalOptions.Hold"/>
     internal WalHold? Hold => _options.Hold;
 

@@ -118,6 +118,8 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         }
     }
 
+    private bool IsMarkDue => _isMarkDue || wal is { LacksMark: true };
+
     private bool SyncsEveryWrite => SyncsAtOnce || Policy == SyncPolicy.Always;
 
     /// <summary>Writes are left to the WAL thread: replies wait for its sync anyway, or the disk is stalled.</summary>
@@ -187,7 +189,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     {
         var isPaused = AreSyncsPaused && !syncIsDue;
         var hasCommits = !isPaused && (DefersWrites || CommittedLsn > WrittenLsn);
-        if (hasCommits || _isMarkDue || Volatile.Read(ref _syncTo) > WrittenLsn || WaitingBytes > EarlyWriteBytes)
+        if (hasCommits || IsMarkDue || Volatile.Read(ref _syncTo) > WrittenLsn || WaitingBytes > EarlyWriteBytes)
         {
             TryWrite(isCommit: false);
         }
@@ -393,7 +395,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         WalWrite write;
         lock (_gate)
         {
-            var writesMark = _isMarkDue && !isCommit;
+            var writesMark = IsMarkDue && !isCommit;
             if (wal is null || (wal.WaitingBytes == 0 && !writesMark) || _rolling || (_missedWrite = wal.IsWriting))
             {
                 return false;

@@ -56,8 +56,11 @@ internal sealed class RangeOperators(Simulation world, Prng random)
         return map.Ranges
             .Select(range => (Range: range, Serving: living.Count(range.IsServedBy)))
             .Where(each => each.Serving < wanted && (each.Serving > 0 || each.Range.Owners.Count == 0)) // Without one who serves there is nothing to catch up with.
-            .Select(each => $"{each.Range} is served by {each.Serving} of {wanted}")
+            .Select(each => $"{each.Range} is served by {each.Serving} of {wanted}: {OwnersOf(each.Range)}")
             .FirstOrDefault();
+
+        string OwnersOf(RangeDescriptor range) => string.Join(", ", range.Owners.Select(owner =>
+            $"{(living.Contains(owner.Node) ? "living" : "lost")} {(owner.IsServing ? "owner" : "learner")}"));
     }
 
     private void Next() => world.Queue.At(world.Now + random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(400)), () =>

@@ -163,6 +163,28 @@ public sealed class RewindTests
     }
 
     [Fact]
+    public void The_commit_mark_outlives_the_segments_that_a_snapshot_covers()
+    {
+        var disk = new MemoryDisk();
+        CommitMark mark;
+        using (var copy = Copy.Open(disk))
+        {
+            copy.Lead(Cluster, 1);
+            mark = CommitMark.Of(Cluster, new(1, 1), copy.Log.LastLsn);
+            ((IRecoverableLog)copy.Replica).Keep(LogNeeds.None with { Commit = mark });
+            copy.Session.Call("SET", "fills a segment", new string('x', 30_000));
+            copy.Pump();
+            Assert.True(Save(copy));
+            copy.Pump();
+            Assert.Single(disk.List(KeyStorageOptions.LogDirectory));
+            disk.Crash(new Prng(1), CrashMode.KeepAll);
+        }
+
+        using var again = Copy.Open(disk);
+        Assert.Equal(mark, again.Log.CommitMark);
+    }
+
+    [Fact]
     public void A_snapshot_that_has_lost_the_records_of_its_own_time_is_no_state_to_go_back_to()
     {
         var disk = new MemoryDisk();
