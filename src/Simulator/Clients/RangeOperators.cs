@@ -32,8 +32,24 @@ internal sealed class RangeOperators(Simulation world, Prng random)
                 throw new OracleViolation($"ranges not settled {Settled.TotalSeconds:F0} s after healing: {problem}");
             }
 
+            ForgetLostMajority(kind, [.. members()]);
             world.RunUntil(world.Now + TimeSpan.FromSeconds(1));
             world.Workload.CheckAnswers();
+        }
+    }
+
+    /// <summary>A majority of a range's owners may have writes that the others lack, so only an operator gives it up.</summary>
+    private void ForgetLostMajority(RangeKind kind, IReadOnlyList<SimulatedNode> members)
+    {
+        var living = members.Select(node => node.Identity.Node).ToList();
+        foreach (var range in members[0].Control.Topology.MapOf(kind).Ranges)
+        {
+            var lost = range.ServingNodes.Except(living).ToList();
+            if (2 * lost.Count > range.Serving && lost.Count < range.Serving)
+            {
+                world.Workload.Forget(members[0], lost[0]);
+                return;
+            }
         }
     }
 

@@ -295,7 +295,7 @@ internal sealed class Workload(Simulation world, Prng random)
         }
     }
 
-    private void Forget(SimulatedNode node, NodeId someone)
+    public void Forget(SimulatedNode node, NodeId someone)
     {
         var now = node.Clock.WallMs;
         Propose(node, "RemoveNode", id => new TopologyCommand.RemoveNode(id, someone, now));
