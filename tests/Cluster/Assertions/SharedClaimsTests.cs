@@ -103,7 +103,21 @@ public sealed class SharedClaimsTests
             await claims.AreGoneAsync("with node 3 dead", 1, 2);
         }
 
-        var learned = await LearnAsync(cluster, $"crowd{owners}");
+        var crowd = $"crowd{owners}";
+        await cluster.SendAsync(1, HttpMethod.Post, "/v1/assertions:batch", GeneratedCrowd.Lines(crowd));
+        string? learned = null;
+        if (owners == 3)
+        {
+            learned = await LearnAsync(cluster, crowd);
+        }
+        else
+        {
+            // One of two owners is no majority, and a model is not learned from claims that may be incomplete.
+            var (status, body) = await cluster.SendAsync(1, HttpMethod.Post, "/v1/models/learn?prefix=" + crowd);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
+            Assert.Contains("no majority of the owners", body, StringComparison.Ordinal);
+        }
+
         await cluster.Nodes.RestartAsync(3);
         await Eventually.See(
             "node 3 after its restart", "any answer", async () => (await cluster.SendAsync(3, HttpMethod.Get, "/v1/cluster/status")).Status, status => status == HttpStatusCode.OK, Within);
@@ -113,16 +127,16 @@ public sealed class SharedClaimsTests
         await IsFinalAsync(cluster, owners, end);
         await known.AreGoneAsync("after the restart", 1, 2, 3);
         await missed.AreGoneAsync("after the restart", 1, 2, 3);
+        learned ??= await LearnAsync(cluster, crowd);
         foreach (var node in cluster.Nodes.Indexes)
         {
-            Assert.Equal(learned, await ReadLearnedAsync(cluster, node, $"crowd{owners}"));
+            Assert.Equal(learned, await ReadLearnedAsync(cluster, node, crowd));
         }
     }
 
-    /// <summary>Learns twice, on different nodes, while node 3 is dead. Returns what node 1 answers then.</summary>
+    /// <summary>Learns twice, on different nodes. Returns what node 1 answers then.</summary>
     private static async Task<string> LearnAsync(ClaimCluster cluster, string prefix)
     {
-        await cluster.SendAsync(1, HttpMethod.Post, "/v1/assertions:batch", GeneratedCrowd.Lines(prefix));
         foreach (var node in (int[])[1, 2])
         {
             var (status, body) = await cluster.SendAsync(node, HttpMethod.Post, "/v1/models/learn?prefix=" + prefix);
