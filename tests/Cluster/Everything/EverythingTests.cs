@@ -19,6 +19,9 @@ public sealed class EverythingTests(ITestOutputHelper output)
     private const string Password = "one password for both sites";
     private const int RoundsPerBackup = 3;
 
+    /// <summary>This fault excuses no failure, because the clients use the other site.</summary>
+    private const string StandbyKill = "kill in the standby";
+
     private static readonly TimeSpan SamplePause = TimeSpan.FromSeconds(5);
 
     private readonly Random _random = new(Soak.Seed);
@@ -70,6 +73,15 @@ public sealed class EverythingTests(ITestOutputHelper output)
         await west.Follow(east).SaysAsync("Following");
     }
 
+    /// <summary>A fault lasts until the clusters have settled again.</summary>
+    private static async Task RunAsync(string name, Site[] sites, Func<Task> fault)
+    {
+        Verdicts.Log($"seed {Soak.Seed}: {name}");
+        await fault();
+        await Task.WhenAll(sites.Select(site => site.SettleAsync()));
+        Verdicts.Log("settled");
+    }
+
     private async Task UpgradeAsync(JudgedClient client)
     {
         await PassAsync(Outage);
@@ -99,7 +111,8 @@ public sealed class EverythingTests(ITestOutputHelper output)
         _resources.Folder("repository", east.Location);
         foreach (var (round, (name, fault)) in Faults(east.Site, west.Site).Take(Rounds).Index())
         {
-            await BreakAsync(name, [east.Site, west.Site], fault);
+            Site[] sites = [east.Site, west.Site];
+            await (name == StandbyKill ? RunAsync(name, sites, fault) : BreakAsync(name, sites, fault));
             await west.CaughtUpAsync();
             if (round % RoundsPerBackup == 0)
             {
@@ -144,7 +157,7 @@ public sealed class EverythingTests(ITestOutputHelper output)
             ("paused primary", faults.PausePrimaryAsync),
             ("slow node", faults.SlowDownAsync),
             ("lost majority", faults.LoseMajorityAsync),
-            ("kill in the standby", new SiteFaults(standby, Outage, _random).KillAsync),
+            (StandbyKill, new SiteFaults(standby, Outage, _random).KillAsync),
         ];
         while (true)
         {
@@ -157,14 +170,9 @@ public sealed class EverythingTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>A fault lasts until the clusters have settled again.</summary>
-    private Task BreakAsync(string name, Site[] sites, Func<Task> fault) => _verdicts.DuringFaultAsync(async () =>
-    {
-        Verdicts.Log($"seed {Soak.Seed}: {name}");
-        await fault();
-        await Task.WhenAll(sites.Select(site => site.SettleAsync()));
-        Verdicts.Log("settled");
-    });
+    /// <summary>Runs a fault during which requests may fail.</summary>
+    private Task BreakAsync(string name, Site[] sites, Func<Task> fault) =>
+        _verdicts.DuringFaultAsync(() => RunAsync(name, sites, fault));
 
     private void Watch(string name, int pid, string? folder = null)
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Trefoil.Cluster.Harness;
@@ -54,7 +55,8 @@ internal sealed class Fleet(JudgedClient client, Random random)
     {
         0 => ReadTicksAsync(),
         1 => ReadContainerAsync(),
-        2 => QueryAsync("expired points", $"SELECT count(v) FROM cpu WHERE time < {TimeOf(Now - SurelyExpired)}s", ""),
+        2 => QueryAsync(
+            "expired points", $"SELECT count(v) FROM cpu WHERE time < {TimeOf(Now - SurelyExpired)}s", "", IsSubset),
         _ => ReadSumsAsync(),
     };
 
@@ -72,6 +74,18 @@ internal sealed class Fleet(JudgedClient client, Random random)
 
     private static string SumsOf(int intervals) =>
         intervals == 0 ? "" : $"{intervals} {SumOf(0, (intervals * Interval) - 1)}";
+
+    private static long[] NumbersIn(string rows) =>
+    [
+        .. rows.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(number => long.Parse(number, CultureInfo.InvariantCulture)),
+    ];
+
+    private static bool IsSubset(long[] seen, long[] all) => seen.SequenceEqual(all.Intersect(seen));
+
+    /// <summary>Counts and sums of some of the points, which are never negative.</summary>
+    private static bool IsNotGreater(long[] seen, long[] all) =>
+        seen.Length <= all.Length && seen.Zip(all).All(pair => pair.First <= pair.Second);
 
     /// <summary>The values of all rows, without their times.</summary>
     private static string Rows(HttpReply reply)
@@ -114,7 +128,7 @@ internal sealed class Fleet(JudgedClient client, Random random)
         return QueryAsync(
             "queries of points",
             $"SELECT count(v), sum(v) FROM cpu WHERE time >= {TimeOf(first)}s AND time <= {TimeOf(last)}s",
-            $"{Containers * (last - first + 1)} {Containers * SumOf(first, last)}");
+            $"{Containers * (last - first + 1)} {Containers * SumOf(first, last)}", IsNotGreater);
     }
 
     private Task ReadContainerAsync()
@@ -131,18 +145,20 @@ internal sealed class Fleet(JudgedClient client, Random random)
         return QueryAsync(
             "queries of points",
             $"SELECT v FROM cpu WHERE container = 'c{container}' AND time <= {TimeOf(newest)}s",
-            string.Join(' ', Enumerable.Range(first, Math.Min(last, newest) - first + 1)));
+            string.Join(' ', Enumerable.Range(first, Math.Min(last, newest) - first + 1)), IsSubset);
     }
 
     private Task<bool> ReadSumsAsync()
     {
         var intervals = Math.Max(0, Math.Min(_written, Now - SurelySummed)) / Interval;
-        return QueryAsync("downsampled points", SumsQuery(intervals), SumsOf(intervals));
+        return QueryAsync("downsampled points", SumsQuery(intervals), SumsOf(intervals), IsNotGreater);
     }
 
     private string SumsQuery(int intervals) =>
         $"SELECT count(sum), sum(sum) FROM forever.sums WHERE time < {_start + (intervals * Interval)}s";
 
-    private Task<bool> QueryAsync(string kind, string statement, string expected) =>
-        client.ReadAsync(kind, $"/query?db=d&epoch=s&q={Uri.EscapeDataString(statement)}", expected, Rows);
+    private Task<bool> QueryAsync(string kind, string statement, string expected, Func<long[], long[], bool> isPart) =>
+        client.ReadAsync(
+            kind, $"/query?db=d&epoch=s&q={Uri.EscapeDataString(statement)}", expected, Rows,
+            isStale: seen => isPart(NumbersIn(seen), NumbersIn(expected)));
 }

@@ -52,24 +52,32 @@ internal sealed class JudgedClient(Site site, Verdicts verdicts)
     }
 
     /// <summary>Reads claims or points. <paramref name="summary"/> turns the reply into the form that is expected.</summary>
-    public async Task<bool> ReadAsync(string kind, string target, string expected, Func<HttpReply, string> summary)
+    /// <remarks>An answer that is marked, or is from below feature level 5, may lack writes. It is then right if
+    /// <paramref name="isStale"/> says that missing writes explain it.</remarks>
+    public async Task<bool> ReadAsync(
+        string kind, string target, string expected, Func<HttpReply, string> summary, Func<string, bool> isStale)
     {
-        var (isExact, sentAt) = (verdicts.HasReadBarriers, Stopwatch.GetTimestamp());
+        var (hasBarrier, sentAt) = (verdicts.HasReadBarriers, Stopwatch.GetTimestamp());
         var reply = await Site.SendAsync(target, body: null, Interlocked.Increment(ref _turn));
         var isMarked = reply.Headers.ContainsKey("X-Trefoil-Warning");
         var hasError = reply.Status == 200 && reply.Body.Contains("\"error\"", StringComparison.Ordinal);
         var request = Uri.UnescapeDataString(target);
-        if (IsFailure(reply) || isMarked || hasError)
+        if (IsFailure(reply) || hasError)
         {
             verdicts.Failed(kind, sentAt, request, $"{reply}");
             return false;
         }
 
-        if (isExact)
+        var answer = summary(reply);
+        var mayLackWrites = reply.Status == 200 && (isMarked || !hasBarrier);
+        var right = mayLackWrites && isStale(answer) ? answer : expected;
+        if (isMarked && answer == right)
         {
-            verdicts.Answered(kind, sentAt, request, expected, summary(reply));
+            verdicts.Failed(kind, sentAt, request, $"{reply}");
+            return false;
         }
 
+        verdicts.Answered(kind, sentAt, request, right, answer);
         return true;
     }
 

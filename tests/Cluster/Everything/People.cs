@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Trefoil.Claims;
 using Trefoil.Cluster.Backup;
@@ -69,6 +70,11 @@ internal sealed class People(JudgedClient client, PeerCerts certs, int seed) : I
         ? string.Join(' ', Regex.Matches(reply.Body, @"street-\d+").Select(match => match.Value).Distinct())
         : $"{reply}";
 
+    private static bool AreOfSamePerson(string streets, int update) =>
+        streets.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(street => int.Parse(street["street-".Length..], CultureInfo.InvariantCulture))
+            .All(earlier => earlier <= update && SubjectOf(earlier) == SubjectOf(update));
+
     private async Task EraseAsync(int before)
     {
         if (_erased < before)
@@ -93,7 +99,9 @@ internal sealed class People(JudgedClient client, PeerCerts certs, int seed) : I
     }
 
     private Task<bool> ReadAsync(string kind, int update, string expected) =>
-        client.ReadAsync(kind, $"/v1/query?subject={SubjectOf(update)}", expected, Streets);
+        client.ReadAsync(
+            kind, $"/v1/query?subject={SubjectOf(update)}", expected, Streets,
+            isStale: seen => expected.Length > 0 && AreOfSamePerson(seen, update));
 
     private ClaimClient WriterOf(Site site)
     {
