@@ -18,6 +18,9 @@ internal sealed class DamageReports(NodeConfig config)
     /// <summary>The open RocksDB stores.</summary>
     public ConcurrentDictionary<ModelStore, RocksStore> Watched { get; } = [];
 
+    /// <summary>An earlier run has marked a store, and this start has failed to replace it.</summary>
+    public bool HasFailedRepair { get; } = ModelStore.MarkedIn(config.DataDir).Count > 0;
+
     public ICollection<ModelStore> Stores => _stores.Keys;
 
     public bool IsIdentityLost { get; set; }

@@ -26,7 +26,6 @@ internal sealed class SelfRepair(NodeContext node, PeerConditions conditions) : 
 
     private readonly CancellationTokenSource _stop = new();
     private readonly DamageReports _damage = node.Status.Damage;
-    private readonly bool _hasFailed = node.Status.Damage.Any;
     private Task _running = Task.CompletedTask;
 
     public void Start() => _running = RunAsync();
@@ -43,7 +42,8 @@ internal sealed class SelfRepair(NodeContext node, PeerConditions conditions) : 
 
     private async Task RunAsync()
     {
-        for (var roundsLeft = _hasFailed ? RoundsBeforeRetry : RoundsBeforeRepair; !node.Status.RestartWanted.IsCompleted;)
+        var roundsLeft = _damage.HasFailedRepair ? RoundsBeforeRetry : RoundsBeforeRepair;
+        while (!node.Status.RestartWanted.IsCompleted)
         {
             await Polling.NextAsync(node.Time, Interval, _stop.Token);
             var topology = node.Cluster.Topology;

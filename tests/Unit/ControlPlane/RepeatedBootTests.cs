@@ -1,3 +1,5 @@
+using Trefoil.ControlPlane;
+using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Xunit;
 
@@ -20,6 +22,21 @@ public sealed class RepeatedBootTests
 
         Assert.True(TrySet("second"));
         Assert.Equal("second", _bench[0].Core.Topology.SettingOf("color"));
+    }
+
+    [Fact]
+    public void A_second_start_within_one_second_makes_higher_request_ids_before_it_has_read_the_log()
+    {
+        var identity = _bench[2].Core.Identity with { BootEpoch = 100 };
+        var endpoints = new NodeEndpoints("host", RespPort: 7000, RpcPort: 7002, SwimPort: 7003);
+        var (first, second) = (StartedAt(100_100), StartedAt(100_101));
+
+        var highest = Enumerable.Range(0, 10_000).Max(_ => first.NextRequest().Sequence);
+
+        Assert.True(second.NextRequest().Sequence > highest);
+
+        LocalMember StartedAt(long ms) => new(
+            new() { StartedAtMs = ms }, identity, endpoints, "", new Prng(1), TimeSpan.Zero);
     }
 
     [Fact]
