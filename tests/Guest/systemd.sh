@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Installs the units as deploying.md and backup.md say, and runs them under systemd.
 source tests/Guest/checks.sh || exit
-trap '(($? == 0)) || journalctl --unit "trefoil*" | grep -v "event loop took" | tail -n 60' EXIT
+trap '(($? == 0)) || journalctl --unit "trefoil*" | grep -Ev "event loop took|audit:" | tail -n 60' EXIT
 
 property() { systemctl show --value --property "$2" "$1"; }
 redis() { REDISCLI_AUTH=$(<password) redis-cli --tls --cacert certs/ca.crt -h 192.0.2.1 "$@"; }
