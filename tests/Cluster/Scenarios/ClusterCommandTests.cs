@@ -83,7 +83,10 @@ public sealed class ClusterCommandTests
         Assert.Matches($"error +node-(failed|silent): {At(cluster, 1)} \\(replica", check.Output);
 
         await cluster.RestartAsync(1);
-        await Eventually.See("the old primary has caught up", "no warning", () => ClusterCommandAsync(cluster, "check"), seen => seen.Output.EndsWith("all is well.\n", StringComparison.Ordinal), Deadline);
+        await Eventually.See(
+            "the old primary has caught up", "only the warning of asynchronous replication",
+            async () => (await ClusterCommandAsync(cluster, "check")).Output,
+            seen => Regex.IsMatch(seen, @"^warning +single-copy: .*\n.*: 0 errors, 1 warning\.\n$"), Deadline);
         (await ClusterCommandAsync(cluster, "failover", At(cluster, 1))).Ok();
         Assert.Equal("master", (await cluster.CallAsync(1, "role")).Split('\n')[0]);
         await data.CompareAsync();
@@ -110,12 +113,12 @@ public sealed class ClusterCommandTests
             .Select(node => node.GetProperty("slots").GetInt32().ToString(CultureInfo.InvariantCulture))];
     }
 
-    /// <summary>redis-cli and trefoil both find nothing wrong but that there are no replicas.</summary>
+    /// <summary>redis-cli and trefoil both find nothing wrong but that each key has a single copy.</summary>
     private static async Task ChecksOutAsync(LocalCluster cluster)
     {
         var check = await ClusterCommandAsync(cluster, "check", "--wait", "-o", "json");
         using var json = JsonDocument.Parse(check.Ok().Output);
-        Assert.Equal(["no-replica"], json.RootElement.GetProperty("findings").EnumerateArray()
+        Assert.Equal(["no-replica", "single-copy"], json.RootElement.GetProperty("findings").EnumerateArray()
             .Where(finding => finding.GetProperty("severity").GetString() != "note").Select(finding => finding.GetProperty("code").GetString()));
         Assert.Contains("[OK] All 16384 slots covered.", (await ClusterAsync("check", At(cluster, 1))).Ok().Output, StringComparison.Ordinal);
     }
