@@ -11,6 +11,7 @@ internal sealed class ShardOracle(Simulation world)
 {
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard), (ulong Epoch, ulong Lsn, int Node)> _acknowledged = [];
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard, ulong Epoch), ulong> _acknowledgedOfEpoch = [];
+    private readonly Dictionary<(ClusterId Cluster, ulong Epoch), ulong> _releasedAsynchronously = [];
     private readonly Dictionary<(ClusterId Cluster, ulong Epoch), NodeId> _begun = [];
     private readonly Dictionary<(ClusterId Cluster, NodeId Shard, ulong Epoch, ulong Lsn), ulong> _records = [];
     private readonly Dictionary<ClusterId, ulong> _newest = [];
@@ -44,13 +45,22 @@ internal sealed class ShardOracle(Simulation world)
     /// release what an earlier primary has acknowledged.</summary>
     public void Acknowledged(SimulatedMember node, ulong epoch, ulong lsn)
     {
-        if (node.Replica.Shard is { Mode: not ReplicationMode.Asynchronous } shard && lsn != ulong.MaxValue && shard.Epoch == epoch)
+        if (node.Replica.Shard is { } shard && lsn != ulong.MaxValue && shard.Epoch == epoch)
         {
             // An epoch may first acknowledge records of an earlier one, so use the epoch that wrote the record.
             epoch = EpochAt(node.Keys.Replica.History, lsn);
             var key = (node.Replica.Cluster, shard.Id);
-            var isOldNews = !node.Replica.Core.Status().Serving
-                && lsn <= _acknowledgedOfEpoch.GetValueOrDefault((key.Cluster, key.Id, epoch));
+            if (shard.Mode == ReplicationMode.Asynchronous)
+            {
+                // The primary has proposed another mode, and does not release these records again under it.
+                _releasedAsynchronously[(key.Cluster, epoch)] = lsn;
+                return;
+            }
+
+            var released = Math.Max(
+                _acknowledgedOfEpoch.GetValueOrDefault((key.Cluster, key.Id, epoch)),
+                _releasedAsynchronously.GetValueOrDefault((key.Cluster, epoch)));
+            var isOldNews = !node.Replica.Core.Status().Serving && lsn <= released;
             if (isOldNews)
             {
                 world.Counts.Add(SimulationCounts.Progress.ReadWithoutCopies, lsn > 0 ? 1 : 0);
