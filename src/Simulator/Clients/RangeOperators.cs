@@ -38,7 +38,7 @@ internal sealed class RangeOperators(Simulation world, Prng random)
         }
     }
 
-    /// <summary>A majority of a range's owners may have writes that the others lack, so only an operator gives it up.</summary>
+    /// <summary>A lost majority of owners may have had writes of its own, so only an operator gives it up.</summary>
     private void ForgetLostMajority(RangeKind kind, IReadOnlyList<SimulatedNode> members)
     {
         var living = members.Select(node => node.Identity.Node).ToList();
