@@ -25,11 +25,25 @@ public sealed class WaitingWriteTests
         using var world = new SeriesWorld();
         var batch = world.Batch([.. Enumerable.Range(0, 5000).Select(i => $"m,host=h{i} v=1 1")]);
 
-        var before = GC.GetTotalMemory(forceFullCollection: true);
-        var parts = Enumerable.Range(0, 100).SelectMany(_ => new BatchSplitter(groups).Split(batch)).ToList();
-        var held = GC.GetTotalMemory(forceFullCollection: true) - before;
+        // Any collection may free what earlier tests have left, as in pools. So the heap must return to its size.
+        var ratio = Enumerable.Range(0, 20).Select(_ => Measure()).First(each => each.IsSteady).Ratio;
 
-        Assert.Equal(500, parts.Count);
-        Assert.InRange(held / (double)parts.Sum(part => part.Batch.Bytes.Length), 0.5, 2);
+        Assert.InRange(ratio, 0.5, 2);
+
+        (double Ratio, bool IsSteady) Measure()
+        {
+            var before = GC.GetTotalMemory(forceFullCollection: true);
+            var (heap, bytes) = Split();
+            var after = GC.GetTotalMemory(forceFullCollection: true);
+            return ((heap - before) / (double)bytes, Math.Abs(after - before) < bytes / 10);
+        }
+
+        (long Heap, int Bytes) Split()
+        {
+            var parts = Enumerable.Range(0, 100).SelectMany(_ => new BatchSplitter(groups).Split(batch)).ToList();
+            var heap = GC.GetTotalMemory(forceFullCollection: true);
+            Assert.Equal(500, parts.Count);
+            return (heap, parts.Sum(part => part.Batch.Bytes.Length));
+        }
     }
 }
