@@ -78,17 +78,21 @@ internal sealed class RecordLookup(IOrderedReader pairs)
     /// <summary>The models, forgotten ones too, in the order of their ids.</summary>
     /// <param name="snapshot">The store.</param>
     /// <param name="from">The first id, or its beginning.</param>
-    /// <param name="to">The same, of the first id that is left out; null for none.</param>
-    public static IEnumerable<Record.Learned> Models(OrderedSnapshot snapshot, byte[] from, byte[]? to = null)
+    public static IEnumerable<Record.Learned> Models(OrderedSnapshot snapshot, byte[] from)
     {
         byte[] start = [StoreKeys.Models, .. from];
-        byte[] end = to is null ? [StoreKeys.Models + 1] : [StoreKeys.Models, .. to];
-        using var cursor = snapshot.Scan(start, end);
+        using var cursor = snapshot.Scan(start, [StoreKeys.Models + 1]);
         while (cursor.MoveNext())
         {
-            var key = new RecordKey(AssertionId.Read(cursor.Key[1..]), RecordKind.Model);
-            yield return (Record.Learned)ReadAct(key, cursor.Value).Act!;
+            yield return ReadModel(cursor);
         }
+    }
+
+    /// <summary>The model at which a cursor stands.</summary>
+    public static Record.Learned ReadModel(OrderedCursor cursor)
+    {
+        var key = new RecordKey(AssertionId.Read(cursor.Key[1..]), RecordKind.Model);
+        return (Record.Learned)ReadAct(key, cursor.Value).Act!;
     }
 
     /// <summary>One lookup if nothing is known of the id, else two.</summary>

@@ -17,6 +17,7 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
     private readonly RecordDigests _digests = new();
     private RecordLookup? _lookup;
     private OrderedCursor? _ids;
+    private OrderedCursor? _models;
     private ActWalk? _acts;
 
     /// <summary>The records of a leaf by their short digests.</summary>
@@ -41,9 +42,7 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
 
         if (range is null)
         {
-            byte[]? end = leaf == ushort.MaxValue ? null : [(byte)((leaf + 1) >> 8), (byte)(leaf + 1)];
-            var models = RecordLookup.Models(_snapshot, [(byte)(leaf >> 8), (byte)leaf], end);
-            found.AddRange(models.Select(model => (_digests.Of(model).Short, model.Key)));
+            ListModels(leaf, found);
         }
 
         return found;
@@ -60,6 +59,7 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
     public void Dispose()
     {
         _ids?.Dispose();
+        _models?.Dispose();
         _acts?.Dispose();
         _snapshot.Dispose();
     }
@@ -72,6 +72,18 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
         {
             var key = new ByteReader(_acts.Key);
             found.Add((_digests.OfAct(_acts.Key, _acts.State).Short, RecordKey.Read(ref key)));
+        }
+    }
+
+    private void ListModels(ushort leaf, List<(ulong, RecordKey)> found)
+    {
+        ReadOnlySpan<byte> prefix = [StoreKeys.Models, (byte)(leaf >> 8), (byte)leaf];
+        _models ??= _snapshot.Scan([StoreKeys.Models], [StoreKeys.Models + 1]);
+        _models.Seek(prefix);
+        while (_models.MoveNext() && _models.Key.StartsWith(prefix))
+        {
+            var model = RecordLookup.ReadModel(_models);
+            found.Add((_digests.Of(model).Short, model.Key));
         }
     }
 

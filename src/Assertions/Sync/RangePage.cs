@@ -13,7 +13,7 @@ namespace Trefoil.Assertions.Sync;
 internal sealed class RangePage(OrderedSnapshot snapshot, RangeDescriptor range, int shardCount) : IDisposable
 {
     /// <summary>A page is stored in one commit, which holds up the receiver's other writes.</summary>
-    private const int MaxRecords = 2048;
+    public const int MaxRecords = 2048;
 
     /// <summary>Bounds the time for a page among the claims of other shards.</summary>
     private const int MaxSteps = 256 << 10;

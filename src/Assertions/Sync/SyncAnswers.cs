@@ -98,7 +98,12 @@ public sealed class SyncAnswers
             return new SyncAnswer.Refused(refusal);
         }
 
-        // Redactions and models stand in no index, so the comparison after the scan brings them all.
+        if (request.Set == RangeTrees.Bodiless)
+        {
+            using var leaves = Open(request.Set);
+            return new BodilessPage(_ranges, leaves).Read(request.From.Span);
+        }
+
         if (map.Find(request.Set.Id) is not { } range)
         {
             return new SyncAnswer.Scanned([], default);

@@ -79,6 +79,12 @@ public sealed class DigestTree
         return sums;
     }
 
+    /// <summary>The leaves that are not empty, in order, from the leaf <paramref name="first"/> on.</summary>
+    internal IEnumerable<ushort> OccupiedLeaves(int first) =>
+        from leaf in Enumerable.Range(first, LeafCount - first)
+        where _pages?[leaf / PageSize]?[leaf % PageSize] is not (null or 0)
+        select (ushort)leaf;
+
     /// <summary>Appends the leaves that are not empty, as <see cref="WriteChange"/> does.</summary>
     internal void WriteLeaves(ByteWriter writer)
     {

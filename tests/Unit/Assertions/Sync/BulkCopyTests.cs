@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding.Ranges;
@@ -47,6 +48,23 @@ public sealed class BulkCopyTests : IDisposable
         Assert.Equal(Records.Length, reports.Sum(report => report.RecordsReceived));
         var bytes = Records.Sum(record => RecordCodec.Encode(record).Length);
         Assert.InRange(reports.Sum(report => report.BytesSent + report.BytesReceived), bytes, 1.1 * bytes);
+    }
+
+    [Fact]
+    public void A_wiped_node_gets_erased_claims_and_models_without_a_walk_of_the_trees()
+    {
+        var erased = Records.OfType<Record.Claim>().Take(Claims / 2).ToList();
+        _full.Post([.. erased.Select(claim => new Record.Redaction(claim.Id, At(Claims + 1)))]);
+        _full.Post(new Record.Learned("s", Version: 1, At(Claims), Body: default));
+
+        var report = Run(_wiped, _full, RangeTrees.Bodiless);
+
+        Assert.True(report.IsEqual && ClaimRepair.HasAll(report));
+        Assert.DoesNotContain(_steps, step => step.Request is SyncRequest.GetSubtree { Level: > 0 });
+        var votes = erased.Count / 10;
+        Assert.Equal((2 * erased.Count) + votes + 1, report.RecordsReceived);
+        var pages = _steps.Count(step => step.Request is SyncRequest.ScanRecords);
+        Assert.Equal(1 + (report.RecordsReceived / 2048), pages);
     }
 
     [Fact]
@@ -149,9 +167,14 @@ public sealed class BulkCopyTests : IDisposable
 
     private SyncReport Run(
         StoreWorld here, StoreWorld there, RangeDescriptor range, int steps = int.MaxValue, bool givesOnly = false,
+        Func<SyncAnswer, SyncAnswer>? change = null) =>
+        Run(here, there, new SetName(range.Id, range.Generation), steps, givesOnly, change);
+
+    private SyncReport Run(
+        StoreWorld here, StoreWorld there, SetName set, int steps = int.MaxValue, bool givesOnly = false,
         Func<SyncAnswer, SyncAnswer>? change = null)
     {
-        var session = new SyncSession(new SetName(range.Id, range.Generation), givesOnly) { CopiesInBulk = true };
+        var session = new SyncSession(set, givesOnly) { CopiesInBulk = true };
         for (; steps > 0 && session.Next() is { } step; steps--)
         {
             _steps.Add(step);
