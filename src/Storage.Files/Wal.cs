@@ -78,6 +78,9 @@ public sealed partial class Wal : IDisposable
     /// <summary>The newest segment has no group, so the mark would be lost with the older segments.</summary>
     internal bool LacksMark => _mark != 0 && _end == SegmentHeader.Size;
 
+    /// <summary>The newest segment has no durable group, so a power cut would leave the mark only in older ones.</summary>
+    internal bool LacksDurableMark => _mark != 0 && _durable < _segments[^1].Number;
+
     /// <inheritdoc cref="WalOptions.Hold"/>
     internal WalHold? Hold => _options.Hold;
 

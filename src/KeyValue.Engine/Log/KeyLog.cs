@@ -203,7 +203,7 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
         lock (_gate)
         {
             _rolling = wal!.IsFull && !wal.WantsSyncBeforeRoll && !wal.IsWriting;
-            var isDue = syncIsDue || wal.IsFull || SyncsEveryWrite || wal.DurableLsn < _syncTo;
+            var isDue = syncIsDue || wal.IsFull || SyncsEveryWrite || wal.DurableLsn < _syncTo || wal.LacksDurableMark;
             var task = _rolling ? wal.BeginRoll() : (isDue ? wal.BeginSync() : null) ?? BeginDrop();
             _hasGrownOnDisk |= _rolling;
             _busy = task is not null;
@@ -338,8 +338,9 @@ internal sealed partial class KeyLog(Wal? wal, ulong nextLsn)
     }
 
     /// <summary>Waits while the size of the keys is out of date, since it would drop too much.</summary>
-    private WalTask? BeginDrop() => _hasGrownOnDisk ? null
-        : wal!.BeginDrop(Retention?.DropsBefore(wal, _trimTo + 1, _needs) ?? _trimTo + 1);
+    /// <remarks>It also waits until the newest segment has the commit mark durably.</remarks>
+    private WalTask? BeginDrop() => _hasGrownOnDisk || wal!.LacksDurableMark ? null
+        : wal.BeginDrop(Retention?.DropsBefore(wal, _trimTo + 1, _needs) ?? _trimTo + 1);
 
     private ulong AppendOwn(ReadOnlySpan<byte> record)
     {

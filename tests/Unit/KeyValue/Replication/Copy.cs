@@ -60,6 +60,9 @@ internal sealed class Copy : IDisposable
     /// <summary>Snapshots are written beside the test, not within the call.</summary>
     public bool HasThreads { get; set; }
 
+    /// <summary>False lets no time pass for the WAL thread, so that it syncs only what it must.</summary>
+    public bool IsSyncDue { get; set; } = true;
+
     public KeyLog Log => Storage.Log;
 
     public static Copy Open(MemoryDisk disk, FakeClock? clock = null, bool appendOnly = true, long backlogBytes = 1 << 20, SyncPolicy policy = SyncPolicy.EverySecond,
@@ -100,7 +103,7 @@ internal sealed class Copy : IDisposable
     /// <summary>What the log's thread does, until nothing is left.</summary>
     public void Pump()
     {
-        while (Log.IsWritten && Log.Begin(syncIsDue: true) is { } task)
+        while (Log.IsWritten && Log.Begin(IsSyncDue) is { } task)
         {
             task.Run();
             Log.End(task);

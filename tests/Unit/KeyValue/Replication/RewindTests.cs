@@ -162,8 +162,10 @@ public sealed class RewindTests
         Assert.True(copy.Storage.Snapshots.TryStart(isRewrite: true, out saved, mayWait: true) && await saved);
     }
 
-    [Fact]
-    public void The_commit_mark_outlives_the_segments_that_a_snapshot_covers()
+    [Theory]
+    [InlineData(CrashMode.KeepAll)]
+    [InlineData(CrashMode.LoseAll)]
+    public void The_commit_mark_outlives_the_segments_that_a_snapshot_covers(CrashMode crash)
     {
         var disk = new MemoryDisk();
         CommitMark mark;
@@ -172,12 +174,13 @@ public sealed class RewindTests
             copy.Lead(Cluster, 1);
             mark = CommitMark.Of(Cluster, new(1, 1), copy.Log.LastLsn);
             ((IRecoverableLog)copy.Replica).Keep(LogNeeds.None with { Commit = mark });
+            copy.IsSyncDue = false;
             copy.Session.Call("SET", "fills a segment", new string('x', 30_000));
             copy.Pump();
             Assert.True(Save(copy));
             copy.Pump();
             Assert.Single(disk.List(KeyStorageOptions.LogDirectory));
-            disk.Crash(new Prng(1), CrashMode.KeepAll);
+            disk.Crash(new Prng(1), crash);
         }
 
         using var again = Copy.Open(disk);
