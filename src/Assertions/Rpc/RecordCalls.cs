@@ -169,6 +169,6 @@ internal sealed class RecordCalls(
     {
         record = RecordCodec.TryRead(bytes);
         return record is null ? new Invalid(InvalidCodes.EncodingMalformed, "", "the record is malformed")
-            : RecordRules.Check(record) ?? service.CheckLevel(record) ?? TimeRules.Check(record, service.NowMs);
+            : service.CheckReceived(record) ?? TimeRules.Check(record, service.NowMs);
     }
 }

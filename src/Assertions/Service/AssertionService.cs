@@ -207,7 +207,7 @@ public sealed class AssertionService : IDisposable
             return Answers.Answer(request);
         }
 
-        var received = ReceivedRecords.Read(store.Records, CheckLevel);
+        var received = ReceivedRecords.Read(store.Records, CheckReceived);
         return received.Records.Count == 0 ? received.Answer([])
             : await _pump.PostAsync(received.Records) is PostResult.Stored stored ? received.Answer(stored.Outcomes)
             : new SyncAnswer.Refused("This node's write queue or disk is full, or it is stopping.");
@@ -226,14 +226,10 @@ public sealed class AssertionService : IDisposable
         Indexer.Dispose();
     }
 
-    /// <summary>The refusal of a record that a store of this cluster must not hold yet.</summary>
-    internal Invalid? CheckLevel(Record record) => record switch
-    {
-        Record.Claim claim when AssertionCodec.IsUpdate(claim.Body.Span) => ChangeProblem("set"),
-        Record.Learned model when ReliabilityModel.IsExtended(model.Body.Span) => ChangeProblem("this model"),
-        Record.Learned => ModelProblem,
-        _ => null,
-    };
+    /// <summary>The refusal of a record from a peer or a backup; null if it may be stored.</summary>
+    /// <remarks>Verifying a signature costs far more than finding it, and an archive or a hint may repeat many.</remarks>
+    internal Invalid? CheckReceived(Record record) =>
+        record is Record.Signature && IsStored(record) ? null : RecordRules.Check(record) ?? CheckLevel(record);
 
     /// <summary>Why a feature of <see cref="FeatureLevel.ChangingClaims"/> cannot be used; null if it can.</summary>
     internal Invalid? ChangeProblem(string feature) => Level() >= FeatureLevel.ChangingClaims ? null : new(
@@ -250,6 +246,21 @@ public sealed class AssertionService : IDisposable
 
     internal Invalid? CheckUpdate(Assertion claim) =>
         claim.SetAtMicros is null ? null : ChangeProblem("set") ?? SignaturePolicy.CheckUpdate(claim, NowMs);
+
+    /// <summary>The refusal of a record that a store of this cluster must not hold yet.</summary>
+    private Invalid? CheckLevel(Record record) => record switch
+    {
+        Record.Claim claim when AssertionCodec.IsUpdate(claim.Body.Span) => ChangeProblem("set"),
+        Record.Learned model when ReliabilityModel.IsExtended(model.Body.Span) => ChangeProblem("this model"),
+        Record.Learned => ModelProblem,
+        _ => null,
+    };
+
+    private bool IsStored(Record record)
+    {
+        using var reader = Read();
+        return record.Equals(reader.Find(record.Key));
+    }
 
     private HybridTime Next() => _last = _clock();
 

@@ -11,9 +11,10 @@ namespace Trefoil.Assertions.Sync;
 public sealed record ReceivedRecords(IReadOnlyList<Record> Records, IReadOnlyList<string> Errors)
 {
     /// <summary>Reads and checks canonical bytes, which must not change any more: a body must have its id, a signature must be one.</summary>
-    public static ReceivedRecords Read(IReadOnlyList<ReadOnlyMemory<byte>> received) => Read(received, _ => null);
+    public static ReceivedRecords Read(IReadOnlyList<ReadOnlyMemory<byte>> received) =>
+        Read(received, RecordRules.Check);
 
-    /// <summary>The same, with a further check of each record.</summary>
+    /// <summary>The same, with another check of each record.</summary>
     internal static ReceivedRecords Read(IReadOnlyList<ReadOnlyMemory<byte>> received, Func<Record, Invalid?> check)
     {
         ArgumentNullException.ThrowIfNull(received);
@@ -24,7 +25,7 @@ public sealed record ReceivedRecords(IReadOnlyList<Record> Records, IReadOnlyLis
             {
                 errors.Add($"Record {i} has an unknown format.");
             }
-            else if ((RecordRules.Check(record) ?? check(record)) is { } invalid)
+            else if (check(record) is { } invalid)
             {
                 errors.Add($"Record {i}, {record.Key.Kind} of {record.Id}: {invalid.Reason}.");
             }

@@ -64,7 +64,7 @@ internal sealed class ClaimRestore(AssertionService service, AssertionCluster cl
         var (nowMs, latest) = (service.NowMs, default(HybridTime));
         foreach (var (record, _, _) in entries)
         {
-            if ((RecordRules.Check(record) ?? service.CheckLevel(record)) is { } invalid)
+            if (service.CheckReceived(record) is { } invalid)
             {
                 throw BackupRefusal.Malformed($"{record.Key.Kind} of {record.Id}: {invalid.Reason}");
             }

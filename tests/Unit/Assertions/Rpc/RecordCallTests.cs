@@ -49,6 +49,21 @@ public sealed class RecordCallTests : CallTests
         Assert.Equal(new StoreRecordsResponse { Accepted = 1 }, (await _calls.StoreAsync(request, Cancellation)).Message);
     }
 
+    /// <summary>The stored signature is a wrong one, so it would be refused if it were verified.</summary>
+    [Fact]
+    public async Task A_signature_is_verified_unless_the_very_same_is_stored()
+    {
+        var claim = Claim("a", "p", "v", 5);
+        var stored = new Record.Signature(claim.Id, Agent(2), new byte[64]);
+        await Service.Pump.PostAsync([claim, stored]);
+        var otherBytes = Enumerable.Repeat((byte)1, 64).ToArray();
+        Record[] sent = [stored, stored with { Bytes = otherBytes }, stored with { Agent = Agent(3) }];
+
+        var answer = await _calls.StoreAsync(new StoreRecordsRequest { Records = { sent.Select(Bytes) } }, Cancellation);
+
+        Assert.Equal([1u, 2u], answer.Message!.Errors.Select(error => error.Index));
+    }
+
     [Fact]
     public async Task Too_much_at_once_is_refused_before_any_of_it_is_read()
     {
