@@ -5,6 +5,7 @@ using Trefoil.Cli.Connections;
 using Trefoil.Cli.Local;
 using Trefoil.Cli.Output;
 using Trefoil.Cli.Processes;
+using Trefoil.Cli.Serve;
 
 namespace Trefoil.Cli.Backup;
 
@@ -52,6 +53,7 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         To, async (session, cluster, stop) =>
         {
             using var hangUp = Signals.IgnoreHangUpOfService();
+            using var trimmer = HeapTrimmer.ForTool(time);
             return RunOutcomes.Of(await ArchiveRun.RunAsync(session.Repository, cluster, new(), stop));
         });
 

@@ -63,7 +63,7 @@ internal static class GatewayCommand
             return CliFailure.Failed(failure);
         }
 
-        using var trimmer = new HeapTrimmer(time);
+        using var trimmer = HeapTrimmer.ForServer(time);
         await using (host)
         {
             await new SystemdStatus(time).ServeUntilAsync(

@@ -5,27 +5,43 @@ namespace Trefoil.Cli.Serve;
 /// <summary>Returns unused memory of the managed and the native heap to the system.</summary>
 internal sealed class HeapTrimmer : IDisposable
 {
-    private const long MinGrowth = 128 << 20;
+    private const long ServerGrowth = 128 << 20;
+
+    /// <summary>More than the youngest generation takes, so that steady work causes no full collections.</summary>
+    private const long ToolGrowth = 48 << 20;
+
     private const long MaxSmallObjects = 64 << 20;
     private const long MaxSmallObjectsUnderLoad = 96 << 20;
     private const long MaxCompacted = 128 << 20;
     private const long MinResidentGrowth = 16 << 20;
     private const long QuietBytes = 32 << 20;
     private const int Generations = 3;
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ServerInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ToolInterval = TimeSpan.FromSeconds(1);
     private static readonly GCKind[] FullCollections = [GCKind.Background, GCKind.FullBlocking];
 
+    private readonly long _minGrowth;
     private readonly ITimer _timer;
     private long _allocated;
     private long _trimmedSize;
     private long _trimmedResident;
 
-    public HeapTrimmer(TimeProvider time) => _timer = time.CreateTimer(_ => Tick(), null, Interval, Interval);
+    private HeapTrimmer(TimeProvider time, TimeSpan interval, long minGrowth)
+    {
+        _minGrowth = minGrowth;
+        _timer = time.CreateTimer(_ => Tick(), null, interval, interval);
+    }
 
     private static long Size => Math.Max(GC.GetGCMemoryInfo().TotalCommittedBytes, GC.GetTotalMemory(false));
 
     private static long SmallObjects =>
         GC.GetGCMemoryInfo().GenerationInfo[..Generations].ToArray().Sum(each => each.SizeAfterBytes);
+
+    /// <summary>For a node or a gateway, whose clients wait for each collection.</summary>
+    public static HeapTrimmer ForServer(TimeProvider time) => new(time, ServerInterval, ServerGrowth);
+
+    /// <summary>For a command that runs until it is stopped. Its heap is small, and no client waits for it.</summary>
+    public static HeapTrimmer ForTool(TimeProvider time) => new(time, ToolInterval, ToolGrowth);
 
     public void Dispose() => _timer.Dispose();
 
@@ -38,11 +54,11 @@ internal sealed class HeapTrimmer : IDisposable
 
     /// <summary>Left alone, the collector lets old garbage grow to several times the live data.</summary>
     /// <remarks>Among many small objects, such as a million series, it would pause for an election timeout.</remarks>
-    private static void CollectUnderLoad()
+    private void CollectUnderLoad()
     {
         var last = FullCollections.Select(GC.GetGCMemoryInfo).MaxBy(collection => collection.Index);
         var live = last.HeapSizeBytes - last.FragmentedBytes;
-        var hasGrown = GC.GetTotalMemory(false) - live > Math.Max(MinGrowth, live / 4);
+        var hasGrown = GC.GetTotalMemory(false) - live > Math.Max(_minGrowth, live / 4);
         if (hasGrown && SmallObjects < MaxSmallObjectsUnderLoad)
         {
             Priorities.Run(WorkPriority.Critical, CollectInBackground); // Keys wait for its beginning.
@@ -73,7 +89,7 @@ internal sealed class HeapTrimmer : IDisposable
         _allocated = GC.GetTotalAllocatedBytes();
         _trimmedSize = Math.Min(_trimmedSize, Size);
         var small = SmallObjects;
-        if (_allocated - before >= QuietBytes || Size - _trimmedSize <= MinGrowth || small >= MaxSmallObjects)
+        if (_allocated - before >= QuietBytes || Size - _trimmedSize <= _minGrowth || small >= MaxSmallObjects)
         {
             return;
         }

@@ -52,7 +52,7 @@ internal static class ServeRun
             GC.Collect(1);
             GC.Collect(1);
 
-            using var trimmer = new HeapTrimmer(time);
+            using var trimmer = HeapTrimmer.ForServer(time);
             var stop = Task.WhenAny(host.StopRequested, stopRequested);
             await using (host)
             {

@@ -9,6 +9,7 @@ using Trefoil.Cli.Cluster;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
 using Trefoil.Cli.Processes;
+using Trefoil.Cli.Serve;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Standby;
@@ -45,6 +46,7 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
         async Task<BackupOutcome> FollowAsync(BackupSession session, BackupCluster cluster, CancellationToken stop)
         {
             using var hangUp = Signals.IgnoreHangUpOfService();
+            using var trimmer = HeapTrimmer.ForTool(time);
             var options = new RestoreOptions { BackupId = session.Parsed.GetValue(id), Progress = session.Progress.Show };
             return StandbyOutcomes.OfStop(await new FollowRun(session.Repository, cluster, options).RunAsync(stop));
         }

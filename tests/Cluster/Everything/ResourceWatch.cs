@@ -10,9 +10,12 @@ internal sealed class ResourceWatch
 
     private readonly List<Gauge> _gauges = [];
 
+    /// <summary>The private memory of a process, in MiB.</summary>
+    public static long MemoryOf(int pid) => StatusOf(pid, "RssAnon:") >> 10;
+
     public void Process(string name, int pid)
     {
-        _gauges.Add(new($"{name}, memory in MiB", () => StatusOf(pid, "RssAnon:") >> 10, Slack: 16));
+        _gauges.Add(new($"{name}, memory in MiB", () => MemoryOf(pid), Slack: 16));
         _gauges.Add(new($"{name}, descriptors", () => DescriptorsOf(pid), Slack: 8));
         _gauges.Add(new($"{name}, threads", () => StatusOf(pid, "Threads:"), Slack: 4));
     }
