@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Trefoil.Assertions.Rpc;
 using Trefoil.Replication.Merkle;
 
 namespace Trefoil.Assertions.Sync;
