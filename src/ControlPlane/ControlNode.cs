@@ -168,6 +168,20 @@ public sealed class ControlNode
         HasDiverged = Raft?.HasDiverged == true,
     };
 
+    /// <summary>Applies the committed entries of the log, and discards the effects. The node must not be run.</summary>
+    /// <remarks>
+    /// A sole voter commits its whole log by electing itself. Unlike <see cref="Tick"/>, this proposes nothing, so the
+    /// result has no version that a running node would give to another change.
+    /// </remarks>
+    internal Topology ReplayLog()
+    {
+        _local.Begin(_local.Now, []);
+        _log.Drain();
+        _group.Active?.Tick(_local.Now);
+        _log.Drain();
+        return Topology;
+    }
+
     private void HandlePeer(PeerIdentity from, ControlMessage message)
     {
         // Only these messages cross clusters.

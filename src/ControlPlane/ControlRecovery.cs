@@ -12,8 +12,7 @@ public static class ControlRecovery
     {
         ArgumentNullException.ThrowIfNull(restore);
         var node = new ControlNode(new ControlConfig { Bootstrap = false }, restore, new NodeEndpoints("127.0.0.1"), "", new Prng(1), TimeSpan.Zero);
-        node.Tick(TimeSpan.Zero, []); // Applies what is known to be committed; what else it would do is not done.
-        return node.Topology;
+        return node.ReplayLog();
     }
 
     /// <summary>The first survivor, the sole voter of the new cluster: its log begins with the recovered topology.</summary>

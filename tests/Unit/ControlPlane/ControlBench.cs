@@ -39,11 +39,7 @@ internal sealed class ControlBench(ControlConfig? config = null)
     }
 
     /// <summary>A second process of a node, on what the first one wrote but for its copy of the topology.</summary>
-    public Member RestartWithoutTopology(int index)
-    {
-        var restore = StoredBy(index, effect => effect is not ControlEffect.SaveTopology);
-        return _nodes[index] = Create(index, restore, bootstrap: true);
-    }
+    public Member RestartWithoutTopology(int index) => _nodes[index] = Create(index, LogOf(index), bootstrap: true);
 
     /// <summary>A second process of a node, whose directory gives it this boot epoch.</summary>
     public void Restart(int index, uint bootEpoch, long startedAtMs)
@@ -55,6 +51,9 @@ internal sealed class ControlBench(ControlConfig? config = null)
         _nodes[index].Performed.InsertRange(0, performed);
         Run(TimeSpan.FromSeconds(5));
     }
+
+    /// <summary>What the next process of a node finds after a crash that lost its copy of the topology.</summary>
+    public ControlRestore LogOf(int index) => StoredBy(index, effect => effect is not ControlEffect.SaveTopology);
 
     /// <summary>A cluster of this many, grown one by one, every member alive to every other.</summary>
     public static ControlBench Of(int nodes, ControlConfig? config = null) => new ControlBench(config).Grow(nodes);
