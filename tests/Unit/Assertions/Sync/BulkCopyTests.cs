@@ -136,6 +136,30 @@ public sealed class BulkCopyTests : IDisposable
         Assert.Equal(_wiped.Store.Counts.Records, _wiped.Store.Ranges.SizeOf(range.Id)!.Records);
     }
 
+    [Theory]
+    [InlineData("ff", 0)]
+    [InlineData("7fff", 0x7fff)]
+    [InlineData("c00001ff", 0xc000)]
+    [InlineData("ffffff", 0xffff)]
+    public void A_scan_of_erased_claims_from_any_bytes_has_the_records_from_that_leaf_on(string position, int leaf)
+    {
+        var erased = Records.OfType<Record.Claim>().Take(200);
+        _full.Post([.. erased.Select(claim => new Record.Redaction(claim.Id, At(Claims + 1)))]);
+        var all = ScanErased([]);
+
+        var rest = ScanErased(Convert.FromHexString(position));
+
+        Assert.Equal(all.TakeLast(rest.Count), rest);
+        var expected = all.Count * (0x10000 - leaf) / 0x10000;
+        Assert.InRange(rest.Count, leaf == 0 ? all.Count : expected * 0.7, (expected * 1.3) + 3);
+
+        List<string> ScanErased(byte[] from)
+        {
+            var page = (SyncAnswer.Scanned)_full.Store.Answer(new SyncRequest.ScanRecords(RangeTrees.Bodiless, from));
+            return [.. page.Records.Select(record => Convert.ToHexString(record.Span))];
+        }
+    }
+
     [Fact]
     public void A_peer_whose_scan_does_not_advance_ends_the_session()
     {
