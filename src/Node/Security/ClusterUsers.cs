@@ -24,8 +24,8 @@ internal sealed class ClusterUsers
     {
         var users = new ClusterUsers(access, cluster);
         users.Apply(stored);
-        cluster.TopologyChanged += () => users.Apply(cluster.Topology);
-        users.Apply(cluster.Topology);
+        cluster.TopologyChanged += users.Refresh;
+        users.Refresh();
         access.Writer = users.WriteAsync;
     }
 
@@ -33,23 +33,29 @@ internal sealed class ClusterUsers
     private static User Read(string name, string value) =>
         UserRules.Apply(new(name), UserSettings.RulesOf(value).Split(' '), out _) ?? new(name);
 
-    private void Apply(Topology topology)
+    /// <summary>Reads the topology under the lock, because versions do not order those of different clusters.</summary>
+    private void Refresh()
     {
         lock (_gate)
         {
-            if (topology.ClusterId == _applied.ClusterId && topology.Version <= _applied.Version)
-            {
-                return;
-            }
-
-            var users = topology.Settings.Where(UserSettings.IsUser).ToList();
-            if (!users.SequenceEqual(_applied.Settings.Where(UserSettings.IsUser)))
-            {
-                _access.SetStored([.. users.Select(user => Read(user.Key[UserSettings.Prefix.Length..], user.Value))]);
-            }
-
-            _applied = topology;
+            Apply(_cluster.Topology);
         }
+    }
+
+    private void Apply(Topology topology)
+    {
+        if (topology.ClusterId == _applied.ClusterId && topology.Version <= _applied.Version)
+        {
+            return;
+        }
+
+        var users = topology.Settings.Where(UserSettings.IsUser).ToList();
+        if (!users.SequenceEqual(_applied.Settings.Where(UserSettings.IsUser)))
+        {
+            _access.SetStored([.. users.Select(user => Read(user.Key[UserSettings.Prefix.Length..], user.Value))]);
+        }
+
+        _applied = topology;
     }
 
     private async Task<string?> WriteAsync(
@@ -79,7 +85,7 @@ internal sealed class ClusterUsers
             }
 
             var result = await _cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, key, value), cancellation);
-            Apply(_cluster.Topology);
+            Refresh();
             if (result is not CommandResult.Refused { Error: UserSettings.Conflict } || attempt == Attempts)
             {
                 return result switch

@@ -3,6 +3,7 @@ using Trefoil.Node.Security;
 using Trefoil.Security;
 using Trefoil.Sharding;
 using Trefoil.Unit.Compatibility;
+using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -32,6 +33,27 @@ public sealed class StoredUsersTests : IDisposable
         var result = await host.Cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, "user.ann", stale), Cancellation);
         Assert.Equal(UserSettings.Conflict, Assert.IsType<CommandResult.Refused>(result).Error);
         Assert.Null(access.Users.Find("ann"));
+    }
+
+    [Fact]
+    public async Task A_thread_that_stalls_during_a_join_does_not_bring_back_the_users_of_the_former_cluster()
+    {
+        var (cluster, joined) = (new ScriptedCluster().Upgraded(), new ScriptedCluster(2, seed: 7).Upgraded());
+        Assert.NotEqual(cluster.Topology.ClusterId, joined.Topology.ClusterId);
+        Assert.Null(await Attach(joined).ChangeAsync("ann", ["on"], Cancellation));
+        var access = Attach(cluster);
+        var joining = new Thread(() => cluster.Become(joined));
+        cluster.AfterRead = () =>
+        {
+            cluster.AfterRead = null;
+            joining.Start();
+            SpinWait.SpinUntil(() => (joining.ThreadState & (ThreadState.Stopped | ThreadState.WaitSleepJoin)) != 0);
+        };
+
+        cluster.Changed();
+        joining.Join();
+
+        Assert.NotNull(access.Users.Find("ann"));
     }
 
     [Fact]

@@ -15,9 +15,9 @@ internal sealed class ScriptedCluster : IClusterSource
     private ulong _index;
     private ulong _sequence;
 
-    public ScriptedCluster(int nodes = 1)
+    public ScriptedCluster(int nodes = 1, ulong seed = 42)
     {
-        var random = new Prng(42);
+        var random = new Prng(seed);
         for (var i = 0; i < nodes; i++)
         {
             var id = NodeId.Draw(random);
@@ -44,7 +44,18 @@ internal sealed class ScriptedCluster : IClusterSource
 
     public NodeId Self => Ids[SelfIndex];
 
-    public Topology Topology => _standalone ?? _machine.Topology;
+    public Topology Topology
+    {
+        get
+        {
+            var topology = _standalone ?? _machine.Topology;
+            AfterRead?.Invoke();
+            return topology;
+        }
+    }
+
+    /// <summary>Runs on a thread that has just read <see cref="Topology"/>, as if that thread had stalled.</summary>
+    public Action? AfterRead { get; set; }
 
     public bool AcceptsWrites { get; set; } = true;
 
