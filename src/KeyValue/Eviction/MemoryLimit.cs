@@ -90,6 +90,9 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
         return true;
     }
 
+    /// <summary>Sets the limit of the <see cref="OutputBudget"/> from the memory that the keys leave.</summary>
+    public void BoundOutput() => member.Group.Output.Limit = OutputBound;
+
     /// <summary>Called about ten times a second.</summary>
     public void Tick(long nowMs)
     {
@@ -99,7 +102,7 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
             Volatile.Write(ref _bufferBytes, clients.All.Sum(CountedBuffersOf));
         }
 
-        member.Group.Output.Limit = OutputBound;
+        BoundOutput();
         member.Group.Output.Tend();
         if (IsExceeded)
         {

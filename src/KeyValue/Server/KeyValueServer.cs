@@ -55,6 +55,7 @@ public sealed class KeyValueServer : IDisposable
         Blocked = new(Busy, inFlight);
         Holds = new(member, inFlight);
         Memory = new(member, Clients, Holds, Diagnostics.Latency);
+        Memory.BoundOutput(); // Clients may come before the first tick.
         Guard = new(member, Clients, Monitors, PubSub, access);
         Tracking = new(member, Clients, Guard.MayRead);
         Publishes = new(member, Statistics, access);

@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Store;
+using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.Testing;
@@ -157,12 +159,27 @@ public sealed class SlowClientTests : IDisposable
         waiting.Loop.Resume();
         Run(waiting, command);
         Assert.Equal(second.Client.Output.Length, waiting.Client.Output.Length);
+    }
 
-        static LoopState Run(RespSession session, string line)
-        {
-            var (request, start) = (Encoding.ASCII.GetBytes($"{line}\r\n"), 0);
-            return session.Loop.Run(request, ref start, request.Length);
-        }
+    [Fact]
+    public void The_bound_follows_the_memory_limit_before_the_first_tick()
+    {
+        var cluster = RespSession.Whole();
+        using var server = new KeyValueServer(
+            new Keyspace(), cluster, TimeProvider.System, new() { MemoryRoom = Room }, new Prng(1));
+        using var writer = new RespSession(cluster, server);
+        using RespSession first = writer.Another(), second = writer.Another(), waiting = writer.Another();
+        writer.Call("SET", "k", new string('v', 7 * MiB));
+        Run(first, "MGET k k");
+        Run(second, "MGET k k");
+
+        Assert.Equal((LoopState.Deferred, 0), (Run(waiting, "MGET k k"), waiting.Client.Output.Length));
+    }
+
+    private static LoopState Run(RespSession session, string line)
+    {
+        var (request, start) = (Encoding.ASCII.GetBytes($"{line}\r\n"), 0);
+        return session.Loop.Run(request, ref start, request.Length);
     }
 
     /// <summary>Assert.Equal takes seconds for megabytes.</summary>
