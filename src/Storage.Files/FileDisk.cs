@@ -31,10 +31,18 @@ public sealed class FileDisk : IDisk
 
     internal ExpectedFiles Expected { get; }
 
+    /// <summary>Told a missing directory before a change in it, which fails unless this creates it.</summary>
+    internal Action<string>? DirectoryMissing { get; set; }
+
     /// <inheritdoc/>
     public IDiskFile Open(string path, bool create)
     {
         using var call = Pending.Begin(path);
+        if (create)
+        {
+            NoticeIfMissing(DirectoryOf(path));
+        }
+
         var mode = create ? FileMode.OpenOrCreate : FileMode.Open;
         var handle = File.OpenHandle(Full(path), mode, Access, FileShare.ReadWrite | FileShare.Delete);
         if (!OperatingSystem.IsWindows() && PrivatePaths.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
@@ -71,7 +79,11 @@ public sealed class FileDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public void Delete(string path) => Expected.Remove(path, () => OpenFiles.Outwait(() => File.Delete(Full(path))));
+    public void Delete(string path)
+    {
+        NoticeIfMissing(DirectoryOf(path));
+        Expected.Remove(path, () => OpenFiles.Outwait(() => File.Delete(Full(path))));
+    }
 
     /// <inheritdoc/>
     public void Rename(string from, string to)
@@ -92,7 +104,7 @@ public sealed class FileDisk : IDisk
         }
 
         // Each new name is durable only once its parent is synced.
-        var parent = Path.GetDirectoryName(path.TrimEnd('/')) ?? "";
+        var parent = DirectoryOf(path);
         if (parent.Length > 0)
         {
             CreateDirectory(parent);
@@ -106,7 +118,18 @@ public sealed class FileDisk : IDisk
     public void SyncDirectory(string directory)
     {
         using var call = Pending.Begin(directory);
+        NoticeIfMissing(directory);
         FileSync.Directory(Full(directory));
+    }
+
+    private static string DirectoryOf(string path) => Path.GetDirectoryName(path.TrimEnd('/')) ?? "";
+
+    private void NoticeIfMissing(string directory)
+    {
+        if (DirectoryMissing is { } notice && !Directory.Exists(Full(directory)))
+        {
+            notice(directory);
+        }
     }
 
     private string Full(string path)

@@ -200,9 +200,13 @@ public sealed partial class Wal : IDisposable
             // Durably one after the other: a disk that forgot the first deletion and not the second would leave a gap.
             Guard(() =>
             {
-                var held = CloseDropped is null ? null : _disk.Open(PathOf(_segments[0].Name), create: false);
+                var path = PathOf(_segments[0].Name);
+                var held = CloseDropped is not null && _disk.Exists(path) ? _disk.Open(path, create: false) : null;
                 Drop(_segments[0].Name, new(FirstLsn, _segments[0].LiveLast));
-                CloseDropped?.Invoke(held!);
+                if (held is not null)
+                {
+                    CloseDropped!(held);
+                }
             });
             FirstLsn = Math.Max(FirstLsn, Math.Min(_segments[0].LiveLast + 1, NextLsn));
             _segments.RemoveAt(0);

@@ -88,6 +88,11 @@ internal sealed class WalHold
             return false;
         }
 
+        if (!_disk.Exists(PathOf(name)))
+        {
+            return false; // Another process has deleted it. The archiver reports the gap.
+        }
+
         var bytes = LengthOf(name);
         _disk.Rename(PathOf(name), PathOf(records.Name));
         lock (_gate)

@@ -23,7 +23,7 @@ internal sealed class Scrubber(NodeContext node) : IDisposable
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly ExpectedFiles _files = ((FileDisk)node.Disk).Expected;
+    private readonly FileDisk _disk = (FileDisk)node.Disk;
     private readonly Dictionary<KeyValueServer, long> _lostSnapshots = []; // with the count of saves at that time
     private Thread _thread = null!;
     private TimeSpan _waited;
@@ -33,6 +33,7 @@ internal sealed class Scrubber(NodeContext node) : IDisposable
     public static Scrubber Start(NodeContext node)
     {
         var scrubber = new Scrubber(node);
+        scrubber._disk.DirectoryMissing = scrubber.RecreateWalFolder;
         scrubber._thread = new(scrubber.Run) { IsBackground = true, Name = "scrub" };
         scrubber._thread.StartAs(WorkPriority.Background);
         return scrubber;
@@ -40,6 +41,7 @@ internal sealed class Scrubber(NodeContext node) : IDisposable
 
     public void Dispose()
     {
+        _disk.DirectoryMissing = null;
         _stop.Cancel();
         _thread.Join();
         _stop.Dispose();
@@ -96,7 +98,7 @@ internal sealed class Scrubber(NodeContext node) : IDisposable
             Report(path, Attempt(() => CheckSnapshot(disk, path)));
         }
 
-        foreach (var folder in _files.All().Where(IsSegment).Select(FolderOf).Distinct())
+        foreach (var folder in _disk.Expected.All().Where(IsSegment).Select(FolderOf).Distinct())
         {
             // A group that was being written looks damaged once, but not twice.
             string? Replay() => new WalReplay(disk, folder, static (_, _, _) => { }).Run();
@@ -159,7 +161,7 @@ internal sealed class Scrubber(NodeContext node) : IDisposable
 
     private string? LookForMissing()
     {
-        var missing = _files.TakeMissing();
+        var missing = _disk.Expected.TakeMissing();
         node.Status.Damage.IsIdentityLost = node.Control is not null && !node.Disk.Exists("identity");
         var tables = node.Status.Damage.Watched.SelectMany(
             store => store.Value.MissingFiles(), (store, name) => $"db/{store.Key.Folder}/{name}");
@@ -174,6 +176,16 @@ internal sealed class Scrubber(NodeContext node) : IDisposable
         ReplaceSnapshots();
         node.Probes.AllKeys.ToList().ForEach(member => member.Storage!.Discarded.Refresh());
         return null;
+    }
+
+    /// <summary>For a WAL that needs its deleted folder before the next look. It runs on that WAL's thread.</summary>
+    private void RecreateWalFolder(string folder)
+    {
+        var isOfWal = folder.Split('/').Contains("wal");
+        if (isOfWal && Report($"{folder}/", $"The directory '{folder}' is missing."))
+        {
+            node.Disk.CreateDirectory(folder);
+        }
     }
 
     /// <summary>The keys are in memory, so a snapshot is written anew without any peer.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Lifecycle;
 using Xunit;
 
 namespace Trefoil.Cluster.Scenarios;
@@ -67,6 +68,33 @@ public sealed class DurabilityTests
         Assert.Equal(1, code);
         Assert.Contains(Path.GetFileName(log), said, StringComparison.Ordinal);
         Assert.Contains("durable", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_that_needs_a_new_segment_in_a_deleted_folder_reports_the_damage_and_keeps_its_keys()
+    {
+        const int segmentMiB = 64;
+        var value = new string('v', 1 << 20);
+        using var node = ServedNode.Create("--appendfsync", "always");
+        await node.StartAsync();
+        using var client = new RawConnection(node.Port);
+        Assert.Equal("+OK\r\n", Call("CONFIG", "SET", "auto-aof-rewrite-percentage", "0"));
+        Write(segmentMiB - 1);
+
+        Directory.Delete(Path.Combine(node.DataDirectory, "wal"), recursive: true);
+        Write(4); // The periodic search for missing files is too slow to come first.
+
+        Assert.Equal("+OK\r\n", Call("SAVE"));
+        Write(1);
+        Assert.Equal($":{value.Length}\r\n", Call("STRLEN", "k"));
+        var (status, body) = await NodeCalls.GetAsync($"http://127.0.0.1:{node.ApiPort}/readyz");
+        Assert.Equal(503, status);
+        Assert.Contains("The store of keys is damaged", body, StringComparison.Ordinal);
+
+        string Call(params string[] command) => Encoding.ASCII.GetString(client.Call(command));
+
+        void Write(int count) =>
+            Assert.All(Enumerable.Range(0, count), _ => Assert.Equal("+OK\r\n", Call("SET", "k", value)));
     }
 
     /// <summary>A test run kills three times, and the soak two hundred times.</summary>

@@ -152,6 +152,20 @@ public sealed class WalHoldTests : IDisposable
         Assert.Equal(("2", SegmentBytes), (Readable(), _holds.Bytes));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_segment_that_another_process_has_deleted_is_dropped_without_a_disk_failure(bool closesDropped)
+    {
+        Report(Fast, 0);
+        _wal!.CloseDropped = closesDropped ? file => file.Dispose() : null;
+        _disk.Delete($"{Folder}/{_disk.List(Folder).Single(name => WalSegment.TryParse(name, out _))}");
+
+        Write(2);
+
+        Assert.Equal(("2", SegmentBytes), (Readable(), _holds.Bytes));
+    }
+
     [Fact]
     public void A_report_that_is_cut_short_is_refused()
     {
