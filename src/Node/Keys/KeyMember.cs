@@ -108,6 +108,12 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
             Shutdown.AtOnce(log, fault);
         }
 
+        if (fault is OutOfMemoryException)
+        {
+            KeyNotices.CommandLackedMemory(log); // Formatting a stack trace takes memory too, and could end the node.
+            return;
+        }
+
         NodeLog.CommandFaulted(log, fault);
     }
 

@@ -22,6 +22,11 @@ internal static partial class KeyNotices
     [LoggerMessage(203, LogLevel.Information, "keys: member {Member} listens on port {Port}")]
     public static partial void MemberStarted(ILogger log, string member, int port);
 
+    [LoggerMessage(204, LogLevel.Error,
+        "keys: OutOfMemoryException in a command; its connection was closed. "
+        + "Ask for less at a time, or raise the memory limit")]
+    public static partial void CommandLackedMemory(ILogger log);
+
     /// <summary>Names a hosted key member by its port.</summary>
     public static string About(KeyValueServer server, string text) =>
         server.Cluster is HostedClusterSource ? $"{text} (port {server.Settings.Port})" : text;

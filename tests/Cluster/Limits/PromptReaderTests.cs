@@ -32,6 +32,44 @@ public sealed class PromptReaderTests
     }
 
     [Fact]
+    public async Task The_buffers_of_earlier_replies_do_not_fill_the_heap()
+    {
+        const int values = 30;
+        using var node = new LimitedProcess();
+        Assert.Null(await node.StartNodeAsync(SmallHeap, LimitedProcess.KeysOnly));
+        await FillAsync(node);
+        var request = Encoding.ASCII.GetBytes($"MGET{string.Concat(Enumerable.Repeat(" a", values))}\r\n");
+        var value = $"$1000000\r\n{ValueOf("a")}\r\n";
+        var expected = Encoding.ASCII.GetBytes($"*{values}\r\n{string.Concat(Enumerable.Repeat(value, values))}");
+        var reply = new byte[expected.Length];
+        using var client = new TcpClient("127.0.0.1", node.RespPort);
+
+        for (var round = 0; round < 100; round++)
+        {
+            client.GetStream().Write(request);
+            var count = client.GetStream().ReadAtLeast(reply, reply.Length, throwOnEndOfStream: false);
+            Assert.True(count == reply.Length, $"the client was closed in round {round}");
+            Assert.True(reply.AsSpan().SequenceEqual(expected), "wrong reply");
+        }
+    }
+
+    [Fact]
+    public async Task A_reply_beyond_the_heap_costs_only_its_connection_and_the_log_has_the_remedy()
+    {
+        using var node = new LimitedProcess();
+        Assert.Null(await node.StartNodeAsync(SmallHeap, LimitedProcess.KeysOnly));
+        await FillAsync(node);
+        using var client = new TcpClient("127.0.0.1", node.RespPort);
+
+        client.GetStream().Write(Encoding.ASCII.GetBytes($"MGET{string.Concat(Enumerable.Repeat(" a", 300))}\r\n"));
+
+        Assert.Equal(-1, client.GetStream().ReadByte());
+        await node.LogsAsync("its connection was closed");
+        Assert.Contains("raise the memory limit", node.Log);
+        Assert.Equal("OK", await node.CallAsync("SET", "a", "1"));
+    }
+
+    [Fact]
     public async Task A_gateway_to_shards_closes_none_of_them()
     {
         await using var cluster = await LocalCluster.UpAsync(2);
