@@ -20,6 +20,20 @@ internal sealed class BodyBudget(long limit = HttpLimits.DefaultBodyMemory)
         return false;
     }
 
+    /// <summary>Takes bytes and allocates them. Null, and none taken, if the budget or the heap lacks them.</summary>
+    public byte[]? TryAllocate(int bytes, Func<int, byte[]> allocate)
+    {
+        try
+        {
+            return TryTake(bytes) ? allocate(bytes) : null;
+        }
+        catch (OutOfMemoryException)
+        {
+            Return(bytes);
+            return null;
+        }
+    }
+
     /// <summary>Gives bytes back.</summary>
     public void Return(long bytes) => Interlocked.Add(ref _taken, -bytes);
 }

@@ -3,25 +3,24 @@ using System.Buffers;
 namespace Trefoil.Wire;
 
 /// <summary>
-/// The shared pool, except for large buffers: it would keep one of each size for minutes, for each core.
+/// The shared pool, except for large buffers: it would keep one of each size for minutes, for each thread.
 /// </summary>
 internal static class Buffers
 {
     private const int MaxPooled = 4 << 20;
 
-    public static byte[] Rent(int length)
+    public static byte[] Rent(int length) =>
+        length <= MaxPooled ? ArrayPool<byte>.Shared.Rent(length) : Allocate(length);
+
+    /// <summary>A buffer that is never pooled. It is not cleared.</summary>
+    public static byte[] Allocate(int length)
     {
-        try
+        if (length > MaxPooled)
         {
-            return Take(length);
+            KeepHeadroom(length);
         }
-        catch (OutOfMemoryException)
-        {
-            // Freed buffers count towards the heap limit until the collector returns them to the system. It does that
-            // slowly, even when an allocation fails, unless the collection is aggressive.
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            return Take(length);
-        }
+
+        return GC.AllocateUninitializedArray<byte>(length);
     }
 
     public static void Return(byte[] buffer)
@@ -32,6 +31,21 @@ internal static class Buffers
         }
     }
 
-    private static byte[] Take(int length) =>
-        length <= MaxPooled ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
+    /// <summary>Keeps the buffers of earlier requests out of the last quarter of the heap.</summary>
+    /// <remarks>Freed memory counts towards the heap limit until the collector returns it to the system. Only an
+    /// aggressive collection does that at once. Otherwise any allocation may fail while most of the heap is free.
+    /// </remarks>
+    private static void KeepHeadroom(int length)
+    {
+        var last = GC.GetGCMemoryInfo();
+        var limit = last.TotalAvailableMemoryBytes;
+        var freed = last.TotalCommittedBytes - last.HeapSizeBytes + last.FragmentedBytes;
+        var committed = freed + GC.GetTotalMemory(false);
+        var isNearLimit = committed + length > limit / 4 * 3;
+        var hasGarbage = committed - GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes > limit / 8;
+        if (isNearLimit && hasGarbage)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        }
+    }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Trefoil.Http;
+using Trefoil.Wire;
 
 namespace Trefoil.Assertions.Http;
 
@@ -44,14 +45,14 @@ internal sealed class RequestBody(BodyBudget budget, int longest)
     {
         // While it is copied there are both buffers, so both are taken.
         var size = (int)Math.Max(needed, Math.Min(longest, Math.Max(Smallest, 2L * _bytes.Length)));
-        if (!budget.TryTake(size))
+        if (budget.TryAllocate(size, Buffers.Allocate) is not { } larger)
         {
             return false;
         }
 
-        Array.Resize(ref _bytes, size);
+        Written.CopyTo(larger);
         budget.Return(_taken);
-        _taken = size;
+        (_bytes, _taken) = (larger, size);
         return true;
     }
 }

@@ -1,9 +1,9 @@
-using System.Buffers;
 using System.IO.Compression;
 using System.Numerics;
 using Microsoft.AspNetCore.Http;
 using Snappier;
 using Trefoil.Http;
+using Trefoil.Wire;
 
 namespace Trefoil.TimeSeries.Http;
 
@@ -132,12 +132,11 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
     {
         // Taken before it is allocated; the pool's sizes are powers of two.
         size = (int)BitOperations.RoundUpToPowerOf2((uint)size);
-        if (!memory.TryTake(size))
+        if (memory.TryAllocate(size, Buffers.Rent) is not { } larger)
         {
             return false;
         }
 
-        var larger = ArrayPool<byte>.Shared.Rent(size);
         Text.CopyTo(larger);
         Release(_bytes);
         _bytes = larger;
@@ -149,7 +148,7 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
         if (bytes.Length > 0)
         {
             memory.Return(bytes.Length);
-            ArrayPool<byte>.Shared.Return(bytes);
+            Buffers.Return(bytes);
         }
     }
 }

@@ -74,7 +74,7 @@ public sealed class ArchitectureTests
         "TimeSeries: Backup Cli Gateway Node Simulator",
         "Storage.Files: Assertions Backup Cli Consensus Drivers Hosting Hosting.Testing KeyValue KeyValue.Engine Node "
             + "Replication Rpc Storage TimeSeries",
-        "Wire: Cli Drivers Gateway Hosting KeyValue KeyValue.Engine",
+        "Wire: Assertions Cli Drivers Gateway Hosting KeyValue KeyValue.Engine TimeSeries",
     ];
 
     private static readonly string[] Cores =
