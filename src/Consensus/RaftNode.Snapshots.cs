@@ -11,6 +11,12 @@ public sealed partial class RaftNode
     internal IEnumerable<Snapshot> SnapshotsInUse =>
         Followers.Select(each => each.Transfer?.Snapshot).Append(_snapshot).OfType<Snapshot>();
 
+    /// <summary>The snapshot names a sole voter that is no longer one, so it should be replaced.</summary>
+    /// <remarks>If that member lost its log and got the snapshot, it could elect itself before the entries came.
+    /// </remarks>
+    internal bool SnapshotHasFormerSoleVoter =>
+        _snapshot?.Configuration is { Incoming: [var only], IsJoint: false } && !Configuration.IsSoleVoter(only);
+
     /// <summary>The lowest index at which a member that answers will continue.</summary>
     internal ulong NeededFrom => Followers.Where(IsActive)
         .Select(each => each.Transfer?.Snapshot.Index ?? each.Match).Append(LastIndex).Min();

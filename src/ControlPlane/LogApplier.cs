@@ -111,9 +111,14 @@ internal sealed class LogApplier(
 
     public void Compact()
     {
-        if (group.Node is not { } raft
-            || raft.AppliedIndex != local.Topology.Version
-            || raft.AppliedIndex < raft.FirstIndex + (ulong)(local.Config.CompactEvery + local.Config.KeepEntries))
+        if (group.Node is not { } raft || raft.AppliedIndex != local.Topology.Version)
+        {
+            return;
+        }
+
+        var longest = (ulong)(local.Config.CompactEvery + local.Config.KeepEntries);
+        var isLong = raft.AppliedIndex >= raft.FirstIndex + longest;
+        if (!isLong && !raft.SnapshotHasFormerSoleVoter)
         {
             return;
         }
