@@ -244,7 +244,7 @@ public static class PlantedBugs
             Plant = _ => new SicknessBugs.CommitsForgotten(),
             Scenario = "sickness",
         },
-        new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 6) { Plant = _ => new ControlBugs.ShortestLogWins() },
+        new("wrong-replica", "an election takes the shortest log for the longest", "inbox of the control plane", "`ElectionOracle`: the longest log that was heard of is promoted", 45, 4) { Plant = _ => new ControlBugs.ShortestLogWins() },
     ];
 
     /// <summary>The one of this name; null if there is none.</summary>
