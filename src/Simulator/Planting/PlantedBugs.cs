@@ -9,9 +9,9 @@ public static class PlantedBugs
         new("skip-fsync", "contents are said to be durable without asking the disk", "disk of the control plane", "`SimulatedNode`: a start refuses the disk, or `ShardOracle`", 10, 2) { Plant = _ => new DiskBugs.NoSync() },
         new("rename-without-directory-fsync", "a file is renamed and its directory not synced", "disk of the control plane", "`Oracles`: a member knows that it is one", 10, 1) { Plant = _ => new DiskBugs.NoDirectorySync() },
         new("ballot-not-saved", "a vote leaves before it is on the disk", "disk of Raft", "`SimulatedNode`: a start refuses a log that is ahead of its ballot", 10, 1) { Plant = _ => new ConsensusBugs.BallotNotSaved() },
-        new("vote-twice", "a vote is forgotten by a restart, and can be given twice in a term", "start of a process", "`ClusterHistory`: votes outlive a process", 10, 1) { Plant = _ => new ConsensusBugs.VotesAgain() },
+        new("vote-twice", "a vote is forgotten by a restart, and can be given twice in a term", "start of a process", "`ClusterHistory`: votes outlive a process", 10, 6) { Plant = _ => new ConsensusBugs.VotesAgain() },
         new("refused-votes-count", "an election is won by refusals: a quorum less than a majority",
-            "messages of Raft, in scenario `disks`", "`ClusterHistory`: one vote per term, leader completeness", 60, 2)
+            "messages of Raft, in scenario `disks`", "`ClusterHistory`: one vote per term, leader completeness", 60, 20)
         {
             Plant = _ => new ConsensusBugs.RefusedVotesCount(),
             Scenario = "disks",
@@ -182,19 +182,19 @@ public static class PlantedBugs
             Scenario = "partitions",
         },
         new("resend-unknown", "a relay resends input whose outcome is unknown", "relay, in scenario `relay`",
-            "`RegisterHistory`, `Collection`", 60, 9)
+            "`RegisterHistory`, `Collection`", 60, 5)
         {
             Plant = _ => new RelayBugs.ResendsUnknown(),
             Scenario = "relay",
         },
         new("run-twice", "a new primary has lost its receipts, and runs an unanswered command again",
-            "log of a replica, in scenario `relay`", "`PipelineWorkload`, `Collection`", 60, 2)
+            "log of a replica, in scenario `relay`", "`PipelineWorkload`, `Collection`", 60, 4)
         {
             Plant = _ => new RelayBugs.RunsTwice(),
             Scenario = "relay",
         },
         new("read-after-later-write", "a new primary repeats a read of a pipeline whose later write has survived",
-            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 2)
+            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 4)
         {
             Plant = _ => new RelayBugs.RepeatsReads(),
             Scenario = "relay",
@@ -214,7 +214,7 @@ public static class PlantedBugs
         },
         new("reads-unacknowledged", "a primary without a second copy serves records that were never acknowledged",
             "messages of replication, in scenario `standalone`",
-            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 12)
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 39)
         {
             Plant = _ => new RecoveryBugs.AllIsAcknowledged(),
             Scenario = "standalone",
