@@ -30,7 +30,8 @@ public sealed partial class DiagnosticShapeTests
         ];
         foreach (var command in commands)
         {
-            Assert.Equal((command[0], Shape(command, theirs.Call(command))), (command[0], Shape(command, ours.Call(command))));
+            string ShapeAt(RawConnection server) => $"{command[0]}: {Shape(command, server.Call(command))}";
+            Assert.Equal(ShapeAt(theirs), ShapeAt(ours));
         }
 
         // The sleep is an event on both servers. Which other commands took a millisecond is chance.
@@ -39,6 +40,13 @@ public sealed partial class DiagnosticShapeTests
             "*6\r\n$7\r\ncommand\r\n:#\r\n:#\r\n:#\r\n:#\r\n:#\r\n", Shape(latest, server.Call(latest)),
             StringComparison.Ordinal));
     }
+
+    /// <summary>Both servers print a large ratio with an exponent, so that depends on the memory in use.</summary>
+    [Theory]
+    [InlineData("$21\r\n1.2115516655052264e+4\r\n")]
+    [InlineData("$6\r\n1.5e-7\r\n")]
+    public void A_ratio_with_an_exponent_has_the_shape_of_any_other(string ratio) =>
+        Assert.Equal(Shape(["MEMORY"], [.. "$3\r\n1.5\r\n"u8]), Shape(["MEMORY"], Encoding.Latin1.GetBytes(ratio)));
 
     /// <summary>Numbers become one sign, except lengths; what HELLO says of the server is its own.</summary>
     private static string Shape(string[] command, byte[] reply)
@@ -56,7 +64,7 @@ public sealed partial class DiagnosticShapeTests
     [GeneratedRegex("([:,])-?[0-9][0-9.e+-]*")]
     private static partial Regex Number();
 
-    [GeneratedRegex(@"\$[0-9]+\r\n[0-9][0-9.e-]*\r\n|,-?[0-9][0-9.e-]*")]
+    [GeneratedRegex(@"\$[0-9]+\r\n[0-9][0-9.e+-]*\r\n|,-?[0-9][0-9.e+-]*")]
     private static partial Regex Fraction();
 
     [GeneratedRegex(@"\$1[0-9]\r\n127\.0\.0\.1:#")]

@@ -60,6 +60,9 @@ public sealed class BusyTests : IDisposable
         service.Server.Settings.BusyReplyThresholdMs = 0;
         var clients = await ConnectAsync(service, 4);
         var id = long.Parse((await clients[0].CallAsync("CLIENT", "ID"))[1..], null);
+
+        // The first tick applies the settings alone. It would wait for the script, and its loop would not read INCR.
+        await Eventually.True("the settings are applied", () => !service.Server.HasNewSettings, Deadline);
         await clients[1].SendAsync(Spin);
         await Eventually.True("the script runs", () => service.Server.Busy.Any, Deadline);
         await clients[0].SendAsync("INCR k\r\n");
