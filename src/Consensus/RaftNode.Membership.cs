@@ -5,7 +5,7 @@ public sealed partial class RaftNode
 {
     private ulong _pendingChange;
     private ulong _configurationIndex;
-
+    private ulong _soleVoterEndedAt;
 
     /// <summary>Appends a change of the group. More than one step, or a transition that says so, goes through a joint
     /// configuration. Refused while another is pending, or if the configuration does not allow it.</summary>
@@ -91,6 +91,11 @@ public sealed partial class RaftNode
 
     private void SwitchConfiguration(Configuration next, ulong index)
     {
+        if (Configuration is { Incoming: [var only], IsJoint: false } && !next.IsSoleVoter(only))
+        {
+            _soleVoterEndedAt = index;
+        }
+
         _configurationIndex = index;
         _tracker.Switch(next, CreateProgress);
         if (Role == Role.Leader)

@@ -11,11 +11,9 @@ public sealed partial class RaftNode
     internal IEnumerable<Snapshot> SnapshotsInUse =>
         Followers.Select(each => each.Transfer?.Snapshot).Append(_snapshot).OfType<Snapshot>();
 
-    /// <summary>The snapshot names a sole voter that is no longer one, so it should be replaced.</summary>
-    /// <remarks>If that member lost its log and got the snapshot, it could elect itself before the entries came.
-    /// </remarks>
-    internal bool SnapshotHasFormerSoleVoter =>
-        _snapshot?.Configuration is { Incoming: [var only], IsJoint: false } && !Configuration.IsSoleVoter(only);
+    /// <summary>The snapshot or an entry after it names a former sole voter, so a new snapshot is due.</summary>
+    /// <remarks>If that member lost its log and got it back only up to there, it could elect itself.</remarks>
+    internal bool LogHasFormerSoleVoter => (_snapshot?.Index ?? 0) < _soleVoterEndedAt;
 
     /// <summary>The lowest index at which a member that answers will continue.</summary>
     internal ulong NeededFrom => Followers.Where(IsActive)

@@ -118,7 +118,7 @@ internal sealed class LogApplier(
 
         var longest = (ulong)(local.Config.CompactEvery + local.Config.KeepEntries);
         var isLong = raft.AppliedIndex >= raft.FirstIndex + longest;
-        if (!isLong && !raft.SnapshotHasFormerSoleVoter)
+        if (!isLong && !raft.LogHasFormerSoleVoter)
         {
             return;
         }
