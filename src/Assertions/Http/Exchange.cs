@@ -145,8 +145,8 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
             context.Request.BodyReader.AdvanceTo(read.Buffer.End);
             if (!fits)
             {
-                await (isTooLong
-                    ? RefuseAsync(TooLarge(limit, tooLong, "more"))
+                await (isTooLong ? RefuseAsync(TooLarge(limit, tooLong, "more"))
+                    : _body.NeverFits ? RefuseAsync(new Invalid(tooLong, "", BodyBudget.NeverFits))
                     : RefuseAsync(ProblemCodes.Busy, "the memory for request bodies is exhausted (max_body_memory): "
                         + "nothing was stored, retry in a second"));
                 return null;

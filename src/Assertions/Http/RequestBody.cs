@@ -17,6 +17,9 @@ internal sealed class RequestBody(BodyBudget budget, int longest)
     /// <summary>Bytes that came.</summary>
     public int Length { get; private set; }
 
+    /// <summary>After a refused append: whether it would have been refused without other bodies too.</summary>
+    public bool NeverFits { get; private set; }
+
     /// <summary>What came; not to be used after <see cref="Release"/>.</summary>
     public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, Length);
 
@@ -47,6 +50,7 @@ internal sealed class RequestBody(BodyBudget budget, int longest)
         var size = (int)Math.Max(needed, Math.Min(longest, Math.Max(Smallest, 2L * _bytes.Length)));
         if (budget.TryAllocate(size, Buffers.Allocate) is not { } larger)
         {
+            NeverFits = !budget.CanEverHold(_taken + size);
             return false;
         }
 

@@ -60,13 +60,15 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
         using var packed = new WriteBody(memory, maxBytes);
         return request.ContentLength > maxBytes ? TooLong
             : await packed.ReadAsync(request.Body, (int)(request.ContentLength ?? 0), cancellation)
-                ?? Unpack(packed.Text);
+                ?? Unpack(packed.Text, packed._bytes.Length);
     }
 
     /// <summary>
     /// Takes the content of a Snappy block. The length that it claims is checked before memory is taken.
     /// </summary>
-    public Refusal? Unpack(ReadOnlySpan<byte> block)
+    /// <param name="block">The compressed bytes.</param>
+    /// <param name="blockMemory">Bytes of the budget that the block's buffer takes meanwhile.</param>
+    public Refusal? Unpack(ReadOnlySpan<byte> block, int blockMemory = 0)
     {
         try
         {
@@ -76,9 +78,14 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
                 throw new InvalidDataException($"{block.Length} bytes cannot hold {length}");
             }
 
-            if (length > maxBytes || !TryGrow(Math.Max(Smallest, (int)length)))
+            if (length > maxBytes)
             {
-                return length > maxBytes ? TooLong : Busy;
+                return TooLong;
+            }
+
+            if (Grow(Math.Max(Smallest, (int)length), blockMemory) is { } refusal)
+            {
+                return refusal;
             }
 
             _length = length == 0 ? 0 : Snappy.Decompress(block, _bytes.AsSpan(0, (int)length));
@@ -109,9 +116,10 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
         while (true)
         {
             // One byte more than was announced: it takes a read to learn that this was all.
-            if (_length == _bytes.Length && !TryGrow(Math.Max(expected + 1, Math.Max(Smallest, 2 * _length))))
+            var nextSize = Math.Max(expected + 1, Math.Max(Smallest, 2 * _length));
+            if (_length == _bytes.Length && Grow(nextSize, held: _bytes.Length) is { } refusal)
             {
-                return Busy;
+                return refusal;
             }
 
             var read = await source.ReadAsync(_bytes.AsMemory(_length), cancellation);
@@ -128,19 +136,22 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
         }
     }
 
-    private bool TryGrow(int size)
+    /// <summary>Returns why there is no such buffer, or null. The request has taken <paramref name="held"/>.</summary>
+    private Refusal? Grow(int size, long held)
     {
         // Taken before it is allocated; the pool's sizes are powers of two.
         size = (int)BitOperations.RoundUpToPowerOf2((uint)size);
         if (memory.TryAllocate(size, Buffers.Rent) is not { } larger)
         {
-            return false;
+            return memory.CanEverHold(held + size)
+                ? Busy
+                : new(StatusCodes.Status413PayloadTooLarge, BodyBudget.NeverFits);
         }
 
         Text.CopyTo(larger);
         Release(_bytes);
         _bytes = larger;
-        return true;
+        return null;
     }
 
     private void Release(byte[] bytes)

@@ -40,7 +40,7 @@ public sealed class LargeBodyTests
             using var answer = new StreamReader(client.GetStream());
             client.GetStream().Write(Encoding.ASCII.GetBytes(head));
             var status = await answer.ReadLineAsync(TestContext.Current.CancellationToken);
-            Assert.Equal("HTTP/1.1 503 Service Unavailable", status);
+            Assert.Equal("HTTP/1.1 413 Payload Too Large", status);
         }
 
         Assert.Equal((204, ""), await NodeCalls.PostAsync($"{url}/write?db=d", "m v=1"));

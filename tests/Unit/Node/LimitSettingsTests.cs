@@ -1,4 +1,6 @@
 using System.Net.Http.Headers;
+using System.Net.Sockets;
+using System.Text;
 using System.Text.Json;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
@@ -86,9 +88,28 @@ public sealed class LimitSettingsTests : IDisposable
         var node = Config("max_body_memory=1mb");
         await using var host = await _nodes.StartAsync(node);
         await CreateDatabaseAsync(node);
+        using var upload = new TcpClient("127.0.0.1", node.LineProtocolPort);
+        using var answer = new StreamReader(upload.GetStream());
+        var head = $"POST {Write} HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 600000";
+        await upload.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head + "\r\n\r\n"), Cancellation);
+        Assert.Equal("HTTP/1.1 100 Continue", await answer.ReadLineAsync(Cancellation)); // Its buffer is taken.
 
-        Refused(503, "max_body_memory", await SendAsync(node.LineProtocolPort, Write, Comment(2 << 20)));
-        Refused(503, "max_body_memory", await SendAsync(node.ApiPort, Batch, Comment(2 << 20)));
+        Refused(503, "max_body_memory", await SendAsync(node.LineProtocolPort, Write, Comment(1000)));
+    }
+
+    [Fact]
+    public async Task A_body_that_exceeds_the_memory_of_all_bodies_is_not_told_to_retry()
+    {
+        var node = Config("max_body_memory=1mb");
+        await using var host = await _nodes.StartAsync(node);
+        await CreateDatabaseAsync(node);
+
+        foreach (var isChunked in new[] { false, true })
+        {
+            Refused(413, "max_body_memory", await SendAsync(node.LineProtocolPort, Write, Comment(2 << 20), isChunked));
+            Refused(413, "max_body_memory", await SendAsync(node.ApiPort, Batch, Comment(2 << 20), isChunked));
+        }
+
         Assert.Equal((204, ""), await SendAsync(node.LineProtocolPort, Write, Comment(1000)));
     }
 

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
@@ -23,6 +24,16 @@ public class BodyBudgetTests
 
         Assert.Equal(10, budget.Taken);
         Assert.True(budget.TryTake(11));
+    }
+
+    [Fact]
+    public void A_buffer_that_the_heap_refuses_takes_nothing()
+    {
+        var budget = new BodyBudget();
+
+        Assert.Null(budget.TryAllocate(1000, _ => throw new InsufficientMemoryException()));
+
+        Assert.Equal(0, budget.Taken);
     }
 
     [Theory]
@@ -52,6 +63,8 @@ public class BodyBudgetTests
         var (budget, pipe) = (new BodyBudget(), new Pipe(Inline));
         Assert.True(budget.TryTake(HttpLimits.DefaultBodyMemory - 2000));
         var exchange = Sending(pipe, 10_000, budget);
+        using var answer = new MemoryStream();
+        exchange.Context.Response.Body = answer;
         var reading = exchange.BodyAsync(BatchRoute.MaxBytes, InvalidCodes.BodyTooLarge);
 
         await pipe.Writer.WriteAsync(new byte[1000], TestContext.Current.CancellationToken);
@@ -60,6 +73,7 @@ public class BodyBudgetTests
 
         Assert.Null(await reading);
         Assert.Equal(503, exchange.Context.Response.StatusCode);
+        Assert.Contains("max_body_memory", Encoding.UTF8.GetString(answer.ToArray()));
         exchange.End();
         Assert.Equal(HttpLimits.DefaultBodyMemory - 2000, budget.Taken);
     }
