@@ -8,11 +8,14 @@ public sealed class ShardSimulationTests
 {
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(20);
 
-    [Fact]
-    public void Ten_seeds_lose_no_acknowledged_write_and_show_no_write_undone()
+    [Theory]
+    [InlineData(1UL, 20UL, 700, 60)]
+    [InlineData(21UL, 30UL, 500, 30)]
+    public void These_seeds_lose_no_acknowledged_write_and_show_no_write_undone(
+        ulong first, ulong last, int writesFloor, int epochsFloor)
     {
         var counts = new SimulationCounts();
-        for (ulong seed = 21; seed <= 30; seed++)
+        for (var seed = first; seed <= last; seed++)
         {
             var result = Run(seed);
             Assert.True(result.Failure is null, $"{result.Failure}\n{string.Join('\n', result.TraceTail.TakeLast(80))}");
@@ -20,7 +23,8 @@ public sealed class ShardSimulationTests
         }
 
         var writes = counts["clients: writes acknowledged, asynchronous"] + counts["clients: writes acknowledged, quorum"] + counts["clients: writes acknowledged, synchronous"];
-        Assert.True(writes > 500 && counts["shards: epochs served"] > 30, $"the runs are about something: {writes} writes");
+        var epochs = counts["shards: epochs served"];
+        Assert.True(writes > writesFloor && epochs > epochsFloor, $"too little work: {writes} writes, {epochs} epochs");
     }
 
     private static SimulationResult Run(ulong seed) => Simulation.Run(new SimulationOptions { Seed = seed, FaultPhase = Short, Shards = true });
