@@ -8,6 +8,8 @@ namespace Trefoil.Cluster.Scenarios;
 /// <summary>A node that cannot start says what is wrong, where, and what to do; one line, no stack trace.</summary>
 public sealed class StartErrorTests : IDisposable
 {
+    private static readonly string[] PortFlags = ["--resp-port", "--rpc-port", "--swim-port", "--api-port"];
+
     private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
@@ -90,12 +92,6 @@ public sealed class StartErrorTests : IDisposable
         Assert.DoesNotContain("   at ", serve.Error, StringComparison.Ordinal);
     }
 
-    private static List<(string Flag, int Port)> FreePorts()
-    {
-        var listeners = Enumerable.Range(0, 4).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
-        listeners.ForEach(l => l.Start());
-        var ports = listeners.Select(l => ((IPEndPoint)l.LocalEndpoint).Port).ToList();
-        listeners.ForEach(l => l.Stop());
-        return [("--resp-port", ports[0]), ("--rpc-port", ports[1]), ("--swim-port", ports[2]), ("--api-port", ports[3])];
-    }
+    private static List<(string Flag, int Port)> FreePorts() =>
+        [.. PortFlags.Select(flag => (flag, Ports.Take()))];
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Trefoil.Cli.Local;
 
 namespace Trefoil.Unit.Testing;
 
@@ -31,11 +32,13 @@ internal static class Loopback
     }
 
     /// <summary>A port that nobody has now.</summary>
-    public static int FreePort()
-    {
-        using var listener = Listen();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
+    /// <remarks>
+    /// The probe must not listen. A child process that another test starts holds a copy of every open socket until
+    /// it runs its program, and a copy that listens would keep the port from the caller.
+    /// </remarks>
+    public static int FreePort() =>
+        Enumerable.Range(0, Last - First).Select(_ => NextPort())
+            .First(port => FreePorts.IsFree(port, SocketType.Stream));
 
     private static int NextPort() => First + (Interlocked.Increment(ref _next) % (Last - First));
 }
