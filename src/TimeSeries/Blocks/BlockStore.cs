@@ -7,10 +7,14 @@ internal sealed class BlockStore(IOrderedStore ordered)
 {
     private readonly Lock _gate = new();
     private volatile BlockLayout _layout = new([], []);
+    private long _writes;
 
     public IOrderedStore Ordered => ordered;
 
     public BlockLayout Layout => _layout;
+
+    /// <summary>The number of calls of <see cref="Write"/> that have ended.</summary>
+    public long Writes => Interlocked.Read(ref _writes);
 
     /// <summary>Call it once, when the store is known to have a format of this version.</summary>
     public void Load() => _layout = BlockLayout.Load(ordered);
@@ -30,14 +34,17 @@ internal sealed class BlockStore(IOrderedStore ordered)
         if (ReferenceEquals(layout, _layout))
         {
             ordered.Write(batch);
-            return;
+        }
+        else
+        {
+            lock (_gate)
+            {
+                ordered.Write(batch);
+                _layout = layout;
+            }
         }
 
-        lock (_gate)
-        {
-            ordered.Write(batch);
-            _layout = layout;
-        }
+        Interlocked.Increment(ref _writes);
     }
 
     /// <summary>Takes a partition out of the layout if it has no block, and says whether it did.</summary>

@@ -57,6 +57,13 @@ internal sealed class RowColumn(bool keepsVersions)
         }
     }
 
+    /// <summary>Sets a row to the value and version that another column of this field has in one of its rows.</summary>
+    public void Copy(int row, RowColumn other, int otherRow)
+    {
+        var value = other.Values[otherRow];
+        Set(row, other.Texts is { } texts ? NumberOf(texts[(int)value]) : value, other.VersionAt(otherRow));
+    }
+
     /// <summary>Sets adjacent rows. Without versions, they get 0.</summary>
     public void SetAll(int start, ReadOnlySpan<ulong> values, ReadOnlySpan<ulong> versions)
     {

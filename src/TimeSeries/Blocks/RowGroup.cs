@@ -188,8 +188,20 @@ internal sealed class RowGroup(bool keepsVersions)
             {
                 if (places[i] >= 0 && from.Has(i))
                 {
-                    to.Set(places[i], from.Texts is null ? from.Values[i] : to.NumberOf(from.Texts[(int)from.Values[i]]), from.VersionAt(i));
+                    to.Copy(places[i], from, i);
                 }
+            }
+        }
+    }
+
+    /// <summary>Copies the values of one of the other rows over those of a row here.</summary>
+    public void PutRow(int row, RowGroup other, int otherRow)
+    {
+        foreach (var from in other.Columns)
+        {
+            if (from.Has(otherRow))
+            {
+                Column(from.Field).Copy(row, from, otherRow);
             }
         }
     }

@@ -14,7 +14,7 @@ internal sealed class LatePoints
     private readonly List<LatePoint> _points = [];
     private readonly RowGroup _known = new(keepsVersions: true); // what the store has at the times of one series' points
     private readonly RowGroup _group = new(keepsVersions: true);
-    private int[] _places = [];
+    private readonly RecentGroups _recent = new();
     private bool[] _counts = [];
 
     /// <summary>Points that were cut down to the fields that count: to be staged as a record of its own, of the same version.</summary>
@@ -60,6 +60,8 @@ internal sealed class LatePoints
     /// <summary>Adds what counts to the memtable, and marks the rest in the batch.</summary>
     public void Settle(in Intake intake, PointBatch batch, Memtable? flushing, BlockStore blocks)
     {
+        // A flush that writes after this still has its points in the flushing memtable, so the cache misses none.
+        _recent.Follow(blocks);
         if (_points.Count == 0)
         {
             return;
@@ -67,7 +69,7 @@ internal sealed class LatePoints
 
         _points.Sort();
         using var cursors = blocks.Read();
-        var groups = new StoredGroups(cursors);
+        var groups = new Lazy<StoredGroups>(() => new(cursors));
         for (int start = 0, end; start < _points.Count; start = end)
         {
             var series = _points[start].Series;
@@ -87,7 +89,7 @@ internal sealed class LatePoints
     }
 
     /// <summary>Fills <see cref="_known"/> for points of one series, in order.</summary>
-    private void Look(List<LatePoint> points, StoredGroups groups, in Intake intake, Memtable? flushing)
+    private void Look(List<LatePoint> points, Lazy<StoredGroups> groups, in Intake intake, Memtable? flushing)
     {
         var times = _known.Begin(points.Count);
         var count = 0;
@@ -103,7 +105,7 @@ internal sealed class LatePoints
         var series = points[0].Series;
         if (!series.Front!.KnowsLast)
         {
-            var last = groups.LastUpTo(series.Stored, long.MaxValue);
+            var last = groups.Value.LastUpTo(series.Stored, long.MaxValue);
             series.Front.Know(last.Rows > 0 ? last.LastNs : long.MinValue);
         }
 
@@ -114,11 +116,19 @@ internal sealed class LatePoints
         LookInMemtable(series, intake.Memtable, intake.Lsn - 1);
     }
 
-    private void LookInGroups(Series series, StoredGroups groups)
+    private void LookInGroups(Series series, Lazy<StoredGroups> stored)
     {
         for (var next = 0; next < _known.Count;)
         {
             var time = _known.Times[next];
+            if (_recent.Find(series, time) is { } cached)
+            {
+                PutGroup(cached);
+                next = _known.FirstAfter(next, cached.Times[^1]);
+                continue;
+            }
+
+            var groups = stored.Value;
             var group = groups.LastUpTo(series.Stored, time);
             if (group.Rows == 0 || group.LastNs < time)
             {
@@ -133,8 +143,11 @@ internal sealed class LatePoints
             groups.ReadTimes(series.Stored, group, _group);
             if (HasAny(_group.Times, _known.Times[next..behind]))
             {
-                groups.ReadValues(series.Stored, series.Measurement.ByNumber, group, _group);
-                PutGroup(_group);
+                var rows = new RowGroup(keepsVersions: true);
+                _group.Times.CopyTo(rows.Begin(_group.Count));
+                groups.ReadValues(series.Stored, series.Measurement.ByNumber, group, rows);
+                _recent.Keep(series, rows);
+                PutGroup(rows);
             }
 
             next = behind;
@@ -156,13 +169,14 @@ internal sealed class LatePoints
 
     private void PutGroup(RowGroup group)
     {
-        _places = _places.Length < group.Count ? new int[StoredBlock.MaxRows] : _places;
-        for (var row = 0; row < group.Count; row++)
+        var end = _known.FirstAfter(0, group.Times[^1]);
+        for (var row = _known.FirstAt(0, group.Times[0]); row < end; row++)
         {
-            _places[row] = Math.Max(-1, _known.Times.BinarySearch(group.Times[row]));
+            if (group.Times.BinarySearch(_known.Times[row]) is >= 0 and var from)
+            {
+                _known.PutRow(row, group, from);
+            }
         }
-
-        _known.Put(group, _places.AsSpan(0, group.Count));
     }
 
     private void LookInMemtable(Series series, Memtable? memtable, ulong lsn)

@@ -12,6 +12,9 @@ internal sealed class InterruptedStore : IOrderedStore
 
     public Action? BeforeFlush { get; set; }
 
+    /// <summary>Replaces each snapshot, for example with one that counts.</summary>
+    public Func<OrderedSnapshot, OrderedSnapshot> Wrap { get; set; } = snapshot => snapshot;
+
     public ulong AppliedLsn => _store.AppliedLsn;
 
     public ulong FlushedLsn => _store.FlushedLsn;
@@ -22,7 +25,7 @@ internal sealed class InterruptedStore : IOrderedStore
         var interruption = Interruption;
         Interruption = null;
         interruption?.Invoke();
-        return snapshot;
+        return Wrap(snapshot);
     }
 
     public void Write(OrderedBatch batch) => _store.Write(batch);

@@ -50,7 +50,7 @@ public sealed class CursorPoolTests
     public void Short_series_in_order_need_no_lookups_and_long_ones_are_seldom_tried(int groups, int gets, int seeks)
     {
         using var store = Filled(1000, _ => groups);
-        using var counted = new Counted(store.Snapshot());
+        using var counted = new CountedSnapshot(store.Snapshot());
         using var pool = new CursorPool(counted, new([], []));
         Assert.All(Enumerable.Range(0, 1000), series => Assert.True(pool.TryGet(1, Key(series, 1, 1), new())));
         Assert.Equal(gets, counted.Gets);
@@ -77,42 +77,5 @@ public sealed class CursorPoolTests
         var key = new byte[BlockKeys.Size];
         BlockKeys.Write(key, series, column, time);
         return key;
-    }
-
-    private sealed class Counted(OrderedSnapshot inner) : OrderedSnapshot
-    {
-        public int Gets { get; private set; }
-
-        public int Seeks { get; private set; }
-
-        public override bool TryGet(ReadOnlySpan<byte> key, ByteWriter value)
-        {
-            Gets++;
-            return inner.TryGet(key, value);
-        }
-
-        public override bool Contains(ReadOnlySpan<byte> key) => inner.Contains(key);
-
-        public override OrderedCursor Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) =>
-            new Cursor(this, inner.Scan(from, to, reverse));
-
-        protected override void Dispose(bool disposing) => inner.Dispose();
-
-        private sealed class Cursor(Counted counts, OrderedCursor inner) : OrderedCursor
-        {
-            public override ReadOnlySpan<byte> Key => inner.Key;
-
-            public override ReadOnlySpan<byte> Value => inner.Value;
-
-            public override bool MoveNext() => inner.MoveNext();
-
-            public override void Seek(ReadOnlySpan<byte> key)
-            {
-                counts.Seeks++;
-                inner.Seek(key);
-            }
-
-            protected override void Dispose(bool disposing) => inner.Dispose();
-        }
     }
 }

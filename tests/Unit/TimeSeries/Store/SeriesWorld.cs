@@ -25,6 +25,9 @@ internal sealed class SeriesWorld : IDisposable
 
     public MemoryOrderedStore Ordered { get; } = new();
 
+    /// <summary>Takes the place of <see cref="Ordered"/>.</summary>
+    public IOrderedStore? Substitute { get; init; }
+
     public TimeSeriesStore Store { get; private set; } = null!;
 
     /// <summary>How the store is opened the next time.</summary>
@@ -55,7 +58,7 @@ internal sealed class SeriesWorld : IDisposable
 
     public StoreOpenResult TryStart()
     {
-        var result = TimeSeriesStore.Open(Disk, LogDirectory, Ordered, Options);
+        var result = TimeSeriesStore.Open(Disk, LogDirectory, Substitute ?? Ordered, Options);
         Store = result is StoreOpenResult.Opened(var store, _) ? store : Store;
         return result;
     }
@@ -112,10 +115,16 @@ internal sealed class SeriesWorld : IDisposable
         if (Sealing is not null)
         {
             Sealing.Run();
-            Store.EndSeal(Sealing, At(SealMs));
-            Store.Commit();
-            Sealing = null;
+            EndSeal();
         }
+    }
+
+    /// <summary>Ends the seal that has run.</summary>
+    public void EndSeal()
+    {
+        Store.EndSeal(Sealing!, At(SealMs));
+        Store.Commit();
+        Sealing = null;
     }
 
     public void Stage(Operation operation)
