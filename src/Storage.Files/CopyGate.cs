@@ -8,7 +8,8 @@ internal sealed class CopyGate(DiskRoom room)
     /// <summary>A node that is alone takes clients' writes.</summary>
     public bool AdmitsWrites => room.Level < DiskLevel.NoRangeWrites;
 
-    private bool IsShut => room.Level >= DiskLevel.NoRangeCopies;
+    /// <summary>The disk has no room for copies.</summary>
+    public bool IsShut => room.Level >= DiskLevel.NoRangeCopies;
 
     /// <summary>Whether a write that some node has admitted may be stored.</summary>
     public bool TryCopy()

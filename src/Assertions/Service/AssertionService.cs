@@ -207,7 +207,10 @@ public sealed class AssertionService : IDisposable
             return Answers.Answer(request);
         }
 
-        var received = ReceivedRecords.Read(store.Records, CheckReceived);
+        // Ranges are copied side by side, but the erased claims of all ranges are one set.
+        var received = store.Set == RangeTrees.Bodiless
+            ? await ReceivedRecords.ReadInParallelAsync(store.Records, CheckReceived)
+            : ReceivedRecords.Read(store.Records, CheckReceived);
         return received.Records.Count == 0 ? received.Answer([])
             : await _pump.PostAsync(received.Records) is PostResult.Stored stored ? received.Answer(stored.Outcomes)
             : new SyncAnswer.Refused("This node's write queue or disk is full, or it is stopping.");

@@ -92,7 +92,7 @@ public sealed class AssertionPump : IDisposable
             };
         }
 
-        var fits = records.All(IsRemoval) || RetractsStoredClaims(records) || Room.TryCopy();
+        var fits = !Room.IsShut || records.All(IsRemoval) || RetractsStoredClaims(records) || Room.TryCopy();
         return fits ? _writer.PostAsync(new Post(records, bytes), Full, Closed) : Task.FromResult(Full);
     }
 

@@ -151,7 +151,8 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
     {
         var known = Find(claim.Id);
         var merged = known.Claim is null ? claim : (Record.Claim)RecordMerge.Merge(known.Claim, claim);
-        if (known.HasActs && Find(new RecordKey(claim.Id, RecordKind.Redaction)).Act is not null)
+        var mayBeRedacted = known.HasActs && !merged.Body.IsEmpty;
+        if (mayBeRedacted && Find(new RecordKey(claim.Id, RecordKind.Redaction)).Act is not null)
         {
             merged = RecordMerge.Redacted(merged);
         }

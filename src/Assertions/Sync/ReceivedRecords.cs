@@ -2,6 +2,7 @@ using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Replication.Merkle;
+using Trefoil.Storage;
 
 namespace Trefoil.Assertions.Sync;
 
@@ -10,6 +11,10 @@ namespace Trefoil.Assertions.Sync;
 /// <param name="Errors">One for each that is not.</param>
 public sealed record ReceivedRecords(IReadOnlyList<Record> Records, IReadOnlyList<string> Errors)
 {
+    private const int FewestPerThread = 64;
+
+    private static readonly int Threads = Math.Min(Environment.ProcessorCount, 4);
+
     /// <summary>Reads and checks canonical bytes, which must not change any more: a body must have its id, a signature must be one.</summary>
     public static ReceivedRecords Read(IReadOnlyList<ReadOnlyMemory<byte>> received) =>
         Read(received, RecordRules.Check);
@@ -18,8 +23,24 @@ public sealed record ReceivedRecords(IReadOnlyList<Record> Records, IReadOnlyLis
     internal static ReceivedRecords Read(IReadOnlyList<ReadOnlyMemory<byte>> received, Func<Record, Invalid?> check)
     {
         ArgumentNullException.ThrowIfNull(received);
-        var (records, errors) = (new List<Record>(received.Count), new List<string>());
-        for (var i = 0; i < received.Count; i++)
+        return Read(received, Enumerable.Range(0, received.Count), check);
+    }
+
+    /// <summary>The same on several background threads, because verifying signatures is most of the work.</summary>
+    internal static async Task<ReceivedRecords> ReadInParallelAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> received, Func<Record, Invalid?> check)
+    {
+        var perThread = Math.Max(FewestPerThread, (received.Count + Threads - 1) / Threads);
+        var parts = await Task.WhenAll(Enumerable.Range(0, received.Count).Chunk(perThread).Select(
+            indexes => DedicatedThreads.Background.ComputeAsync(() => Read(received, indexes, check))));
+        return new([.. parts.SelectMany(part => part.Records)], [.. parts.SelectMany(part => part.Errors)]);
+    }
+
+    private static ReceivedRecords Read(
+        IReadOnlyList<ReadOnlyMemory<byte>> received, IEnumerable<int> indexes, Func<Record, Invalid?> check)
+    {
+        var (records, errors) = (new List<Record>(), new List<string>());
+        foreach (var i in indexes)
         {
             if (RecordCodec.TryRead(received[i]) is not { } record)
             {

@@ -1,10 +1,13 @@
 using FsCheck;
 using FsCheck.Fluent;
+using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
+using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding.Ranges;
+using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Assertions.Store;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -97,7 +100,30 @@ public class StoreSyncTests
         Assert.Equal((true, false), (reader.Contains(good.Id), reader.Contains(other.Id)));
     }
 
-    private static IEnumerable<Record> Records(AssertionStore store, IEnumerable<Trefoil.Assertions.Model.AssertionId> ids)
+    [Theory]
+    [InlineData(1)]
+    [InlineData(65)]
+    [InlineData(301)]
+    public async Task Every_signature_of_erased_claims_is_verified_although_threads_share_the_work(int count)
+    {
+        using var service = LoneService.Open(TimeProvider.System);
+        var (seed, indexes) = (new byte[Ed25519.SeedSize], Enumerable.Range(0, count).ToList());
+        var ids = indexes.ConvertAll(index => Claim("a", "p", $"{index}", 1).Id);
+        var signatures = indexes.ConvertAll(index => new Record.Signature(
+            ids[index], Ed25519.PublicKeyOf(seed), Ed25519.Sign(seed, IsForged(index) ? default : ids[index])));
+
+        var answer = (SyncAnswer.Stored)await service.AnswerAsync(
+            new SyncRequest.StoreRecords(RangeTrees.Bodiless, [.. signatures.Select(RecordCodec.Encode)]));
+
+        Assert.Equal(
+            indexes.Where(IsForged).Select(index => $"Record {index}"), answer.Errors.Select(error => error.Split(',')[0]));
+        using var reader = service.Read();
+        Assert.Equal(indexes.Select(IsForged), signatures.Select(signature => reader.Find(signature.Key) is null));
+
+        static bool IsForged(int index) => index % 4 == 0;
+    }
+
+    private static IEnumerable<Record> Records(AssertionStore store, IEnumerable<AssertionId> ids)
     {
         using var reader = store.Read();
         return [.. ids.SelectMany(reader.RecordsOf)];
