@@ -115,8 +115,8 @@ public class StoreSyncTests
         var answer = (SyncAnswer.Stored)await service.AnswerAsync(
             new SyncRequest.StoreRecords(RangeTrees.Bodiless, [.. signatures.Select(RecordCodec.Encode)]));
 
-        Assert.Equal(
-            indexes.Where(IsForged).Select(index => $"Record {index}"), answer.Errors.Select(error => error.Split(',')[0]));
+        var refused = answer.Errors.Select(error => error.Split(',')[0]);
+        Assert.Equal(indexes.Where(IsForged).Select(index => $"Record {index}"), refused);
         using var reader = service.Read();
         Assert.Equal(indexes.Select(IsForged), signatures.Select(signature => reader.Find(signature.Key) is null));
 

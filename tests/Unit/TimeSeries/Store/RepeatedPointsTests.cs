@@ -56,7 +56,8 @@ public sealed class RepeatedPointsTests
         {
             var random = new Prng(seed);
             using SeriesWorld ordered = SeriesWorld.Open(Placement), shuffled = SeriesWorld.Open(Placement);
-            var writes = Enumerable.Range(10, 40).Select(ms => (Version: (ulong)ms << 16, Points: Draw(random))).ToList();
+            var writes = Enumerable.Range(10, 40)
+                .Select(ms => (Version: (ulong)ms << 16, Points: Draw(random))).ToList();
             writes.ForEach(write => ordered.Merge(write.Version, write.Points));
             var hasWritten = false;
             foreach (var (version, points) in writes.Concat(writes).OrderBy(_ => random.Next()))
