@@ -19,9 +19,7 @@ public sealed class RepeatedPointsTests
     {
         const int Series = 20, Rows = 200;
         var ordered = new InterruptedStore();
-        using var world = new SeriesWorld { Substitute = ordered, Options = new() { Placement = Placement } };
-        world.Start();
-        world.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
+        using var world = OpenWithDefaults(ordered);
         WriteAll();
         world.Seal();
         var before = Show(world);
@@ -50,6 +48,33 @@ public sealed class RepeatedPointsTests
     }
 
     [Fact]
+    public void The_highest_version_wins_when_the_groups_do_not_fit_into_the_cache()
+    {
+        const int Series = 5000, Rows = 3;
+        using SeriesWorld expected = OpenWithDefaults(), repeated = OpenWithDefaults();
+        WriteAll(expected, ms: 20, value: 1);
+        WriteAll(repeated, ms: 20, value: 1);
+        repeated.Seal();
+
+        WriteAll(repeated, ms: 10, value: 2);
+        Assert.Equal(Show(expected), Show(repeated));
+
+        WriteAll(expected, ms: 30, value: 3);
+        WriteAll(repeated, ms: 30, value: 3);
+        Assert.Equal(Show(expected), Show(repeated));
+
+        // With its text, a group counts for more than 3 KiB, and the cache has 8 MiB.
+        static void WriteAll(SeriesWorld world, ulong ms, int value)
+        {
+            foreach (var row in Enumerable.Range(1, Rows))
+            {
+                var points = Enumerable.Range(0, Series).Select(series => $"m,s={series} v={value},t=t{value} {row}");
+                world.Merge(ms << 16, [.. points]);
+            }
+        }
+    }
+
+    [Fact]
     public void The_highest_version_wins_whenever_flushes_begin_write_and_end()
     {
         for (var seed = 0ul; seed < 200; seed++)
@@ -68,6 +93,14 @@ public sealed class RepeatedPointsTests
 
             Assert.Equal(Show(ordered), Show(shuffled));
         }
+    }
+
+    private static SeriesWorld OpenWithDefaults(IOrderedStore? ordered = null)
+    {
+        var world = new SeriesWorld { Substitute = ordered, Options = new() { Placement = Placement } };
+        world.Start();
+        world.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
+        return world;
     }
 
     /// <summary>Makes one of the three steps of a flush. Returns whether it has written but not ended.</summary>
