@@ -139,7 +139,7 @@ internal static class FeatureLevel
     public const int SharedLinks = 5;
 
     /// <summary>The highest level that this build supports.</summary>
-    public const int Newest = 5;
+    public const int Newest = 6;
 
     public static int Of(Topology topology) => Parse(topology.SettingOf(Key));
 

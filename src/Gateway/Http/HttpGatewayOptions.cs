@@ -42,4 +42,7 @@ public sealed record HttpGatewayOptions
 
     /// <summary>True while its host serves Redis clients, which is all there is to do for nodes without HTTP.</summary>
     internal Func<bool> ServesKeys { get; init; } = static () => false;
+
+    /// <summary>Further host names that a port without authentication answers to; <c>*</c> for all.</summary>
+    internal IReadOnlyList<string> AllowedHosts { get; init; } = [];
 }

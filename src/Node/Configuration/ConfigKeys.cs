@@ -140,6 +140,9 @@ public static class ConfigKeys
             c => c.Zone, (c, v) => c with { Zone = NameRules.FittedZone(v) }),
         new Text("cluster_file", "Static cluster map (cluster.toml) to use instead of SWIM and Raft.",
             c => c.ClusterFile, (c, v) => c with { ClusterFile = v }),
+        new Flagged("stale_reads", "Mark a read of claims or points that cannot be confirmed, instead of refusing it. "
+            + "Prometheus and most InfluxDB clients ignore the mark.",
+            c => c.AllowsStaleReads, (c, v) => c with { AllowsStaleReads = v }),
         new Text("node_id", "This node's id in cluster_file (empty = the file's own node_id).",
             c => c.NodeId, (c, v) => c with { NodeId = v }),
     ];
@@ -165,6 +168,10 @@ public static class ConfigKeys
     [
         new Number("max_http_connections", "Maximum connections on each HTTP port. Further ones get 503.", 1, 1_000_000,
             c => c.Limits.Http.MaxConnections, (c, v) => With(c, c.Limits.Http with { MaxConnections = v })),
+        new Text("allowed_hosts", "Comma-separated further host names that HTTP ports answer to while they need no "
+            + "password (* = all).",
+            c => string.Join(',', c.HttpGateway.AllowedHosts),
+            (c, v) => c with { HttpGateway = c.HttpGateway with { AllowedHosts = SplitList(v) } }),
         new Number("upload_grace_ms", "Time after which an HTTP upload slower than 16 KiB/s gets 503.", 1500, 3_600_000,
             c => c.Limits.Http.UploadGraceMs, (c, v) => With(c, c.Limits.Http with { UploadGraceMs = v })),
         Long("max_body_size", "Maximum decompressed size of a time-series write.", Size(1 << 10, 256 << 20),

@@ -94,6 +94,9 @@ public sealed record NodeConfig
     /// <summary>As a primary, it confirms each reply with its replicas instead of relying on its clock.</summary>
     internal bool ConfirmReads { get; init; }
 
+    /// <summary>A read of claims or points that cannot be confirmed is marked instead of refused.</summary>
+    internal bool AllowsStaleReads { get; init; }
+
     /// <summary>A static cluster map to use instead of SWIM and Raft; empty for none.</summary>
     public string ClusterFile { get; init; } = "";
 
