@@ -126,7 +126,7 @@ public sealed class CommandLineTests
 
     [Fact]
     public async Task Version_is_one_line() => Assert.Matches(
-        @"^trefoil \d+\.\d+\.\d+ \(commit ([0-9a-f]{8}|unknown), feature levels up to 5\)\n$",
+        @"^trefoil \d+\.\d+\.\d+ \(commit ([0-9a-f]{8}|unknown), feature levels up to 6\)\n$",
         (await RunAsync(["--version"])).Output);
 
     [Theory]

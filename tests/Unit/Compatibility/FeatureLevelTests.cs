@@ -11,7 +11,7 @@ namespace Trefoil.Unit.Compatibility;
 public sealed class FeatureLevelTests : IDisposable
 {
     private const string OldPeer = "*2\r\n$2\r\nid\r\n$1\r\na\r\n";
-    private const string NewPeer = "*2\r\n$13\r\nfeature-level\r\n$1\r\n5\r\n";
+    private const string NewPeer = "*2\r\n$13\r\nfeature-level\r\n$1\r\n6\r\n";
     private readonly EmbeddedNodes _nodes = new();
 
     public void Dispose() => _nodes.Dispose();
@@ -24,8 +24,8 @@ public sealed class FeatureLevelTests : IDisposable
         var config = _nodes.Config("a") with { Placement = placement };
         await using var host = await _nodes.StartAsync(config);
 
-        Assert.Contains("cluster_feature_level:5", (await SendAsync(config, "INFO cluster", isLocal: true)).Text);
-        Assert.Contains(new("feature-level", "5"), host.Cluster.Describe().Fields);
+        Assert.Contains("cluster_feature_level:6", (await SendAsync(config, "INFO cluster", isLocal: true)).Text);
+        Assert.Contains(new("feature-level", "6"), host.Cluster.Describe().Fields);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class FeatureLevelTests : IDisposable
         await using var host = await _nodes.StartAsync(config);
 
         Assert.Contains("trefoil cluster upgrade", (await SendAsync(config, "CONFIG SET placement auto")).Text);
-        Assert.True((await SendAsync(config, "CONFIG SET feature-level 6")).IsError);
+        Assert.True((await SendAsync(config, "CONFIG SET feature-level 7")).IsError);
         Assert.Null(host.Cluster.Topology.SettingOf(FeatureLevel.Key));
         Assert.Equal("OK", (await SendAsync(config, "CONFIG SET feature-level 2")).Text);
         Assert.Equal("OK", (await SendAsync(config, "CONFIG SET placement auto")).Text);
@@ -45,7 +45,7 @@ public sealed class FeatureLevelTests : IDisposable
 
     [Theory]
     [InlineData("auto", 1, "needs feature_level 2")]
-    [InlineData("manual", 6, "from 1 to 5")]
+    [InlineData("manual", 7, "from 1 to 6")]
     public async Task A_founding_level_that_cannot_work_is_refused(string placement, int level, string message) =>
         Assert.Contains(
             message,
@@ -75,12 +75,12 @@ public sealed class FeatureLevelTests : IDisposable
     {
         var core = new ControlBench().Start().Core;
         var machine = TopologyMachine.From(core.Topology);
-        machine.Apply(core.Topology.Version + 1, new TopologyCommand.SetSetting(default, FeatureLevel.Key, "6"));
+        machine.Apply(core.Topology.Version + 1, new TopologyCommand.SetSetting(default, FeatureLevel.Key, "7"));
 
         var stop = Assert.Throws<UnknownFormat>(
             () => ControlRecovery.TopologyOf(new ControlRestore(core.Identity, null, machine.Snapshot())));
 
-        Assert.Contains("feature level 6", stop.Message);
+        Assert.Contains("feature level 7", stop.Message);
     }
 
     [Fact]
@@ -105,15 +105,15 @@ public sealed class FeatureLevelTests : IDisposable
         cluster.Instead = line => line switch
         {
             "TREFOIL.PEER" => NewPeer,
-            "CONFIG SET feature-level 5" => Raise(),
-            _ when isRaised && line.StartsWith("INFO", StringComparison.Ordinal) => "+cluster_feature_level:5\r\n",
+            "CONFIG SET feature-level 6" => Raise(),
+            _ when isRaised && line.StartsWith("INFO", StringComparison.Ordinal) => "+cluster_feature_level:6\r\n",
             _ => null,
         };
 
         var plan = await cluster.RunAsync("upgrade --node @1 --dry-run -o json");
-        Assert.Matches(@"""from"": 1,\s+""to"": 5", plan.Output);
+        Assert.Matches(@"""from"": 1,\s+""to"": 6", plan.Output);
         Assert.False(isRaised);
-        Assert.Contains("done: the cluster is at feature level 5",
+        Assert.Contains("done: the cluster is at feature level 6",
             (await cluster.RunAsync("upgrade --node @1")).Output);
         Assert.Contains("nothing to do", (await cluster.RunAsync("upgrade --node @1")).Output);
 

@@ -24,7 +24,7 @@ public sealed class UnknownFormatTests : IDisposable
     {
         { [33, .. Setting("a", "b")[1..]], "kind 33" },
         { [.. Setting("a", "b"), 0], "kind 11" },
-        { Setting(FeatureLevel.Key, "6"), "feature level 6" },
+        { Setting(FeatureLevel.Key, "7"), "feature level 7" },
     };
 
     public void Dispose() => _nodes.Dispose();

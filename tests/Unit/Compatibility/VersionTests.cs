@@ -19,7 +19,7 @@ public sealed class VersionTests
         await using var host = await nodes.StartAsync(config);
 
         Assert.Contains(
-            $"trefoil_version:{Build.Version}\r\ntrefoil_commit:{Build.Commit}\r\ntrefoil_max_feature_level:5\r\n",
+            $"trefoil_version:{Build.Version}\r\ntrefoil_commit:{Build.Commit}\r\ntrefoil_max_feature_level:6\r\n",
             (await EmbeddedNodes.SendAsync(config, "INFO server")).Text);
     }
 }
