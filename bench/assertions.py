@@ -34,6 +34,7 @@ class Node:
         self.folder, self.process, base = folder, None, free_port()
         self.port = base + 1
         self.command = [program, "serve", "--assertions", "true", "--timeseries", "false", "--data-dir", os.path.join(folder, "data")]
+        self.command += ["--require-signatures", "false"]
         for offset, key in enumerate(["resp-port", "api-port", "gateway-port", "rpc-port", "swim-port", "line-protocol-port"]):
             self.command += ["--" + key, str(base + offset)]
 

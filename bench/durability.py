@@ -77,6 +77,7 @@ def redis(folder, port, log):
 
 def trefoil(folder, port, log):
     command = ["artifacts/launcher/current/trefoil", "serve", "--assertions", "false", "--timeseries", "false", "--data-dir", folder, "--save", "", "--appendonly", str(log).lower()]
+    command += ["--replication-ack", "received"]  # so that appendfsync means what it does in Redis
     for offset, key in enumerate(["resp-port", "api-port", "gateway-port", "rpc-port", "swim-port", "line-protocol-port"]):
         command += ["--" + key, str(port + offset)]
     return command

@@ -80,7 +80,8 @@ def start_gateway(program: str, seed: int) -> tuple[subprocess.Popen[bytes], int
 
 
 def measure(options, folder):
-    up = run(options.program, "local", "up", "--nodes", "3", "--dir", folder, "--set", "assertions=true")
+    up = run(options.program, "local", "up", "--nodes", "3", "--replicas", "0", "--dir", folder,
+             "--set", "replication_ack=received", "--set", "require_signatures=false")
     base = int(next(line for line in up.splitlines() if line.startswith("base port ")).split()[-1])
     gateways = [start_gateway(program, base + 1) for program in (options.program, options.before) if program]
     try:

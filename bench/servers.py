@@ -110,6 +110,7 @@ class Setup:
 
     def trefoil(self, program: str, port: int, folder: str) -> list[str]:
         command = [program, "serve", "--data-dir", f"{folder}/data", "--save", ""]
+        command += ["--replication-ack", "received"]  # so that appendfsync means what it does in Redis
         command += ["--appendonly", "false"] if self.log == "off" else ["--appendfsync", self.log]
         command += [word for offset, name in enumerate(PORTS) for word in (f"--{name}-port", str(port + offset))]
         return command + (["--certs-dir", self.certs] if self.certs else [])

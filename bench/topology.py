@@ -79,7 +79,7 @@ def main():
     options.add_argument("--seconds", type=float, default=5, help="per line of the table (default: 5)")
     seconds = options.parse_args().seconds
     with tempfile.TemporaryDirectory(prefix="trefoil-bench-") as directory:
-        up = trefoil("local", "up", "--nodes", "3", "--dir", directory)
+        up = trefoil("local", "up", "--nodes", "3", "--replicas", "0", "--dir", directory)
         try:
             base = int(up.split("base port ")[1].split()[0])
             nodes = [Node(base + i) for i in (1, 2, 3)]

@@ -40,6 +40,11 @@ internal static class StaticNode
         }
 
         config = Complete(config, map);
+        if (config.ProblemWith(agreedAck: null) is { } problem)
+        {
+            return (null, StartFailure.Configuration(problem));
+        }
+
         if (!IPAddress.TryParse(config.Bind, out _))
         {
             return (null, StartFailure.Configuration(NodeHost.BindIs(config.Bind)));
@@ -53,7 +58,9 @@ internal static class StaticNode
         stops.Push(Shutdown.Step(directory.Dispose));
         NodeLog.Starting(log, Build.Version, map.Self.Record.Id.ToString(), map.ClusterName, config.DataDir);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
-        var source = new StaticClusterSource(map.Self.Record.Id, map.Topology) { File = map };
+        var ack = new Setting(PortableSettings.AckKey, config.ReplicationAck);
+        var topology = map.Topology with { Settings = [.. map.Topology.Settings, ack] };
+        var source = new StaticClusterSource(map.Self.Record.Id, topology) { File = map };
         var shards = new WatchedClusterFile(source, load, log);
 
         // A pipe has no length, and reading it again could block.
@@ -92,7 +99,7 @@ internal static class StaticNode
     {
         var (path, self) = (config.ClusterFile, config.NodeId.Length > 0 ? config.NodeId : null);
         (string Text, ClusterFileResult Result)? last = null;
-        return () => ClusterFile.LoadWith(path, TextFile.ReadTolerantly, text => (last = last?.Text == text
+        return () => ClusterFile.LoadWith(path, TextFile.ReadAllText, text => (last = last?.Text == text
             ? last
             : (text, ClusterFile.Read(text, path, self)))!.Value.Result);
     }

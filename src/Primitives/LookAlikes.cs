@@ -25,31 +25,7 @@ internal static class LookAlikes
         return name is null ? null : $"{name} (U+{(int)character:X4}): {remedy}";
     }
 
-    /// <summary>A warning for each line of TOML on which a string had bytes that are not UTF-8.</summary>
-    public static IEnumerable<TomlError> Undecoded(string toml) =>
-        from line in toml.Split('\n').Index()
-        let column = line.Item.IndexOf('\uFFFD', StringComparison.Ordinal)
-        where column >= 0 && !IsComment(line.Item.AsSpan(0, column))
-        select new TomlError(
-            new(line.Index + 1, column + 1), "bytes that are not UTF-8 are read as U+FFFD: save the file as UTF-8");
-
     /// <summary>A sentence to append to an error about a text; empty if the text has no such character.</summary>
     public static string Note(string text) =>
         text.Select(Describe).FirstOrDefault(found => found is not null) is { } first ? $" (found {first})" : "";
-
-    private static bool IsComment(ReadOnlySpan<char> before)
-    {
-        for (var (at, quote) = (0, '\0'); at < before.Length; at++)
-        {
-            if (quote == '\0' && before[at] == '#')
-            {
-                return true;
-            }
-
-            quote = before[at] == quote ? '\0' : quote == '\0' && before[at] is '"' or '\'' ? before[at] : quote;
-            at += quote == '"' && before[at] == '\\' ? 1 : 0;
-        }
-
-        return false;
-    }
 }

@@ -84,12 +84,7 @@ internal static class TextFile
     }
 
     /// <summary>A small file with every line end as \n. Invalid UTF-8 is an error, except in a comment after #.</summary>
-    public static string ReadAllText(string path) => Read(path, isStrict: true);
-
-    /// <summary>As <see cref="ReadAllText"/>, but invalid UTF-8 becomes U+FFFD, as it did in release 0.1.0.</summary>
-    public static string ReadTolerantly(string path) => Read(path, isStrict: false);
-
-    private static string Read(string path, bool isStrict)
+    public static string ReadAllText(string path)
     {
         using var file = Directory.Exists(path) ? throw new IOException("It is a directory.") : File.OpenRead(path);
         var (text, all, buffer) = (Decode(file), new MemoryStream(), new byte[16 << 10]);
@@ -105,8 +100,7 @@ internal static class TextFile
         var bytes = all.GetBuffer().AsSpan(0, (int)all.Length);
         foreach (var range in ((ReadOnlySpan<byte>)bytes).SplitAny("\r\n"u8))
         {
-            var line = bytes[range];
-            if (isStrict && !Utf8.IsValid(line.IndexOf((byte)'#') is >= 0 and var comment ? line[..comment] : line))
+            if (!Utf8.IsValid(BeforeComment(bytes[range])))
             {
                 throw new IOException($"Line {LineEnds(bytes[..range.Start]) + 1}: {NotUtf8}. Save it as UTF-8.");
             }
@@ -121,6 +115,32 @@ internal static class TextFile
     /// <summary>Counts \n, \r\n and \r alone.</summary>
     public static int LineEnds(ReadOnlySpan<byte> text) =>
         text.Count((byte)'\n') + text.Count((byte)'\r') - text.Count("\r\n"u8);
+
+    /// <summary>A # inside a word or between quotes belongs to a value, such as a password.</summary>
+    private static ReadOnlySpan<byte> BeforeComment(ReadOnlySpan<byte> line)
+    {
+        for (var (at, quote) = (0, '\0'); at < line.Length; at++)
+        {
+            var character = (char)line[at];
+            var beginsWord = at == 0 || line[at - 1] is (byte)' ' or (byte)'\t';
+            switch (quote, character)
+            {
+                case ('\0', '#') when beginsWord:
+                    return line[..at];
+                case ('\0', '"' or '\''):
+                    quote = character;
+                    break;
+                case ('"', '\\'):
+                    at++;
+                    break;
+                case var _ when character == quote:
+                    quote = '\0';
+                    break;
+            }
+        }
+
+        return line;
+    }
 
     /// <summary>Mostly Latin text has a zero in most high bytes, and in hardly any low one.</summary>
     private static UnicodeEncoding? UnmarkedUtf16(byte[] head)

@@ -70,7 +70,6 @@ internal sealed class ClusterFileReader(string path, string? self)
                 : topology,
             Warnings =
             [
-                .. LookAlikes.Undecoded(text).Select(Locate),
                 .. _badNames.Select(bad => $"{Locate(bad)}. Only a static cluster accepts it"),
                 .. Warnings(root, nodes, factor, topology).Select(Locate),
             ],

@@ -138,6 +138,9 @@ internal static class FeatureLevel
     /// <summary>One connection that carries many relayed clients.</summary>
     public const int SharedLinks = 5;
 
+    /// <summary>The upgrade to this level gives the replication settings that nobody chose their safe defaults.</summary>
+    public const int SafeDefaults = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

@@ -27,6 +27,9 @@ internal static class PortableSettings
 
     public static bool Contains(Setting setting) => UserSettings.IsUser(setting) || Keys.Contains(setting.Key);
 
+    /// <summary>Whether a copy of a key counts only once it is synced.</summary>
+    public static bool SyncsKeys(this Topology topology) => topology.SettingOf(AckKey) == "durable";
+
     public static List<Setting> Of(Topology topology) =>
     [
         .. topology.Settings.Where(Contains).Select(setting =>

@@ -88,6 +88,16 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
         "By the cluster's settings, a write is acknowledged when one node has it, and can be lost with that node.",
         "Use quorum replication and more than one replica, or accept the risk.");
 
+    public static readonly FindingKind WritesUnsynced = new(
+        Severity.Warning, "writes-unsynced",
+        "By the cluster's settings, keys are acknowledged before they are on disk, so a power failure can lose them.",
+        "Return to [durable writes](durability.md#trading-durability-for-speed), or accept the risk.");
+
+    public static readonly FindingKind StaleReads = new(
+        Severity.Warning, "stale-reads",
+        "A node has `stale_reads`, so clients that ignore the mark can get old claims and points.",
+        "Remove [the setting](consistency.md#reads-of-claims-and-points), or accept the risk.");
+
     public static readonly FindingKind ReadsUnconfirmed = new(
         Severity.Warning, "reads-unconfirmed", "A node has `confirm_reads`, which has no effect in this cluster.",
         "Use quorum or synchronous replication and finish the [upgrade](upgrading.md), or remove the setting.");

@@ -21,11 +21,17 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     /// <summary>Those for <see cref="DiskSpare"/>, <see cref="RangeBytes"/> and <see cref="MemberPorts"/>.</summary>
     public const string SpareField = "disk-spare", RangeBytesField = "range-bytes", PortsField = "member-ports";
 
+    /// <summary>That for <see cref="ChosenSettings"/>.</summary>
+    public const string ChosenField = "chosen-settings";
+
     /// <summary>How the fields for <see cref="Findings"/> and <see cref="Settings"/> begin.</summary>
     public const string FindingPrefix = "finding:", SettingPrefix = "setting:";
 
     /// <summary>What the node has found itself: texts by the code of their kind.</summary>
     public ILookup<string, string> Findings { get; init; } = FieldsWith(FindingPrefix, null);
+
+    /// <summary>The cluster settings whose value an operator has chosen, as far as this node knows.</summary>
+    public IReadOnlyList<string> ChosenSettings { get; init; } = [];
 
     /// <summary>The settings that a standalone cluster should share, unless they have their defaults.</summary>
     public ILookup<string, string> Settings { get; init; } = FieldsWith(SettingPrefix, null);
@@ -101,6 +107,7 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
         MemberPorts = [.. (PeerField(peer, PortsField)?.Split(',') ?? []).Select(port => (int)(NumberIn(port) ?? 0))],
         Findings = FieldsWith(FindingPrefix, peer),
         Settings = FieldsWith(SettingPrefix, peer),
+        ChosenSettings = PeerField(peer, ChosenField)?.Split(',') ?? [],
         CutOffFrom = PeerField(peer, CutOffField)?.Split(',') ?? [],
     };
 

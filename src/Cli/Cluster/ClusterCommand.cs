@@ -46,7 +46,12 @@ internal static class ClusterCommand
     private static Command Create(ClusterOptions common)
     {
         var nodes = ClusterOptions.Addresses("nodes", "Addresses of empty lone nodes.");
-        var replicas = new Option<int>("--replicas") { Description = "Replicas per primary, placed in other zones if possible. N nodes give N/(R+1) primaries.", HelpName = "R", DefaultValueFactory = _ => 0 };
+        var replicas = new Option<int?>("--replicas")
+        {
+            Description = "Replicas per primary, placed in other zones if possible. N nodes give N/(R+1) primaries. "
+                + "Default: 2, or as many as N allows.",
+            HelpName = "R",
+        };
         return common.Changing("create", "Create a cluster from empty lone nodes. Waits until all slots are assigned and replicas are in sync.", [nodes, replicas],
             (parsed, session, cancellation) => CreateVerb.RunAsync(session, parsed.GetRequiredValue(nodes), parsed.GetValue(replicas), cancellation), hasSeed: false);
     }

@@ -25,15 +25,10 @@ internal static class DemoCluster
             node.Change(
             [
                 ("placement", TomlText.Quote(PlacementSettings.Auto)),
-                (PortableSettings.AckKey, TomlText.Quote("durable")), // as under trefoil start
                 ("seeds", $"[{string.Join(", ", seeds)}]"),
 
                 // The founder is the first primary, so clients of node 1 need no relay.
                 ("bootstrap", node.Index == 1 ? "true" : "false"),
-
-                // A data model that cannot start is an error here, not a warning in a log.
-                ("assertions", "true"),
-                ("timeseries", "true"),
                 .. isSharded
                     ? ((string, string)[])
                     [

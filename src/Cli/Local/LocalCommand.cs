@@ -15,7 +15,7 @@ internal static class LocalCommand
     private static Command Up(TimeProvider time)
     {
         var nodes = new Option<int?>("--nodes") { Description = "Number of nodes (1 to 99). Default: 3, or the directory's existing nodes.", HelpName = "N" };
-        var replicas = new Option<int?>("--replicas") { Description = "Replicas per primary. N nodes give N/(R+1) primaries. Default: 0.", HelpName = "R" };
+        var replicas = new Option<int?>("--replicas") { Description = "Replicas per primary. N nodes give N/(R+1) primaries. Default: 2, or as many as N allows.", HelpName = "R" };
         var alone = new Option<bool>("--alone") { Description = "Start lone nodes without forming a cluster or assigning slots." };
         var directory = Dir();
         var basePort = new Option<int?>("--base-port") { Description = "Node i listens on B+i (RESP), B+300+i (RPC), B+400+i (SWIM). Default: a free one, printed.", HelpName = "B" };

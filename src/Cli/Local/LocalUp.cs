@@ -34,7 +34,7 @@ internal static class LocalUp
         }
 
         var (directory, refused) = found is null
-            ? LocalDirectory.Create(path, new ShardPlan(request.Nodes ?? DefaultNodes, request.Replicas ?? 0), request.BasePort, request.Alone, settings.Nodes, time)
+            ? LocalDirectory.Create(path, ShardPlan.Of(request.Nodes ?? DefaultNodes, request.Replicas), request.BasePort, request.Alone, settings.Nodes, time)
             : Reuse(found, request, settings.Nodes);
         if (directory is null)
         {
@@ -58,7 +58,7 @@ internal static class LocalUp
             return (settings, CliFailure.Usage($"--base-port {request.BasePort}: give 1 to {NodePorts.HighestBase}, so that every port fits below 65536."));
         }
 
-        if (request.Replicas is < 0 || new ShardPlan(request.Nodes ?? DefaultNodes, request.Replicas ?? 0).Primaries == 0)
+        if (request.Replicas is < 0 || ShardPlan.Of(request.Nodes ?? DefaultNodes, request.Replicas).Primaries == 0)
         {
             return (settings, CliFailure.Usage(
                 $"--replicas {request.Replicas}: a primary and its replicas need {(request.Replicas ?? 0) + 1L} nodes, and there are {request.Nodes ?? DefaultNodes}. Give more with --nodes."));

@@ -49,7 +49,7 @@ internal sealed class NodeDirectory(string root, int index, int basePort)
     {
         if (settings.Count > 0)
         {
-            File.WriteAllText(Configuration, TomlLines.Apply(TextFile.ReadTolerantly(Configuration), settings));
+            File.WriteAllText(Configuration, TomlLines.Apply(TextFile.ReadAllText(Configuration), settings));
         }
     }
 

@@ -4,7 +4,7 @@ using Trefoil.Node.Configuration;
 
 namespace Trefoil.Cli.Serve;
 
-/// <summary><c>trefoil start</c> and <c>serve</c>: one node in this process. They differ only in defaults.</summary>
+/// <summary><c>trefoil start</c> and <c>serve</c>: one node in this process. They differ only in placement.</summary>
 internal static class ServeCommand
 {
     public static Command Start(TimeProvider time) => Build(

@@ -105,7 +105,7 @@ internal static class CheckHistoryCommand
     {
         try
         {
-            return TextFile.ReadTolerantly(path).Split('\n');
+            return TextFile.ReadAllText(path).Split('\n');
         }
         catch (IOException error)
         {

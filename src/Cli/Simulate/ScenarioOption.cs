@@ -25,7 +25,7 @@ internal static class ScenarioOption
 
         try
         {
-            switch (ScenarioReader.Read(TextFile.ReadTolerantly(name), name))
+            switch (ScenarioReader.Read(TextFile.ReadAllText(name), name))
             {
                 case ScenarioResult.Read read:
                     return read.Scenario;

@@ -14,7 +14,7 @@ internal static class ConfigVerb
         string text;
         try
         {
-            text = await Task.Run(() => TextFile.ReadTolerantly(path), cancellation);
+            text = await Task.Run(() => TextFile.ReadAllText(path), cancellation);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {

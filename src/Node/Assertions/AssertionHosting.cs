@@ -49,8 +49,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
 
     public Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
-        var (ordered, failure) =
-            node.OpenStore(ModelStore.Claims, "assertions", _config.Assertions, NodeLog.AssertionsOff);
+        var (ordered, failure) = node.OpenStore(ModelStore.Claims, "assertions", _config.Assertions);
         if (ordered is not null)
         {
             _ordered = ordered;

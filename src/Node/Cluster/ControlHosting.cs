@@ -43,6 +43,8 @@ internal sealed class ControlHosting(
     /// <summary>The newest topology on disk, with the committed part of the log applied.</summary>
     public required Topology Stored { get; init; }
 
+    public required ChosenSettings Chosen { get; init; }
+
     /// <summary>The node's state before any component ran.</summary>
     public (Topology First, NodeId Self, uint Boot) AtStart { get; } =
         (core.Topology, core.Identity.Node, core.Identity.BootEpoch);
@@ -134,6 +136,7 @@ internal sealed class ControlHosting(
             Keys = keys,
             Source = source,
             Stored = agreed,
+            Chosen = new(config, agreed, restore.Log),
         };
         return (hosting, null);
     }
@@ -213,11 +216,7 @@ internal sealed class ControlHosting(
     {
         Bootstrap = config.Bootstrap && !config.MustJoin,
         FencedKinds = Enum.GetValues<RangeKind>(),
-        Settings =
-        [
-            new("replication_mode", config.ReplicationMode), new("replication_ack", config.ReplicationAck),
-            .. config.RangeSettings,
-        ],
+        Settings = [.. ChosenSettings.Of(config), .. config.RangeSettings],
         Raft = Timing.Raft(config),
         FoundingLeaseMs = config.LeaseMs,
         FoundingLevel = config.FeatureLevel,
@@ -231,6 +230,7 @@ internal sealed class ControlHosting(
     {
         Published = topology =>
         {
+            Chosen.Observe(topology);
             Source.Publish(topology);
             gossip.Expect(topology);
         },

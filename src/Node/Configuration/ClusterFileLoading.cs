@@ -12,6 +12,6 @@ public static class ClusterFileLoading
         /// <param name="path">Of the TOML file.</param>
         /// <param name="self">Overrides the file's <c>node_id</c>, so that all nodes may share one file.</param>
         public static ClusterFileResult Load(string path, string? self = null) =>
-            ClusterFile.Load(path, TextFile.ReadTolerantly, self);
+            ClusterFile.Load(path, TextFile.ReadAllText, self);
     }
 }

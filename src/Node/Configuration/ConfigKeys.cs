@@ -206,7 +206,7 @@ public static class ConfigKeys
 
     private static ConfigKey[] Assertions() =>
     [
-        new Automatic("assertions", "Serve assertions on api_port (auto = if the bundled RocksDB loads).",
+        new Automatic("assertions", "Serve assertions on api_port (auto = true).",
             c => c.Assertions, (c, v) => c with { Assertions = v }),
         new Number("max_batch_lines", "Maximum lines in a batch of assertions.", 1, MaxBatchLines,
             c => c.Claims.MaxBatchLines, (c, v) => c with { Claims = c.Claims with { MaxBatchLines = v } }),
@@ -223,7 +223,7 @@ public static class ConfigKeys
     /// <summary>Each limit is named as in its error message, which uses InfluxDB's name if there is one.</summary>
     private static ConfigKey[] TimeSeries() =>
     [
-        new Automatic("timeseries", "Serve time series on line_protocol_port (auto = if the bundled RocksDB loads).",
+        new Automatic("timeseries", "Serve time series on line_protocol_port (auto = true).",
             c => c.TimeSeries, (c, v) => c with { TimeSeries = v }),
         Limit("max_series_per_database", "series in a database that are not cold",
             c => c.PointLimits.Store.MaxSeriesPerDatabase,
@@ -265,7 +265,8 @@ public static class ConfigKeys
 
     private static ConfigKey[] Persistence() =>
     [
-        new Flagged("appendonly", "Write key changes to the WAL before replying (false = a crash loses changes since the last snapshot).",
+        new Flagged("appendonly", "Write key changes to the WAL before replying (false = a crash loses changes since "
+            + "the last snapshot). A redis.conf cannot turn it off.",
             c => c.AppendOnly, (c, v) => c with { AppendOnly = v }),
     ];
 

@@ -80,7 +80,7 @@ public static class ConfigLoader
     {
         try
         {
-            return TextFile.ReadTolerantly(path);
+            return TextFile.ReadAllText(path);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -104,7 +104,6 @@ public static class ConfigLoader
             return config;
         }
 
-        config = config with { Notes = [.. LookAlikes.Undecoded(text).Select(warning => $"{path}: {warning}")] };
         foreach (var entry in root.Entries)
         {
             if (Find(keys, entry.Key) is not { } key)

@@ -71,9 +71,8 @@ public sealed record NodeConfig
 
     public string Secret { get; init; } = "";
 
-    /// <summary>The defaults of <c>trefoil start</c>: automatic placement, durable writes and secure settings.</summary>
-    public static NodeConfig StartDefaults =>
-        new() { Placement = "auto", PrefersDurable = true, Security = new() { IsStrict = true } };
+    /// <summary>The defaults with automatic placement, as under <c>trefoil start</c>.</summary>
+    public static NodeConfig StartDefaults => new() { Placement = "auto" };
 
     internal SecuritySettings Security { get; init; } = new();
 
@@ -117,20 +116,19 @@ public sealed record NodeConfig
     /// <summary>Whether key changes are written to the WAL before they are acknowledged.</summary>
     public bool AppendOnly { get; init; } = true;
 
-    /// <summary>When the key-value WAL is synced: always, everysec or no.</summary>
+    /// <summary>With <see cref="ReplicationAck"/> received, when the WAL is synced: always, everysec or no.</summary>
     public string AppendFsync { get => this["appendfsync"]; init => this["appendfsync"] = value; }
 
     /// <summary>The automatic snapshot schedule for keys: pairs of seconds and changes; empty: never.</summary>
     public string Save { get => this["save"]; init => this["save"] = value; }
 
     /// <summary>Write acknowledgement mode for a new cluster: asynchronous, quorum or synchronous.</summary>
-    /// <remarks>The default is quorum with automatic placement, otherwise asynchronous.</remarks>
     public string ReplicationMode { get => this["replication-mode"]; init => this["replication-mode"] = value; }
 
-    /// <summary>When a replica's copy counts in a new cluster: received or durable.</summary>
+    /// <summary>When a copy counts in a new cluster: durable, or received, which is the default without a WAL.</summary>
     public string ReplicationAck { get => this["replication-ack"]; init => this["replication-ack"] = value; }
 
-    /// <summary>Whether assertions and their HTTP port are on; null: on if the bundled RocksDB loads.</summary>
+    /// <summary>Whether assertions and their HTTP port are on; null means on.</summary>
     public bool? Assertions { get; init; }
 
     /// <summary>Non-default placement settings for assertions and time series. Each applies only if the cluster has no
@@ -157,7 +155,7 @@ public sealed record NodeConfig
     /// <summary>The password that a gateway sends to its nodes. A node's own is <c>requirepass</c>.</summary>
     public string Password { get; init; } = "";
 
-    /// <summary>Whether time series and their port are on; null: on if the bundled RocksDB loads.</summary>
+    /// <summary>Whether time series and their port are on; null means on.</summary>
     public bool? TimeSeries { get; init; }
 
     public string LogLevel { get; init; } = "info";
@@ -180,23 +178,15 @@ public sealed record NodeConfig
     /// <summary>A CONFIG parameter's value at start: as given, or its default.</summary>
     internal string this[string name]
     {
-        get => Parameters.GetValueOrDefault(name) ?? (name == "replication-ack" && DefaultsToDurable ? "durable" : null)
+        get => Parameters.GetValueOrDefault(name) ?? (name == "replication-ack" && !AppendOnly ? "received" : null)
             ?? (ConfigTable.Find(name)!.ManagedDefault is { } managed && IsManaged ? managed : ConfigTable.Find(name)!.Default);
         private init => Parameters = Parameters.SetItem(name, value);
     }
 
-    /// <summary>As under <c>trefoil start</c>: by default, key writes are acknowledged once synced.</summary>
-    internal bool PrefersDurable { get; init; }
-
-    /// <summary>A warning if only <c>appendfsync</c> keeps a new cluster from being durable; otherwise null.</summary>
-    internal string? DurabilityNote => CanBeDurable && SyncsLater && !Parameters.ContainsKey("replication-ack")
-        ? $"appendfsync = {AppendFsync} lowers replication_ack from durable to received if this node founds a cluster, "
-            + "so a power failure can lose acknowledged keys. Set replication_ack to choose, or remove appendfsync"
+    /// <summary>A warning if <c>appendfsync</c> asks for fewer syncs than durable writes need; otherwise null.</summary>
+    internal string? DurabilityNote => SyncsLater && ReplicationAck == "durable"
+        ? $"appendfsync = {AppendFsync} has no effect while replication_ack is durable, which syncs every write"
         : null;
-
-    private bool DefaultsToDurable => CanBeDurable && !SyncsLater;
-
-    private bool CanBeDurable => PrefersDurable && AppendOnly && ReplicationMode != "asynchronous";
 
     private bool SyncsLater => Parameters.GetValueOrDefault("appendfsync") is not (null or "always");
 

@@ -15,7 +15,6 @@ internal sealed class RedisConf
     public RedisConf(string path, string text, bool isManaged, List<string> problems)
     {
         (_path, _problems, _directives) = (path, problems, RedisDirective.Read(path, text, problems));
-        Settings.Add(("enable_debug_command", "false", path)); // Redis' default
         foreach (var directive in _directives)
         {
             if (directive.Value.Contains('\uFFFD', StringComparison.Ordinal))
@@ -108,6 +107,10 @@ internal sealed class RedisConf
                     .Where(each => each.Name == directive.Name).Select(each => each.Value)
                     .Reverse().TakeWhile(each => each.Length > 0).Reverse()));
                 break;
+            case "appendonly" when value == "no":
+            case "appendfsync" when value is "everysec" or "no":
+                Note(directive, $"'{directive.Name} {value}' is ignored: only replication_ack gives up durability");
+                break;
             case "loglevel" when value is "debug" or "verbose" or "notice" or "warning" or "nothing":
                 Set(directive, "log_level", value switch { "debug" => value, "warning" => "warn", "nothing" => "error", _ => "info" });
                 break;
@@ -175,11 +178,6 @@ internal sealed class RedisConf
         if (File.Exists(dump))
         {
             _notes.Add($"{_path}: a node does not load Redis' files. To load the keys once, run 'trefoil kv import {dump}'");
-        }
-
-        if (Last("appendonly") is { } wal && wal.Is("no"))
-        {
-            Note(wal, "appendonly no turns the WAL off, so a crash loses the changes since the last snapshot");
         }
     }
 }

@@ -71,7 +71,7 @@ internal sealed record RedisDirective(string Name, string[] Arguments, string Pl
                         return;
                     }
 
-                    Add(file, TextFile.ReadTolerantly(file));
+                    Add(file, TextFile.ReadAllText(file));
                 }
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)

@@ -6,21 +6,13 @@ namespace Trefoil.Node.Configuration;
 /// <summary>The settings for users and TLS, with their keys.</summary>
 internal sealed record SecuritySettings
 {
-    private readonly bool? _enablesDebug;
-
-    /// <summary>Set by <c>trefoil start</c> for secure defaults. <c>serve</c> keeps those of release 0.1.0.</summary>
-    public bool IsStrict { get; init; }
-
     public bool IsInsecure { get; init; }
 
     public string RequirePassFile { get; init; } = "";
 
     public string UsersFile { get; init; } = "";
 
-    /// <summary>Null follows <see cref="IsStrict"/>.</summary>
-    public bool? RequireSignatures { get; init; }
-
-    public bool RequiresSignatures => RequireSignatures ?? IsStrict;
+    public bool RequiresSignatures { get; init; } = true;
 
     public string CertsDir { get; init; } = "";
 
@@ -29,18 +21,18 @@ internal sealed record SecuritySettings
     /// <summary>Secrets that are accepted but not used, separated by commas.</summary>
     public string AcceptedSecrets { get; init; } = "";
 
-    public bool EnablesDebug { get => _enablesDebug ?? !IsStrict; init => _enablesDebug = value; }
+    public bool EnablesDebug { get; init; }
 
     public static ConfigKey[] Keys =>
     [
-        new Flagged("insecure", "Let 'trefoil start' bind a network address without credentials or node authentication.",
+        new Flagged("insecure", "Let a node bind a network address without credentials or node authentication.",
             c => c.Security.IsInsecure, (c, v) => c with { Security = c.Security with { IsInsecure = v } }),
         new Text("requirepass_file", "File whose first line is requirepass.",
             c => c.Security.RequirePassFile, (c, v) => c with { Security = c.Security with { RequirePassFile = v } }),
         new Text("users_file", "With cluster_file: the users, as 'trefoil user --file' writes them. Changes apply at once.",
             c => c.Security.UsersFile, (c, v) => c with { Security = c.Security with { UsersFile = v } }),
         new Flagged("require_signatures", "Refuse unsigned claims, votes, retractions and reviews that name an agent.",
-            c => c.Security.RequiresSignatures, (c, v) => c with { Security = c.Security with { RequireSignatures = v } }),
+            c => c.Security.RequiresSignatures, (c, v) => c with { Security = c.Security with { RequiresSignatures = v } }),
         new Flagged("enable_debug_command", "Allow the Redis command DEBUG, which can stall a node.",
             c => c.Security.EnablesDebug, (c, v) => c with { Security = c.Security with { EnablesDebug = v } }),
         new Text("certs_dir", "Directory from 'trefoil cert init'. Turns on TLS on all ports and node authentication.",

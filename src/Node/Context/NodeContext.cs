@@ -45,14 +45,7 @@ internal sealed record NodeContext(
     public required NodeSecurity Security { get; init; }
 
     /// <summary>Shared by both HTTP ports, so that a client has one rate limit on the node.</summary>
-    /// <remarks>Under <c>serve</c> with a gateway, only the gateway limits rates if the node is configured as in
-    /// release 0.1.0 or has no secret. Other nodes then cannot tell the gateway from a single client.</remarks>
-    public HttpGuard Guard => field ??= new(
-        Config.Gateway && !Config.Security.IsStrict
-        && Security is { Access.NodePassword: null } or { Tls: null, Access.Users.RequirePass: null }
-            ? Config.HttpGateway.Policy with { ReadsPerSecond = 0, WritesPerSecond = 0 }
-            : Config.HttpGateway.Policy,
-        Security.Access, NodeLogins.CheckAsync, Time);
+    public HttpGuard Guard => field ??= new(Config.HttpGateway.Policy, Security.Access, NodeLogins.CheckAsync, Time);
 
     /// <summary>For all HTTP ports, which drain together.</summary>
     public HttpLimits HttpLimits { get; } = Config.Limits.Http with { Drain = new() };
@@ -113,10 +106,8 @@ internal sealed record NodeContext(
     }
 
     /// <summary>Opens a model's RocksDB store. Returns neither a store nor a failure if the model is off.</summary>
-    /// <remarks><paramref name="isOn"/> is the value of <paramref name="setting"/>. Null means on if RocksDB can be
-    /// loaded, and <paramref name="logOff"/> logs that it cannot.</remarks>
-    public (IOrderedStore? Store, StartFailure? Failure) OpenStore(
-        ModelStore model, string setting, bool? isOn, Action<ILogger, string> logOff)
+    /// <remarks><paramref name="isOn"/> is the value of <paramref name="setting"/>. Null means on.</remarks>
+    public (IOrderedStore? Store, StartFailure? Failure) OpenStore(ModelStore model, string setting, bool? isOn)
     {
         var directory = Path.Combine(Config.DataDir, "db", model.Folder);
         var rocks = ResourceLimits.Rocks with
@@ -130,11 +121,10 @@ internal sealed record NodeContext(
             case OrderedOpenResult.Opened { Store: var store }:
                 Status.Damage.Watch(model, store);
                 return (store, null);
-            case OrderedOpenResult.LibraryMissing missing when isOn is null:
-                logOff(Log, missing.Refusal);
-                return (null, null);
             case OrderedOpenResult.LibraryMissing missing:
-                return (null, StartFailure.Configuration($"{setting} = true, but: {missing.Refusal}"));
+                return (null, StartFailure.Configuration(
+                    $"{setting} needs RocksDB. {missing.Refusal} "
+                    + "To serve only keys, set assertions = false and timeseries = false"));
             case OrderedOpenResult.Refused refused:
                 return (null, model.Refused(refused.Refusal));
             default:

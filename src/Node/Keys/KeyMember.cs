@@ -169,9 +169,9 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
     /// <summary>Applies the configuration, then what CONFIG REWRITE stored. Returns the problem, or null.</summary>
     private static string? Configure(KeyValueServer server, NodeConfig config, IDisk disk)
     {
-        // These two are applied even at their defaults, because the limits of the process may lower them.
+        // These are applied even at their defaults, because the process's limits or the cluster may change them.
         foreach (var row in ConfigTable.All.Where(row => row.Apply is not null
-            && (config.Parameters.ContainsKey(row.Name) || row.Name is "maxclients" or "maxmemory")))
+            && (config.Parameters.ContainsKey(row.Name) || row.Name is "maxclients" or "maxmemory" or "appendfsync")))
         {
             if (server.Configure(row.Name, config[row.Name]) is not null)
             {

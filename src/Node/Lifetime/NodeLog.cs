@@ -73,9 +73,6 @@ internal static partial class NodeLog
     [LoggerMessage(22, LogLevel.Warning, "slot {Slot}: its owner {Owner} is down; reassigning the slot to {NewOwner} without its keys")]
     public static partial void SlotTaken(ILogger log, int slot, string owner, string newOwner);
 
-    [LoggerMessage(40, LogLevel.Warning, "assertions are off: {Reason} (assertions = false silences this warning; true makes it a start error)")]
-    public static partial void AssertionsOff(ILogger log, string reason);
-
     [LoggerMessage(91, LogLevel.Warning, "running without health and metrics routes: {Reason}")]
     public static partial void NoApiPort(ILogger log, string reason);
 
@@ -113,9 +110,6 @@ internal static partial class NodeLog
         "hints of {Model}: {Expired} dropped at max_hint_age, {Refused} not kept at max_hint_size, {Unreadable} unreadable. "
         + "Anti-entropy repairs the absent nodes instead")]
     public static partial void HintsLost(ILogger log, string model, long expired, long refused, long unreadable);
-
-    [LoggerMessage(50, LogLevel.Warning, "time series are off: {Reason} (timeseries = false silences this warning; true makes it a start error)")]
-    public static partial void TimeSeriesOff(ILogger log, string reason);
 
     [LoggerMessage(51, LogLevel.Information, "time series: HTTP {Address}, recovered in {Milliseconds} ms, {Replayed} records replayed from the WAL, torn bytes dropped {TornBytes}")]
     public static partial void TimeSeriesReady(ILogger log, string address, long milliseconds, long replayed, long tornBytes);

@@ -8,7 +8,7 @@ namespace Trefoil.Node.Security;
 /// <summary>Checks at start what a node leaves open to its network and to other users of its machine.</summary>
 internal static class Exposure
 {
-    /// <summary>Logs warnings. Returns why <c>trefoil start</c> must refuse, if it must.</summary>
+    /// <summary>Logs warnings. Returns why the node must not start, if it must not.</summary>
     public static string? Check(NodeConfig config, NodeSecurity security, ILogger log)
     {
         var settings = config.Security;
@@ -35,7 +35,7 @@ internal static class Exposure
             (false, true) => "no node authentication",
             _ => null,
         };
-        if (missing is not null && settings is { IsStrict: true, IsInsecure: false })
+        if (missing is not null && !settings.IsInsecure)
         {
             return Refusal(config, missing);
         }
@@ -58,11 +58,12 @@ internal static class Exposure
     private static string Refusal(NodeConfig config, string missing)
     {
         var hosts = config.Seeds.Select(seed => seed.Host).Append(config.Announced).Distinct();
+        var verb = config.IsManaged ? "start" : "serve";
         return $"""
             refusing to listen on {config.Bind} with {missing}. To secure the cluster, run once:
                 trefoil cert init {string.Join(' ', hosts)}
             Copy each directory in certs/ to its machine, and start every node with one password:
-                TREFOIL_REQUIREPASS=PASSWORD trefoil start --certs-dir certs/{config.Announced} ...
+                TREFOIL_REQUIREPASS=PASSWORD trefoil {verb} --certs-dir certs/{config.Announced} ...
             On a network that you trust, pass --insecure instead.
             """;
     }

@@ -70,8 +70,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
 
     public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
-        var (ordered, failure) =
-            node.OpenStore(ModelStore.Points, "timeseries", _config.TimeSeries, NodeLog.TimeSeriesOff);
+        var (ordered, failure) = node.OpenStore(ModelStore.Points, "timeseries", _config.TimeSeries);
         if (ordered is null)
         {
             Announce(false, null);

@@ -16,6 +16,8 @@ internal sealed class OwnFindings(NodeContext node)
         + "returned with old files. This one may have the only copy of some writes: keep its data directory, and start it "
         + "with an empty one";
 
+    private const string StaleReads = "stale_reads is on, so a read of claims or points can miss acknowledged writes";
+
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RenewWithin = TimeSpan.FromDays(30);
 
@@ -31,7 +33,8 @@ internal sealed class OwnFindings(NodeContext node)
     private IEnumerable<KeyValuePair<string, string>> Fields() => Findings()
         .Select(found => KeyValuePair.Create(MemberView.FindingPrefix + found.Code, found.Text))
         .Concat((node.Probes.Keys?.Shared.Reported ?? [])
-            .Select(setting => KeyValuePair.Create(MemberView.SettingPrefix + setting.Key, setting.Value)));
+            .Select(setting => KeyValuePair.Create(MemberView.SettingPrefix + setting.Key, setting.Value)))
+        .Append(KeyValuePair.Create(MemberView.ChosenField, string.Join(',', node.Control?.Chosen.Keys ?? [])));
 
     private IEnumerable<Finding> Findings()
     {
@@ -49,6 +52,8 @@ internal sealed class OwnFindings(NodeContext node)
             (FindingKind.ClockWrong, clock),
             (FindingKind.NodeUnready, isExplained ? null : string.Join("; ", node.Api.NotReady())),
             (FindingKind.ReadsUnconfirmed, UnconfirmedReads.Why(node.Config, node.Cluster.Topology)),
+            (FindingKind.WritesUnsynced, UnsyncedWrites()),
+            (FindingKind.StaleReads, node.Config.AllowsStaleReads ? StaleReads : null),
             (FindingKind.CertificateEnding, CertificateEnding(RenewWithin)),
             (FindingKind.ArchiveBehind, node.Backup.Metrics.ArchiveProblem(node.Time.GetUtcNow().ToUnixTimeMilliseconds())),
             (FindingKind.UserWithheld, WithheldUser()),
@@ -56,6 +61,11 @@ internal sealed class OwnFindings(NodeContext node)
         return own.Where(found => !string.IsNullOrEmpty(found.Text)).Select(found => new Finding(found.Kind, found.Text!))
             .Concat(Lags()).Concat(models.SelectMany(model => model.Findings()));
     }
+
+    private string? UnsyncedWrites() =>
+        node.Cluster.Topology.SettingOf(PortableSettings.AckKey) != "received" ? null
+        : node.Config.AppendOnly ? "replication_ack is received, so a power failure can lose acknowledged keys"
+        : "appendonly is false, so a crash can lose acknowledged keys";
 
     private IEnumerable<Finding> Lags() =>
         from machine in node.Cluster.Topology.Machines

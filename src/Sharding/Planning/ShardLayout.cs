@@ -6,6 +6,9 @@ internal sealed record Candidate(string Name, string Domain);
 /// <summary>Assigns primaries and replicas, spreading each shard over failure domains if possible. Pure.</summary>
 internal static class ShardLayout
 {
+    /// <summary>The replicas that give keys three copies, or one on each of fewer nodes.</summary>
+    public static int DefaultReplicas(int nodes) => Math.Clamp(nodes, 1, PlacementSettings.Copies) - 1;
+
     /// <summary>One list per shard, its primary first. Nodes that are left over become replicas too.</summary>
     public static IReadOnlyList<IReadOnlyList<Candidate>> Of(IReadOnlyList<Candidate> nodes, int replicas)
     {

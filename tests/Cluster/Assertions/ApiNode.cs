@@ -15,7 +15,7 @@ internal sealed partial class ApiNode : IDisposable
     private ApiNode(int port)
     {
         Port = port;
-        _node = ServedNode.Create("--assertions", "true", "--api-port", $"{port}");
+        _node = ServedNode.Create("--assertions", "true", "--api-port", $"{port}", "--require-signatures", "false");
     }
 
     public int Port { get; }

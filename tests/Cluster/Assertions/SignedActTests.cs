@@ -60,9 +60,9 @@ public sealed class SignedActTests : IDisposable
     }
 
     [Fact]
-    public async Task Serve_takes_unsigned_acts_but_no_wrong_or_replayed_signature()
+    public async Task Without_required_signatures_unsigned_acts_are_taken_but_no_wrong_or_replayed_signature()
     {
-        var id = await StartWithClaimAsync("serve", "--assertions", "true");
+        var id = await StartWithClaimAsync("serve", "--require-signatures", "false");
 
         Assert.Equal("400 signature_wrong", await PostAsync(Votes, With(Vote(id, Other, 1, Now), "value", -1)));
         Assert.Equal("400 signature_expired", await PostAsync(Votes, Vote(id, Other, 1, Now - 61_000)));
@@ -91,7 +91,7 @@ public sealed class SignedActTests : IDisposable
     [Fact]
     public async Task The_command_makes_a_key_and_signs_with_it()
     {
-        var theirs = await StartWithClaimAsync("serve", "--assertions", "true", "--require-signatures", "true");
+        var theirs = await StartWithClaimAsync("serve");
         var key = Path.Combine(_files, "agent.key");
         var agent = (await Tool.TrefoilAsync("assert", "keygen", key)).Ok().Output.Trim();
         Assert.Equal("600\n", (await Tool.RunAsync("stat", "-c", "%a", key)).Output);

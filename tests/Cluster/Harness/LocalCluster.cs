@@ -28,8 +28,10 @@ internal sealed class LocalCluster : TestCluster, IAsyncDisposable
             : WithAllModelsAsync(nodes, ["--set", "assertions=false", "--set", "timeseries=false", .. more]);
 
     /// <summary>Returns a settled cluster, or with <c>--alone</c> nodes that have not met.</summary>
-    public static Task<LocalCluster> WithAllModelsAsync(int nodes, params string[] more) =>
-        StartAsync(nodes, more, settles: !more.Contains("--alone"));
+    /// <remarks>It allows DEBUG. Without <c>--replicas</c>, each node is the primary of a shard.</remarks>
+    public static Task<LocalCluster> WithAllModelsAsync(int nodes, params string[] more) => StartAsync(
+        nodes, ["--set", "enable_debug_command=true", .. more.Contains("--replicas") ? more : [.. more, "--replicas", "0"]],
+        settles: !more.Contains("--alone"));
 
     /// <summary>Returns as soon as <c>local up</c> does, for the tests of that verb.</summary>
     public static Task<LocalCluster> UnsettledAsync(int nodes, params string[] more) =>

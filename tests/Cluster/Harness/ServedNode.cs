@@ -15,7 +15,7 @@ internal sealed class ServedNode : TestCluster, IDisposable
     private ServedNode(int port, Func<string, string[]> optionsIn) : base(1)
     {
         _port = port;
-        _options = WithApiPort(["serve", "--data-dir", DataDirectory, .. optionsIn(Directory)]);
+        _options = WithApiPort(["serve", "--data-dir", DataDirectory, "--enable-debug-command", "true", .. optionsIn(Directory)]);
     }
 
     public int Port => _port;

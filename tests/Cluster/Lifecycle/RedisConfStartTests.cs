@@ -1,4 +1,5 @@
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
 using Xunit;
 
 namespace Trefoil.Cluster.Lifecycle;
@@ -19,6 +20,26 @@ public sealed class RedisConfStartTests : IDisposable
         Assert.Equal("+OK\r\n"u8, client.Call("AUTH", "s3 cret"));
         Assert.Equal("*2\r\n$9\r\nmaxmemory\r\n$9\r\n104857600\r\n"u8, client.Call("CONFIG", "GET", "maxmemory"));
         Assert.Contains(node.Log, line => line.EndsWith("do not apply to Trefoil: pidfile", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    [Interop]
+    public async Task The_stock_persistence_lines_lose_no_key_when_all_nodes_are_killed()
+    {
+        File.WriteAllText(_path, "appendonly no\nappendfsync everysec\n");
+        using var nodes = new SeededNodes(
+            "start", 3, seeds: 3, "--config", _path, "--assertions", "false", "--timeseries", "false");
+        await SeededNodes.StartAsync(nodes.All);
+        await nodes.AwaitCopiesAsync();
+        var commands = string.Concat(Enumerable.Range(0, 1000).Select(key => $"SET k{key} v\r\n"));
+        (await Tool.RunWithInputAsync(commands, "redis-cli", "-p", $"{nodes[0].Port}", "--pipe")).Ok();
+
+        nodes.All.ForEach(node => node.Dispose());
+        await SeededNodes.StartAsync(nodes.All);
+
+        await nodes.AwaitCopiesAsync();
+        Assert.Equal("1000", (await Tool.RedisCliAsync(nodes[1].Port, "DBSIZE")).Ok().Output.Trim());
+        Assert.Contains("line 1: 'appendonly no' is ignored", nodes[0].Log, StringComparison.Ordinal);
     }
 
     [Fact]

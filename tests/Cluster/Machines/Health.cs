@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
@@ -40,14 +41,16 @@ internal static class Health
         return ledger;
     }
 
-    /// <summary>Every running node takes writes and has all acknowledged ones, and the check finds nothing.</summary>
+    /// <summary>Every running node takes writes and has all acknowledged ones, and the check finds no fault.</summary>
     public static async Task AwaitWellAsync(SeededNodes nodes, Ledger ledger)
     {
         var running = nodes.All.FindAll(node => node.IsRunning);
         await ledger.AwaitWholeAsync(running);
         await nodes.AwaitCopiesAsync();
-        await Eventually.See("check", "no finding", running[0].PollCheckAsync,
-            check => check.Output.EndsWith("all is well.\n", StringComparison.Ordinal), Deadline);
+        var isReceived = (await nodes.SettledAsync()).SettingOf("replication_ack") == AckModes.Received;
+        var verdict = isReceived ? @"(?s)writes-unsynced.* 0 errors, 1 warning\.\n$" : @"all is well\.\n$";
+        await Eventually.See(
+            "check", verdict, running[0].PollCheckAsync, check => Regex.IsMatch(check.Output, verdict), Deadline);
         Assert.DoesNotContain(running, node => node.HasExited);
     }
 

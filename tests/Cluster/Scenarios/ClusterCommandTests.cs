@@ -20,7 +20,7 @@ public sealed class ClusterCommandTests
     public async Task A_cluster_is_made_grown_levelled_and_shrunk_while_clients_write()
     {
         await using var cluster = await LocalCluster.UpAsync(4, "--alone");
-        (await ClusterCommandAsync(cluster, "create", At(cluster, 1), At(cluster, 2), At(cluster, 3))).Ok();
+        (await ClusterCommandAsync(cluster, "create", At(cluster, 1), At(cluster, 2), At(cluster, 3), "--replicas", "0")).Ok();
         await using var client = new ClusterClient([new HostPort("127.0.0.1", cluster.Resp(1))], new ClusterClientOptions(), TimeProvider.System);
         var data = new EveryType(client, 2_000);
         await data.WriteAsync();
@@ -84,9 +84,9 @@ public sealed class ClusterCommandTests
 
         await cluster.RestartAsync(1);
         await Eventually.See(
-            "the old primary has caught up", "only the warning of asynchronous replication",
+            "the old primary has caught up", "all is well",
             async () => (await ClusterCommandAsync(cluster, "check")).Output,
-            seen => Regex.IsMatch(seen, @"^warning +single-copy: .*\n.*: 0 errors, 1 warning\.\n$"), Deadline);
+            seen => seen.EndsWith("all is well.\n", StringComparison.Ordinal), Deadline);
         (await ClusterCommandAsync(cluster, "failover", At(cluster, 1))).Ok();
         Assert.Equal("master", (await cluster.CallAsync(1, "role")).Split('\n')[0]);
         await data.CompareAsync();

@@ -100,7 +100,7 @@ public sealed class DurabilityTests
     /// <summary>A test run kills three times, and the soak two hundred times.</summary>
     private static async Task KillUnderLoadAsync(string policy)
     {
-        using var node = ServedNode.Create("--appendfsync", policy, "--log-level", "info");
+        using var node = ServedNode.Create("--replication-ack", "received", "--appendfsync", policy, "--log-level", "info");
         var random = new Random(20261121);
         var written = new long[Writers];
         for (var round = 0; round < Soak.Times(inTest: 3, inSoak: 200); round++)

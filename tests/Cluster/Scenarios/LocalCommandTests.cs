@@ -27,7 +27,7 @@ public sealed class LocalCommandTests
     [Fact]
     public async Task A_node_that_takes_seconds_to_reply_aborts_no_command()
     {
-        await using var cluster = await LocalCluster.UnsettledAsync(1);
+        await using var cluster = await LocalCluster.UnsettledAsync(1, "--set", "enable_debug_command=true");
 
         // The node's only I/O thread sleeps, so every other client waits for it.
         var sleeping = cluster.CallAsync(1, "DEBUG", "SLEEP", "4");
@@ -50,6 +50,9 @@ public sealed class LocalCommandTests
         }
 
         Assert.Equal(0, (await cluster.LocalAsync("status")).ExitCode);
+        Assert.Equal(3, (await cluster.FieldAsync(1, "replica_set", "INFO", "replication")).Split(',').Length);
+        Assert.Equal("quorum", await cluster.FieldAsync(1, "replication_mode", "INFO", "replication"));
+        Assert.Equal("durable", await cluster.FieldAsync(1, "replication_ack", "INFO", "replication"));
 
         await cluster.KillAsync(2);
         var status = await cluster.LocalAsync("status");

@@ -32,6 +32,22 @@ public sealed class StartErrorTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_without_rocksdb_does_not_start_with_keys_alone()
+    {
+        var copy = Path.Combine(_directory, "program");
+        const string Copy = "cp -rL \"$(dirname \"$0\")\" \"$1\" && find \"$1\" -name 'librocksdb*' -delete";
+        (await Tool.RunAsync("bash", "-c", Copy, Tool.Trefoil, copy)).Ok();
+
+        var start = await Tool.RunAsync(Path.Combine(copy, "trefoil"),
+        [
+            "start", "--data-dir", Path.Combine(_directory, "data"), "--api-port", $"{Ports.Take()}",
+            "--resp-port", $"{Ports.Take()}", "--rpc-port", $"{Ports.Take()}", "--swim-port", $"{Ports.Take()}",
+        ]);
+
+        Refused(start, 2, "needs RocksDB", "assertions = false");
+    }
+
+    [Fact]
     public async Task An_unknown_key_is_placed_and_the_nearest_known_one_named()
     {
         var file = Path.Combine(_directory, "node.toml");

@@ -70,7 +70,7 @@ public sealed class SharedClusters : IAsyncLifetime
 
     private async Task StartShardedAsync()
     {
-        Sharded = await LocalCluster.WithAllModelsAsync(2);
+        Sharded = await LocalCluster.WithAllModelsAsync(2, "--set", "require_signatures=false");
         Gateway = await GatewayProcess.StartAsync(Sharded);
     }
 }

@@ -120,7 +120,7 @@ public sealed class ReferenceTests
         : key.Form.Replace("|", ", ");
 
     private static string DefaultOf(ConfigKey key) =>
-        key.Show(new NodeConfig { Placement = "auto", Security = new() { IsStrict = true } }) is var managed
+        key.Show(NodeConfig.StartDefaults) is var managed
         && managed != key.Default
             ? $"`{managed}` (start), `{key.Default}` (serve)"
             : $"`{key.Default}`";

@@ -43,15 +43,12 @@ public sealed class ConfigLoaderTests : IDisposable
     }
 
     [Fact]
-    public void A_value_that_is_not_utf8_is_read_as_before_with_a_warning()
+    public void A_value_that_is_not_utf8_is_refused_with_its_line()
     {
         File.WriteAllText(_path, "resp_port = 1 # it's Küche\ndata_dir = \"#Küche\"\n", Encoding.Latin1);
 
-        var config = ConfigLoader.Load(_path, new Dictionary<string, string>(), [], out var problems);
-
-        Assert.Empty(problems);
-        Assert.Equal("#K\ufffdche", config!.DataDir);
-        Assert.Contains(": line 2, column 15: bytes that", Assert.Single(config.Notes), StringComparison.Ordinal);
+        Assert.Null(ConfigLoader.Load(_path, new Dictionary<string, string>(), [], out var problems));
+        Assert.Contains("Line 2: the text is not UTF-8", Assert.Single(problems), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -58,6 +58,20 @@ public sealed class RedisConfTests : IDisposable
     public void An_empty_save_drops_the_earlier_ones(string text, string save) => Assert.Equal(save, Load(text).Save);
 
     [Fact]
+    public void The_stock_persistence_lines_are_named_and_weaken_nothing()
+    {
+        var config = Load("appendonly no\nappendfsync everysec\n");
+
+        Assert.Equal((true, "durable", null), (config.AppendOnly, config.ReplicationAck, config.DurabilityNote));
+        Assert.Equal(
+            [
+                $"{File}: line 1: 'appendonly no' is ignored: only replication_ack gives up durability",
+                $"{File}: line 2: 'appendfsync everysec' is ignored: only replication_ack gives up durability",
+            ],
+            config.Notes);
+    }
+
+    [Fact]
     public void Flags_override_the_file() => Assert.Equal(7002, Load("port 7001", ("resp_port", "7002")).RespPort);
 
     [Fact]

@@ -55,9 +55,10 @@ public sealed class SettingsTableTests : IDisposable
     {
         using var session = new RespSession();
 
-        // A cluster that stores no level is at level 1; the default is that of a new cluster.
+        // These defaults are what a founder stores. A topology without them has the meaning of the first release.
+        string[] founding = [FeatureLevel.Key, "replication_mode", "replication_ack"];
         Assert.All(
-            ConfigTable.All.Where(row => !row.IsImmutable && row.Key != FeatureLevel.Key),
+            ConfigTable.All.Where(row => !row.IsImmutable && !founding.Contains(row.Key)),
             row => Assert.Equal((row.Name, row.Default), (row.Name, row.Get(session.Server))));
     }
 

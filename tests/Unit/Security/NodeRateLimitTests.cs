@@ -7,14 +7,11 @@ namespace Trefoil.Unit.Security;
 
 public sealed class NodeRateLimitTests
 {
-    /// <summary>In release 0.1.0, a node's rates applied only to its gateway.</summary>
     [Theory]
-    [InlineData(false, "", "", false)]
-    [InlineData(false, "s", "", false)]
-    [InlineData(false, "s", "pw", true)]
-    [InlineData(true, "", "", true)]
-    public async Task A_node_with_a_gateway_limits_its_own_port_unless_configured_as_in_the_release(
-        bool isStart, string secret, string password, bool isLimited)
+    [InlineData("", "")]
+    [InlineData("s", "")]
+    [InlineData("s", "pw")]
+    public async Task A_node_with_a_gateway_limits_its_own_port_too(string secret, string password)
     {
         using var nodes = new EmbeddedNodes();
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
@@ -24,7 +21,6 @@ public sealed class NodeRateLimitTests
             ApiPort = Loopback.FreePort(),
             GatewayPort = Loopback.FreePort(),
             Secret = secret,
-            Security = new() { IsStrict = isStart },
             HttpGateway = new() { ReadsPerSecond = 100 },
         };
         await using var host = await nodes.StartAsync(ConfigKeys.Find("requirepass")!.Set(config, password, out _)!);
@@ -33,6 +29,6 @@ public sealed class NodeRateLimitTests
         using var answer = await http.GetAsync(
             new Uri($"http://127.0.0.1:{config.ApiPort}/openapi.json"), TestContext.Current.CancellationToken);
 
-        Assert.Equal((200, isLimited), ((int)answer.StatusCode, answer.Headers.Contains("RateLimit-Limit")));
+        Assert.Equal((200, true), ((int)answer.StatusCode, answer.Headers.Contains("RateLimit-Limit")));
     }
 }

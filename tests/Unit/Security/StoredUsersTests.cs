@@ -114,12 +114,14 @@ public sealed class StoredUsersTests : IDisposable
     [InlineData(true, "192.0.2.1", "", "s", false, "trefoil cert init 192.0.2.1", null)]
     [InlineData(true, "192.0.2.1", "pw", "s", false, null, "without TLS")]
     [InlineData(true, "192.0.2.1", "", "", true, null, "anyone who can reach it")]
-    [InlineData(false, "192.0.2.1", "", "", false, null, "anyone who can reach it")]
-    public void Start_refuses_an_open_network_address_where_serve_warns(
+    [InlineData(false, "192.0.2.1", "", "", false, "trefoil serve --certs-dir", null)]
+    [InlineData(false, "192.0.2.1", "", "", true, null, "anyone who can reach it")]
+    public void Start_and_serve_refuse_an_open_network_address(
         bool isStart, string bind, string password, string secret, bool isInsecure, string? refusal, string? warning)
     {
+        var defaults = isStart ? NodeConfig.StartDefaults : new();
         var config = ConfigKeys.Find("requirepass")!.Set(
-            new() { Bind = bind, Secret = secret, Security = new() { IsStrict = isStart, IsInsecure = isInsecure } },
+            defaults with { Bind = bind, Secret = secret, Security = new() { IsInsecure = isInsecure } },
             password, out _)!;
 
         var problem = Exposure.Check(config, NodeSecurity.Load(config, _nodes, TimeProvider.System, out _)!, _nodes);

@@ -11,8 +11,10 @@ namespace Trefoil.Cli.Cluster.Verbs;
 /// <summary><c>create host:port... [--replicas R]</c>: forms a cluster from empty, unjoined nodes.</summary>
 internal static class CreateVerb
 {
-    public static async Task<CliFailure?> RunAsync(ClusterSession session, IReadOnlyList<HostPort> addresses, int replicas, CancellationToken cancellation)
+    public static async Task<CliFailure?> RunAsync(
+        ClusterSession session, IReadOnlyList<HostPort> addresses, int? wanted, CancellationToken cancellation)
     {
+        var replicas = wanted ?? ShardLayout.DefaultReplicas(addresses.Count);
         if (Problem(addresses, replicas) is { } usage)
         {
             return CliFailure.Usage(usage);

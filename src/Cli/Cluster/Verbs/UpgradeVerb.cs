@@ -12,7 +12,7 @@ internal static class UpgradeVerb
 {
     public static async Task<CliFailure?> RunAsync(ClusterSession session, CancellationToken cancellation)
     {
-        var (view, failure) = await session.LookSettledAsync(cancellation);
+        var (view, failure) = await session.LookWholeAsync(cancellation);
         if (view is null)
         {
             return failure;
@@ -27,6 +27,14 @@ internal static class UpgradeVerb
         if (from < to)
         {
             await session.SayAsync($"feature level {from} -> {to}: older releases can then no longer be members");
+
+            // Before the level, so that repeating an interrupted upgrade finishes it.
+            if (from < FeatureLevel.SafeDefaults
+                && (failure = await UpgradeDefaults.AdoptAsync(session, view, cancellation)) is not null)
+            {
+                return failure;
+            }
+
             if (!session.DryRun && (failure = await RaiseAsync(session, to, cancellation)) is not null)
             {
                 return failure;

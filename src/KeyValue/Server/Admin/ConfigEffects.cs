@@ -1,5 +1,7 @@
 using System.Globalization;
 using Trefoil.Http;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.Store;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
@@ -71,6 +73,13 @@ internal static class ConfigEffects
         server.Member.Published.Set(NodeSettings.NodeTimeout, value);
 
     /// <summary>Without a WAL nothing becomes durable, so no write would be acknowledged.</summary>
+    /// <summary>A static cluster runs no replication, which elsewhere syncs durable writes whatever the policy.</summary>
+    public static void SetSyncPolicy(KeyValueServer server, string value)
+    {
+        var mustSync = server.Cluster is StaticClusterSource && server.Cluster.Topology.SyncsKeys();
+        server.Storage?.Log.Policy = mustSync ? SyncPolicy.Always : SyncPolicies.Parse(value)!.Value;
+    }
+
     public static string? AckConflict(KeyValueServer server, string value) =>
         value == "durable" && server.Storage is not { Log.IsWritten: true }
             ? "copies cannot be durable while appendonly is no"

@@ -81,8 +81,8 @@ internal static class ConfigTable
 
     private static ConfigParameter[] Clients() =>
     [
-        Text("requirepass", "Password of the default user (empty = none). Use the same one on all nodes. Given at start, it "
-            + "guards every client port; otherwise CONFIG SET guards only resp_port. Other local users can see flags: "
+        Text("requirepass", "Password of the default user on all ports (empty = none). Use the same one on all nodes. "
+            + "CONFIG SET changes it for the whole cluster or is refused. Other local users can see flags: "
             + "prefer the file or variable.",
             AnyText, s => s.Password, (server, value) => server.Guard.SetPassword(value))
                 with { ConcernsSecurity = true },
@@ -154,10 +154,11 @@ internal static class ConfigTable
 
     private static ConfigParameter[] Persistence() =>
     [
-        new("appendfsync", "When the key-value WAL is synced: before each reply, every second, or by the kernel.",
+        new("appendfsync", "With replication_ack = received, when the key-value WAL is synced: before each reply, "
+            + "every second, or by the kernel.",
             OneOf("everysec", "always", "no"), "everysec",
             server => SyncPolicies.NameOf(server.Storage?.Log.Policy ?? SyncPolicy.EverySecond),
-            (server, value) => server.Storage?.Log.Policy = SyncPolicies.Parse(value)!.Value),
+            SetSyncPolicy),
         Text("save", "Snapshot schedule for keys: pairs of seconds and changes (empty = no automatic snapshots).",
             TextOf("pairs of seconds and changes such as '3600 1 60 10000'",
                 value => SavePoint.Parse(value) is null ? "Invalid save parameters" : null),
@@ -171,9 +172,10 @@ internal static class ConfigTable
     private static ConfigParameter[] Replication() =>
     [
         ClusterWide("replication_mode", "Write acknowledgement mode for keys: the primary alone, a majority, or all in-sync replicas.",
-            Modes, "asynchronous", topology => NameOf(topology.WantedMode)) with { ManagedDefault = "quorum" },
-        ClusterWide("replication_ack", "Whether a copy of a key counts on receipt, or once it is synced (the default of trefoil start).",
-            OneOf("received", "durable"), "received") with { Conflict = AckConflict },
+            Modes, "quorum", topology => NameOf(topology.WantedMode)),
+        ClusterWide("replication_ack", "Whether a copy of a key counts on receipt, or once it is synced.",
+            OneOf("received", "durable"), "durable", topology => topology.SyncsKeys() ? "durable" : "received")
+            with { Conflict = AckConflict },
         Published(NodeSettings.ReplicaPriority, "A member with a lower number is preferred as primary (0 = last).",
             Whole(0), "100") with { Alias = "slave-priority" },
         ClusterWide(

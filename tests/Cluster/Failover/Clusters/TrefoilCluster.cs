@@ -18,7 +18,8 @@ internal sealed class TrefoilCluster : IFailoverCluster
 
     public static async Task<TrefoilCluster> UpAsync(string mode, int nodes = 6, int replicas = 1, params string[] more)
     {
-        var local = await LocalCluster.UpAsync(nodes, ["--replicas", $"{replicas}", "--set", $"replication_mode={mode}", .. more]);
+        string[] chosen = mode == "quorum" ? [] : ["--set", $"replication_mode={mode}"]; // Quorum must be the default.
+        var local = await LocalCluster.UpAsync(nodes, ["--replicas", $"{replicas}", .. chosen, .. more]);
         return new TrefoilCluster(local, mode);
     }
 

@@ -147,6 +147,7 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
         :
         [
             Tool.Trefoil, "serve", "--data-dir", Path.Combine(directory, "data"), "--bind", NetworkLab.AddressOf(node), "--resp-port", $"{Port}", "--stop-with-stdin", "--assertions", "false", "--timeseries", "false",
+            "--insecure",
         ];
 
     private async Task FormAsync(string? mode)
@@ -165,7 +166,7 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
                 info => info.Contains($"cluster_known_nodes:{_plan.Nodes}\r", StringComparison.Ordinal) && info.Contains("cluster_state:ok", StringComparison.Ordinal), DefaultDeadline);
         }
 
-        if (mode is not null)
+        if (mode is not (null or "quorum")) // Quorum must be the default.
         {
             Ok(this.Say(1, "CONFIG", "SET", "replication-mode", mode));
         }

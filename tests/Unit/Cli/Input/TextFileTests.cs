@@ -20,6 +20,8 @@ public sealed class TextFileTests : IDisposable
     [InlineData("REDIS0011\u00fa\u0003\u0001\u0002\0\u0005", "kv import")]
     [InlineData("\u007fELF\u0002\u0001\u0001\0\0\0\0\0", "binary data")]
     [InlineData("a = 1\r\nb = 'K\u00fcche'", "Line 2: the text is not UTF-8; it may be Windows-1252")]
+    [InlineData("b = \"\\\" # K\u00fcche\"", "Line 1: the text is not UTF-8")]
+    [InlineData("pass#w\u00f6rt", "Line 1: the text is not UTF-8")]
     [InlineData("\u00ff\u00fea\0b", "truncated")]
     public void What_is_not_text_is_named(string latin1, string cause) =>
         Assert.Contains(cause, Assert.Throws<IOException>(() => Read(Encoding.Latin1.GetBytes(latin1))).Message, StringComparison.Ordinal);
