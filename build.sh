@@ -45,7 +45,7 @@ usage: ./build.sh COMMAND
 Tests end with 'N passed, N failed, N skipped'. TREFOIL_PROGRAM names another executable for the process tests.
 'check', 'rest', 'soak', 'dist' and 'bench' install the Debian packages they miss when run as root, and name them otherwise.
 'rest' and 'soak' also need helm, docker-compose, actionlint, weed and valkey-server 9.1, which micromamba installs if they are not on PATH.
-'rest' and 'soak' build releases from the git history, for the rolling upgrades.
+'rest' and 'soak' build the last release from the git history, for the rolling upgrades.
 'soak' installs Redis 8.8 too, unless TREFOIL_TEST_REDIS8 names its redis-server, and Kubernetes' control plane.
 'bench kv' installs Valkey and Redis with micromamba, and Garnet as a .NET tool, in artifacts/peers; 'bench failover' and 'toolkit' etcd.
 'pack' and 'dist' need npm, for the dashboard. On Linux, 'dist' links a native executable with gcc.

@@ -31,12 +31,9 @@ soak_project() {
 soak_tests() {
     local filter
     mapfile -t filter < <(soak_filter "$@")
-    if [[ ${*:2} == Cluster*" Compatibility."* ]]; then
-        need_packages librocksdb7.8 # Release 0.1.0 loads it.
-        build_releases +1
-    fi
+    if [[ ${*:2} == Cluster*" Compatibility."* ]]; then build_last_release; fi
     if [[ ${*:2} == Cluster*" Everything."* ]]; then
-        build_releases 1
+        build_last_release
         # shellcheck disable=SC2034 # run_tests reads it.
         test_limit=90m
     fi

@@ -51,7 +51,7 @@ cluster_tier() {
     esac
     if [[ $1 != test ]]; then
         need_interop_tools
-        build_releases 1
+        build_last_release
     fi
     # If this fails, so does the check of the demo.
     if [[ $3 == ./trefoil ]]; then timed "build of ./trefoil" nice -n 19 ./trefoil --version || true; fi

@@ -52,7 +52,6 @@ missing_packages() {
             ruby-sidekiq) ruby -e 'require "sidekiq"' ;;
             influxdb) command -v influxd ;;
             influxdb-client) command -v influx ;;
-            librocksdb7.8) PATH=$PATH:/usr/sbin:/sbin ldconfig -p | grep -F librocksdb.so.7.8 ;;
             prometheus) command -v promtool && command -v prometheus ;;
             nginx | haproxy) PATH=$PATH:/usr/sbin command -v "$package" ;;
             libnginx-mod-stream) grep -qs ngx_stream_module /etc/nginx/modules-enabled/*.conf ||
@@ -141,22 +140,20 @@ need_kubernetes() {
     fi
 }
 
-# The newest COUNT releases (+1: all), from the history of this clone, for the rolling upgrades.
-build_releases() {
+# From the history of this clone, for the rolling upgrades.
+build_last_release() {
     local version commit folder
-    while read -r version commit _; do
-        folder=artifacts/releases/$version
-        if [[ -x $folder/artifacts/launcher/current/trefoil ]]; then continue; fi
-        if ! git cat-file -e "$commit" 2>/dev/null; then
-            say "this clone lacks release $version ($commit), so its upgrade test is skipped: 'git fetch --unshallow'."
-            continue
-        fi
-        say "building release $version ..."
-        mkdir -p "$folder"
-        git archive "$commit" -- . ':!ui' | tar -x -C "$folder"
-        SourceRevisionId=$commit timed "build of release $version" \
-            nice -n 19 "$folder/trefoil" --version </dev/null >&2
-    done < <(grep -v '^#' tests/Cluster/Compatibility/releases.txt | tail -n "$1")
+    read -r version commit _ < <(tail -n 1 tests/Cluster/Compatibility/releases.txt)
+    folder=artifacts/releases/$version
+    if [[ -x $folder/artifacts/launcher/current/trefoil ]]; then return; fi
+    if ! git cat-file -e "$commit" 2>/dev/null; then
+        say "this clone lacks release $version ($commit), so its upgrade test is skipped: 'git fetch --unshallow'."
+        return
+    fi
+    say "building release $version ..."
+    mkdir -p "$folder"
+    git archive "$commit" -- . ':!ui' | tar -x -C "$folder"
+    SourceRevisionId=$commit timed "build of release $version" nice -n 19 "$folder/trefoil" --version </dev/null >&2
 }
 
 need_interop_tools() {

@@ -25,7 +25,7 @@ jobs:
       - &checkout
         uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # The upgrade tests build the releases.
+          fetch-depth: 0 # The upgrade tests build the last release.
       - uses: ./.github/actions/setup
       - run: .ci/run
       - &logs

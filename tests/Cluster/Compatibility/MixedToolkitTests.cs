@@ -1,11 +1,10 @@
 using Trefoil.Cluster.Harness;
-using Trefoil.Cluster.Managed;
 using Trefoil.Cluster.Toolkit;
 using Xunit;
 
 namespace Trefoil.Cluster.Compatibility;
 
-/// <summary>The counter sample of a release, compiled once, on that release's libraries and on today's.</summary>
+/// <summary>The counter sample of the last release, compiled once, on that release's libraries and on today's.</summary>
 [Interop]
 public sealed class MixedToolkitTests : IDisposable
 {
@@ -29,16 +28,14 @@ public sealed class MixedToolkitTests : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Theory]
-    [MemberData(nameof(Release.BuiltToolkits), MemberType = typeof(Release))]
-    [Trait(Soak.Trait, "yes")]
-    public async Task A_group_is_upgraded_under_load_and_can_go_back_until_its_last_member_is(string version)
+    [Fact]
+    public async Task A_group_is_upgraded_and_rolled_back_under_load()
     {
-        var (old, upgraded) = await BuildAsync(version);
-        _all = SampleProcess.Many(4, old, $"{_folder}/data");
-        _all[..3].ForEach(process => process.Start());
-        await using var load = new CounterLoad(_all[..3]);
-        await load.AwaitAddsAsync(_all[..3]);
+        var (old, upgraded) = await BuildAsync(Release.LastBuilt().Folder);
+        _all = SampleProcess.Many(3, old, $"{_folder}/data");
+        _all.ForEach(process => process.Start());
+        await using var load = new CounterLoad(_all);
+        await load.AwaitAddsAsync(_all);
 
         await RestartAsync(0, upgraded, missesSnapshot: true);
         await RestartAsync(0, old);
@@ -49,14 +46,6 @@ public sealed class MixedToolkitTests : IDisposable
         await RestartAsync(1, upgraded);
         await RestartAsync(2, upgraded);
 
-        if (Release.Of(version).Level < 4)
-        {
-            await PrintsAsync("the group moves to feature level 4");
-            await load.AwaitAddsAsync(_all[..3]);
-            _all[3].Start();
-            await PrintsAsync($"cannot join: it has Trefoil.Hosting {version}");
-        }
-
         await load.CheckAsync();
         Assert.DoesNotContain(_all.SelectMany(process => process.Lines), line => line.Contains("cannot read"));
 
@@ -66,19 +55,12 @@ public sealed class MixedToolkitTests : IDisposable
             await (missesSnapshot ? _http.GetStringAsync($"{_all[1].Url}/fill") : Task.CompletedTask);
             _all[index].Command = command;
             _all[index].Start();
-            await load.AwaitAddsAsync(_all[..3]);
+            await load.AwaitAddsAsync(_all);
         }
     }
 
-    private Task<bool> PrintsAsync(string text) => Eventually.See(
-        "the logs", text, () => Task.FromResult(_all.SelectMany(each => each.Lines).Any(line => line.Contains(text))),
-        isThere => isThere, SeededNodes.Deadline);
-
-    private async Task<(string[] Old, string[] Upgraded)> BuildAsync(string version)
+    private async Task<(string[] Old, string[] Upgraded)> BuildAsync(string release)
     {
-        Assert.SkipUnless(File.Exists(Release.Of(version).Program), $"build.sh has not built release {version}");
-        var release = $"{PackedSamples.Root}/artifacts/releases/{version}";
-        var output = version == "0.3.0" ? "artifacts/launcher/obj/bin" : "artifacts/bin";
         foreach (var file in Directory.GetFiles($"{release}/docs/samples/Toolkit/ReplicatedCounter", "*.cs"))
         {
             // The padding, which Restore ignores, makes a snapshot of many chunks.
@@ -93,7 +75,7 @@ public sealed class MixedToolkitTests : IDisposable
                 <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
                 <UseAppHost>false</UseAppHost><RunAnalyzers>false</RunAnalyzers><NuGetAudit>false</NuGetAudit>
               </PropertyGroup>
-              <ItemGroup><Reference Include="{release}/{output}/Hosting/release/Trefoil.*.dll" /></ItemGroup>
+              <ItemGroup><Reference Include="{release}/artifacts/bin/Hosting/release/Trefoil.*.dll" /></ItemGroup>
             </Project>
             """);
         (await Tool.RunLongAsync("dotnet", "build", _folder, "-o", $"{_folder}/old", "-nodeReuse:false", "-m:1")).Ok();

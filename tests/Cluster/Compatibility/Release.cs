@@ -2,7 +2,6 @@ using System.Formats.Tar;
 using System.Globalization;
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
-using Trefoil.Cluster.Harness;
 using Xunit;
 
 namespace Trefoil.Cluster.Compatibility;
@@ -16,28 +15,28 @@ internal sealed record Release(string Version, int Level)
             .Select(words => new Release(words[0], int.Parse(words[2], CultureInfo.InvariantCulture))),
     ];
 
-    /// <summary>Those that build.sh builds: the newest, and all for the soak.</summary>
-    public static TheoryData<string> BuiltVersions =>
-        [.. All.TakeLast(Soak.Times(1, All.Count)).Select(release => release.Version)];
-
-    /// <summary>Those of <see cref="BuiltVersions"/> that have the toolkit.</summary>
-    public static TheoryData<string> BuiltToolkits =>
-        [.. BuiltVersions.Select(row => row.Data).Where(version => Of(version).Level > 2)];
-
-    /// <summary>Level 1 has no <c>trefoil start</c> and no backups. Its data is in the unit tests.</summary>
-    public static TheoryData<string> ManagedVersions =>
-        [.. All.Where(release => release.Level > 1).Select(release => release.Version)];
-
-    /// <summary>Level 3 brought <c>--shards auto</c> and the toolkit.</summary>
-    public static TheoryData<string> VersionsFromLevel3 =>
-        [.. All.Where(release => release.Level > 2).Select(release => release.Version)];
-
     /// <summary>The version that this run records, from <c>TREFOIL_RECORD_RELEASE</c>.</summary>
     public static string? Recording => Environment.GetEnvironmentVariable("TREFOIL_RECORD_RELEASE");
 
-    /// <summary>Its executable, once build.sh has built it.</summary>
-    public string Program => Path.GetFullPath(
-        $"../../../releases/{Version}/artifacts/launcher/current/trefoil", AppContext.BaseDirectory);
+    /// <summary>Where build.sh builds it. It builds only the last release.</summary>
+    public string Folder => Path.GetFullPath($"../../../releases/{Version}", AppContext.BaseDirectory);
+
+    public string Program => $"{Folder}/artifacts/launcher/current/trefoil";
+
+    /// <summary>The only release that may run beside this build. The test is skipped if it has not been built.</summary>
+    public static Release LastBuilt()
+    {
+        Assert.SkipUnless(File.Exists(All[^1].Program), $"build.sh has not built release {All[^1].Version}");
+        return All[^1];
+    }
+
+    /// <summary>The recordings of these kinds, such as <c>lone-0.5.0</c>.</summary>
+    public static IEnumerable<string> Recordings(params string[] kinds) =>
+        All.SelectMany(release => kinds.Select(kind => $"{kind}-{release.Version}"))
+            .Where(name => File.Exists(PathOf($"{name}.tar.gz")));
+
+    /// <summary>Level 5 brought encrypted repositories and standbys.</summary>
+    public static bool IsFromLevel5(string recording) => Of(recording.Split('-')[1]).Level >= 5;
 
     public static Release Of(string version) => All.Single(release => release.Version == version);
 

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
@@ -6,160 +7,103 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 
 namespace Trefoil.Cluster.Compatibility;
 
-/// <summary>The data directories and the backup that a release wrote for build/record-release.sh open whole.</summary>
-public sealed class ReleasedDataTests : IDisposable
+/// <summary>The data directories that a release wrote for build/record-release.sh open whole.</summary>
+/// <remarks>Release 0.1.0 has no <c>trefoil start</c> and no backups. Its data is in the unit tests.</remarks>
+public sealed class ReleasedDataTests
 {
-    private const string Expiry = "4102444800000";
+    /// <summary>A cluster keeps the lease that it was founded with, so another setting makes it patient.</summary>
+    private static readonly string[] Patient = ["--lease-ms", "1500", "--cluster-node-timeout", PatientTimings.LeaseMs];
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("trefoil-test-").FullName;
+    public static TheoryData<string> Managed => [.. Release.Recordings("data", "shards", "lone")];
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public static TheoryData<string> Static => [.. Release.Recordings("static")];
 
-    [Theory]
-    [MemberData(nameof(Release.ManagedVersions), MemberType = typeof(Release))]
-    public Task A_cluster_that_was_killed_comes_back_at_its_level_and_can_be_upgraded(string version) =>
-        ComeBackAsync(version, isSharded: false);
+    public static TheoryData<string> WithStandby => [.. Release.Recordings("data").Where(Release.IsFromLevel5)];
 
     [Theory]
-    [MemberData(nameof(Release.VersionsFromLevel3), MemberType = typeof(Release))]
-    public Task A_cluster_with_a_shard_on_every_node_comes_back(string version) =>
-        ComeBackAsync(version, isSharded: true);
-
-    [Theory]
-    [MemberData(nameof(Release.ManagedVersions), MemberType = typeof(Release))]
-    public Task A_backup_and_its_archive_are_restored(string version) => RestoreAsync(version, isSharded: false);
-
-    [Theory]
-    [MemberData(nameof(Release.VersionsFromLevel3), MemberType = typeof(Release))]
-    public Task A_backup_of_several_shards_is_restored(string version) => RestoreAsync(version, isSharded: true);
-
-    private void Extract(string version, bool isSharded) =>
-        Release.Extract(isSharded ? $"shards-{version}" : $"data-{version}", _folder);
-
-    private async Task ComeBackAsync(string version, bool isSharded)
+    [MemberData(nameof(Managed))]
+    public async Task A_cluster_that_was_killed_comes_back_at_its_level_and_can_be_upgraded(string recording)
     {
-        Extract(version, isSharded);
-
-        // A cluster keeps the lease that it was founded with, so another setting makes this one patient.
-        string[] flags = ["--lease-ms", "1500", "--cluster-node-timeout", PatientTimings.LeaseMs];
-        using var nodes = new SeededNodes("start", 3, seeds: 3, isSharded ? [.. flags, "--shards", "auto"] : flags);
-        foreach (var (index, node) in nodes.All.Index())
-        {
-            Directory.CreateDirectory(Path.GetDirectoryName(node.Data)!);
-            Directory.Move(Path.Combine(_folder, $"node-{index + 1}"), node.Data);
-        }
+        using var data = new ReleasedData(recording);
+        var (count, seeds) = data.Kind == "lone" ? (1, 0) : (3, 3);
+        string[] flags = data.Kind == "shards" ? [.. Patient, "--shards", "auto"] : Patient;
+        using var nodes = new SeededNodes("start", count, seeds, flags);
+        data.MoveTo(nodes);
 
         await StartAsync(nodes.All);
 
         await nodes.SettledAsync();
-        await Task.WhenAll(nodes.All.Select(node => AwaitWholeAsync(node, version, isSharded)));
-        var sizes = await Task.WhenAll(nodes.All.Select(CountKeysAsync));
-        Assert.All(sizes, size => Assert.Equal(KeyCountOf(version), size));
-        Assert.All(nodes.All, node => Assert.DoesNotContain("damaged", node.Log, StringComparison.Ordinal));
-        Assert.Equal($"{Release.Of(version).Level}", await nodes[0].InfoAsync("cluster", "cluster_feature_level"));
+        await Task.WhenAll(nodes.All.Select(data.AwaitWholeAsync));
+        await AssertIntactAsync(nodes, data);
+        Assert.Equal($"{data.Level}", await nodes[0].InfoAsync("cluster", "cluster_feature_level"));
         await Eventually.See(
             "upgrade", "success", () => nodes[0].ClusterAsync("upgrade"), result => result.ExitCode == 0, Deadline);
-        await AwaitWholeAsync(nodes[0], version, isSharded);
-        Assert.Equal(KeyCountOf(version), await CountKeysAsync(nodes[0]));
-        await SeeAsync(() => NodeCalls.GetAsync($"{nodes[0].Api}/v1/contested"), "old/photo", "new/photo");
-    }
-
-    private async Task RestoreAsync(string version, bool isSharded)
-    {
-        Extract(version, isSharded);
-        using var nodes = new SeededNodes("start", 1, seeds: 0);
-        await StartAsync(nodes.All);
-        await nodes.SettledAsync();
-        var repository = Path.Combine(_folder, "backups");
-
-        (await Tool.TrefoilAsync("backup", "verify", "--from", repository)).Ok();
-        (await Tool.TrefoilAsync("backup", "restore", "--from", repository, "--node", nodes[0].Address)).Ok();
-
-        await AwaitWholeAsync(nodes[0], version, isSharded);
-        Assert.Equal(KeyCountOf(version), await CountKeysAsync(nodes[0]));
-    }
-
-    /// <summary>Old data is in snapshots, tables and the base backup; new data only in logs and the archive.</summary>
-    private static async Task AwaitWholeAsync(SeededNode node, string version, bool isSharded)
-    {
-        foreach (var (age, second) in new[] { ("old", 1), ("new", 2) })
+        await data.AwaitWholeAsync(nodes[0]);
+        await ReleasedData.SeeAsync(() => NodeCalls.GetAsync($"{nodes[0].Api}/v1/contested"), "old/photo", "new/photo");
+        if (data is { Kind: "data", Level: >= 5 })
         {
-            foreach (var (command, reply) in Keys(age))
-            {
-                await Eventually.Equals(command, reply, () => node.CallAsync(command.Split(' ')), Deadline);
-            }
-
-            await using var connection = await node.ConnectAsync();
-            if (!isSharded)
-            {
-                Assert.Equal("OK", (await connection.SendAsync("SELECT", "3")).Text);
-                Assert.Equal("three", (await connection.SendAsync("GET", $"{age}:elsewhere")).Text);
-            }
-
-            Assert.Equal("OK", (await connection.SendAsync("AUTH", age, "secret-of-the-fixture")).Text);
-            Assert.StartsWith("NOPERM", (await connection.SendAsync("GET", "other")).Text, StringComparison.Ordinal);
-
-            await SeeAsync(
-                () => NodeCalls.GetAsync($"{node.Api}/v1/query?subject={age}/photo&lens=reliability"),
-                $$"""
-                "model":{"prefix":"{{age}}","version":1}
-                """, "\"value\":\"cat\"", "\"candidates\":3");
-            await SeeAsync(
-                () => node.QueryAsync($"SELECT f, i, s, b FROM room WHERE age = '{age}'"),
-                $"""[["1970-01-01T00:00:0{second}Z",1.5,2,"x",true]]""");
-            await SeeAsync(() => node.QueryAsync("SHOW CONTINUOUS QUERIES"), $"CREATE CONTINUOUS QUERY {age} ON d");
-            if (Release.Of(version).Level >= 4)
-            {
-                await AwaitLevel4Async(node, age);
-            }
+            Assert.Equal("slowlog-max-len 77", await nodes[0].CallAsync("CONFIG", "GET", "slowlog-max-len"));
         }
     }
 
-    /// <summary>Keys whose records have receipts, updated and erased claims, and cold series.</summary>
-    private static async Task AwaitLevel4Async(SeededNode node, string age)
+    [Theory]
+    [MemberData(nameof(Static))]
+    public async Task A_static_cluster_that_was_killed_comes_back(string recording)
     {
-        await Eventually.Equals("the relayed writes", "93", () => node.CallAsync("GET", $"{age}:count"), Deadline);
+        using var data = new ReleasedData(recording);
+        var file = data.PathOf("cluster.toml");
+        using var nodes = new SeededNodes(
+            "serve", 3, seeds: 0, "--cluster-file", file, "--users-file", data.PathOf("users"),
+            "--secret", "secret-of-the-fixture");
+        data.MoveTo(nodes);
+        var text = File.ReadAllText(file);
+        foreach (var (index, node) in nodes.All.Index())
+        {
+            node.Flags = ["--node-id", $"node-{index + 1}"];
+            text = Regex.Replace(text, $"\"[0-9.]+[.]{index + 1}:8086\"", $"""
+                "{new Uri(node.Influx).Authority}"
+                resp_port = {node.Port}
+                api_port = {new Uri(node.Api).Port}
+                rpc_port = {node.Rpc.Port}
+                """);
+        }
 
-        await SeeAsync(() => ClaimsAsync("diary", "lens=skeptic"), "Berlin", "\"candidates\":1");
-        await SeeAsync(() => ClaimsAsync("diary", "lens=all&history=on"), "Rome", "Paris", "Berlin");
-        await SeeAsync(() => ClaimsAsync("diary", "lens=reliability"), $"\"model\":{{\"prefix\":\"diary/{age}\"");
-        await SeeAsync(() => ClaimsAsync("erased", "lens=all&history=on"), "\"answers\":[]");
+        File.WriteAllText(file, text);
 
-        await SeeAsync(() => node.QueryAsync("SELECT count(v), sum(v) FROM pods"), "Z\",1004,1007]]");
-        await SeeAsync(() => node.QueryAsync("SELECT sum(v) FROM pods WHERE pod = 'cold'"), "Z\",1]]");
-        await SeeAsync(() => node.QueryAsync("SELECT sum(v) FROM pods WHERE pod = 'revived'"), "Z\",4]]");
+        await StartAsync(nodes.All);
 
-        Task<(int Status, string Body)> ClaimsAsync(string prefix, string options) =>
-            NodeCalls.GetAsync($"{node.Api}/v1/query?subject={prefix}/{age}&{options}");
+        await Task.WhenAll(nodes.All.Select(data.AwaitKeysAsync).Concat(nodes.All.Select(data.AwaitPointsAsync)));
+        await data.AwaitClaimsAsync(nodes[0]); // Each node of a static cluster has its own claims.
+        await AssertIntactAsync(nodes, data);
     }
 
-    private static int KeyCountOf(string version) => Release.Of(version).Level >= 4 ? 16 : 14;
-
-    /// <summary>The keys of database 0, in all shards.</summary>
-    private static async Task<int> CountKeysAsync(SeededNode node)
+    [Theory]
+    [MemberData(nameof(WithStandby))]
+    public async Task A_standby_that_was_killed_comes_back_and_takes_over_from_its_position(string recording)
     {
-        var topology = await node.TopologyAsync();
-        var primaries = topology.Nodes.Where(member => topology.SlotCountOf(member.Id) > 0);
-        var sizes = await Task.WhenAll(primaries.Select(each => RespCall.RunAsync(each.Endpoints.RespPort, "DBSIZE")));
-        return sizes.Sum(int.Parse);
+        using var data = new ReleasedData(recording);
+        using var nodes = new SeededNodes("start", 2, seeds: 2, Patient);
+        data.MoveTo(nodes, "standby");
+
+        await StartAsync(nodes.All);
+
+        await nodes.SettledAsync();
+        await Task.WhenAll(nodes.All.Select(data.AwaitWholeAsync));
+        Assert.StartsWith("READONLY", await nodes[0].CallAsync("SET", "old:string", "x"), StringComparison.Ordinal);
+        string[] promote = ["standby", "promote", "--yes", "--from", data.PathOf("backups")];
+        (await Tool.TrefoilAsync([.. promote, "--node", nodes[0].Address])).Ok();
+        await data.AwaitWholeAsync(nodes[0]);
+        await Eventually.Equals("a write", "OK", () => nodes[0].CallAsync("SET", "old:string", "x"), Deadline);
     }
 
-    private static (string Command, string Reply)[] Keys(string age) =>
-    [
-        ($"GET {age}:string", "text"),
-        ($"PEXPIRETIME {age}:string", Expiry),
-        ($"HGETALL {age}:hash", "f 1 g two"),
-        ($"EVAL return(redis.call('HPEXPIRETIME',KEYS[1],'FIELDS',1,'g')[1]) 1 {age}:hash", Expiry),
-        ($"LRANGE {age}:list 0 -1", "a b c"),
-        ($"SORT_RO {age}:set ALPHA", "x y"),
-        ($"ZRANGE {age}:zset 0 -1 WITHSCORES", "m 1.5 n 2"),
-        ($"PFCOUNT {age}:hll", "3"),
-        ($"EVAL return(redis.call('XRANGE',KEYS[1],'-','+')[1][2]) 1 {age}:stream", "f v"),
-        ($"EVAL return(redis.call('XPENDING',KEYS[1],'group')[4][1]) 1 {age}:stream", "reader 1"),
-        ($"FCALL {age} 1 {age}:string", age),
-    ];
-
-    private static Task<(int Status, string Body)> SeeAsync(
-        Func<Task<(int Status, string Body)>> ask, params string[] parts) => Eventually.See(
-        "the answer", string.Join(" and ", parts), ask, answer => parts.All(answer.Body.Contains), Deadline);
+    /// <summary>From level 5, the nodes also hold WAL segments for the archive in the folder <c>paused</c>.</summary>
+    private static async Task AssertIntactAsync(SeededNodes nodes, ReleasedData data)
+    {
+        Assert.All(nodes.All, node => Assert.DoesNotContain("damaged", node.Log, StringComparison.Ordinal));
+        foreach (var node in nodes.All.Where(_ => data.Level >= 5))
+        {
+            var (_, metrics) = await NodeCalls.GetAsync($"{node.Api}/metrics");
+            Assert.Matches("\ntrefoil_archive_held_bytes [1-9]", metrics);
+        }
+    }
 }

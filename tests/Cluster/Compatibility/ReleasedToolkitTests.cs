@@ -6,7 +6,8 @@ using Xunit;
 namespace Trefoil.Cluster.Compatibility;
 
 /// <summary>The directories that a release of the toolkit wrote open whole.</summary>
-/// <remarks>To record a release, run this test on its build with <c>TREFOIL_RECORD_RELEASE=version</c>.</remarks>
+/// <remarks>Only a release that changes their format is recorded. For that, run the first test on its build with
+/// <c>TREFOIL_RECORD_RELEASE=version</c>.</remarks>
 public sealed class ReleasedToolkitTests
 {
     /// <summary>Commands of a megabyte each, which are enough for a snapshot.</summary>
@@ -15,17 +16,20 @@ public sealed class ReleasedToolkitTests
     /// <summary>Commands that are only in the log.</summary>
     private const string Small = "abc";
 
+    public static TheoryData<string> Recordings =>
+        Release.Recording is { } version ? [$"toolkit-{version}"] : [.. Release.Recordings("toolkit")];
+
     [Theory]
-    [MemberData(nameof(Release.VersionsFromLevel3), MemberType = typeof(Release))]
-    public async Task A_group_comes_back_with_its_snapshot_and_log_and_takes_commands(string version)
+    [MemberData(nameof(Recordings))]
+    public async Task A_group_comes_back_with_its_snapshot_and_log_and_takes_commands(string recording)
     {
-        if (version == Release.Recording)
+        if (Release.Recording is not null)
         {
-            await RecordAsync(version);
+            await RecordAsync(recording);
         }
 
         await using var members = new Members();
-        Release.Extract($"toolkit-{version}", members.Folder);
+        Release.Extract(recording, members.Folder);
 
         var all = await StartAsync(members, "Bootstrap=false");
 
@@ -35,12 +39,12 @@ public sealed class ReleasedToolkitTests
     }
 
     [Theory]
-    [MemberData(nameof(Release.VersionsFromLevel3), MemberType = typeof(Release))]
-    public async Task The_newest_directory_founds_a_new_group(string version)
+    [MemberData(nameof(Recordings))]
+    public async Task The_newest_directory_founds_a_new_group(string recording)
     {
         await using var members = new Members();
         var folder = members.Folder;
-        Release.Extract($"toolkit-{version}", folder);
+        Release.Extract(recording, folder);
 
         var newest = Enumerable.Range(0, 3).MaxBy(
             index => ClusterBackup.Export($"{folder}/{index}", new Journal(), $"{folder}/{index}.export"));
@@ -52,7 +56,7 @@ public sealed class ReleasedToolkitTests
     private static Task<Member[]> StartAsync(Members members, params string[] settings) =>
         Task.WhenAll(Enumerable.Range(0, 3).Select(index => members.StartAsync(index, Journal.Add, settings)));
 
-    private static async Task RecordAsync(string version)
+    private static async Task RecordAsync(string recording)
     {
         const string Host = "127.84.0.1"; // The members will dial it in tests too, so no test uses it.
         await using var members = new Members();
@@ -64,7 +68,7 @@ public sealed class ReleasedToolkitTests
         }
 
         await Task.WhenAll(all.Select(member => member.StopAsync()));
-        await using var archive = Release.Record($"toolkit-{version}.tar.gz");
+        await using var archive = Release.Record($"{recording}.tar.gz");
         await TarFile.CreateFromDirectoryAsync(members.Folder, archive, includeBaseDirectory: false);
     }
 }

@@ -1,35 +1,26 @@
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
 using Xunit;
 using static Trefoil.Cluster.Managed.SeededNodes;
 
 namespace Trefoil.Cluster.Compatibility;
 
-/// <summary>Runs against the build of a release. One node is rolled back, and in the soak all three.</summary>
+/// <summary>Runs against the build of the last release. One node is rolled back, and in the soak all three.</summary>
 [Interop]
 [Trait(Soak.Trait, "yes")]
 [Collection(FaultLane.Name)]
 public sealed class RollingUpgradeTests
 {
-    [Theory]
-    [MemberData(nameof(Release.BuiltVersions), MemberType = typeof(Release))]
-    public async Task An_upgrade_a_rollback_and_a_final_upgrade_under_load_lose_nothing(string version)
+    [Fact]
+    public async Task An_upgrade_a_rollback_and_a_final_upgrade_under_load_lose_nothing()
     {
-        var (release, isManaged) = (Release.Of(version).Program, Release.Of(version).Level > 1);
-        Assert.SkipUnless(File.Exists(release), $"build.sh has not built release {version}");
-        using var nodes = isManaged ? new SeededNodes("start", 3, seeds: 3)
-            : new SeededNodes("serve", 3, seeds: 0, "--replication-mode", "quorum");
+        var last = Release.LastBuilt();
+        var release = last.Program;
+        using var nodes = new SeededNodes("start", 3, seeds: 3);
         nodes.All.ForEach(node => node.Program = release);
         await StartAsync(nodes.All);
-        string[] addresses = [.. nodes.All.Select(node => $"127.0.0.1:{node.Port}")];
-        if (isManaged)
-        {
-            await nodes.AwaitCopiesAsync();
-        }
-        else
-        {
-            (await Tool.RunAsync(release, ["cluster", "create", .. addresses, "--replicas", "2"])).Ok();
-        }
+        await nodes.AwaitCopiesAsync();
 
         (await nodes[0].InfluxAsync("CREATE DATABASE d")).Ok();
         var schema = new UpgradedSchema(nodes.All);
@@ -44,19 +35,19 @@ public sealed class RollingUpgradeTests
             {
                 await ReplaceAsync(node, program);
                 var isUpgraded = nodes.All.TrueForAll(each => each.Program == Tool.Trefoil);
-                var isAtNewestLevel = Release.Of(version).Level == Sharding.FeatureLevel.Newest;
+                var isAtNewestLevel = last.Level == Sharding.FeatureLevel.Newest;
                 Assert.Equal(isUpgraded || isAtNewestLevel ? 0 : 1, (await UpgradeAsync("--dry-run")).ExitCode);
             }
         }
 
+        Assert.Equal($"{last.Level}", await nodes[0].InfoAsync("cluster", "cluster_feature_level"));
         var upgrade = UpgradeAsync();
         await schema.WriteDuringAsync(upgrade);
-        Assert.EndsWith("feature level 5\n", (await upgrade).Ok().Output);
+        Assert.EndsWith($"feature level {Sharding.FeatureLevel.Newest}\n", (await upgrade).Ok().Output);
         await ReplaceAsync(nodes[0], Tool.Trefoil);
         await schema.AssertKeptAsync();
 
-        Task<ToolResult> UpgradeAsync(params string[] flags) =>
-            Tool.TrefoilAsync(["cluster", "upgrade", "--node", addresses[0], .. flags]);
+        Task<ToolResult> UpgradeAsync(params string[] flags) => nodes[0].ClusterAsync(["upgrade", .. flags]);
 
         async Task ReplaceAsync(SeededNode node, string program)
         {
@@ -79,7 +70,7 @@ public sealed class RollingUpgradeTests
         }
     }
 
-    /// <summary>An older release must start on what CONFIG REWRITE stored, whatever was set.</summary>
+    /// <summary>The last release must start on what CONFIG REWRITE stored, whatever was set.</summary>
     private static async Task RewriteEverySettingAsync(SeededNode node)
     {
         await using var local = await node.ConnectLocalAsync();

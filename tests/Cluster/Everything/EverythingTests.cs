@@ -37,8 +37,7 @@ public sealed class EverythingTests(ITestOutputHelper output)
     [Fact]
     public async Task Every_answer_is_right_and_the_resources_follow_the_live_data()
     {
-        var release = Release.All[^1];
-        Assert.SkipUnless(File.Exists(release.Program), $"build.sh has not built release {release.Version}");
+        var release = Release.LastBuilt();
         using var certs = await PeerCerts.CreateAsync();
         await using var west = new Region(await Site.StartSecuredAsync(certs, Password, Tool.Trefoil));
         await using var east = new Region(await Site.StartSecuredAsync(certs, Password, release.Program));
@@ -97,7 +96,6 @@ public sealed class EverythingTests(ITestOutputHelper output)
 
         await BreakAsync(
             "new feature level", [client.Site], async () => (await client.TrefoilAsync("cluster", "upgrade")).Ok());
-        _verdicts.HasReadBarriers = true;
     }
 
     /// <summary>The archiver and the follower are killed first, so that their successors can be watched.</summary>

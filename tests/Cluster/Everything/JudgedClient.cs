@@ -52,12 +52,12 @@ internal sealed class JudgedClient(Site site, Verdicts verdicts)
     }
 
     /// <summary>Reads claims or points. <paramref name="summary"/> turns the reply into the form that is expected.</summary>
-    /// <remarks>An answer that is marked, or is from below feature level 5, may lack writes. It is then right if
+    /// <remarks>An answer that is marked may lack writes. It is then right if
     /// <paramref name="isStale"/> says that missing writes explain it.</remarks>
     public async Task<bool> ReadAsync(
         string kind, string target, string expected, Func<HttpReply, string> summary, Func<string, bool> isStale)
     {
-        var (hasBarrier, sentAt) = (verdicts.HasReadBarriers, Stopwatch.GetTimestamp());
+        var sentAt = Stopwatch.GetTimestamp();
         var reply = await Site.SendAsync(target, body: null, Interlocked.Increment(ref _turn));
         var isMarked = reply.Headers.ContainsKey("X-Trefoil-Warning");
         var hasError = reply.Status == 200 && reply.Body.Contains("\"error\"", StringComparison.Ordinal);
@@ -69,7 +69,7 @@ internal sealed class JudgedClient(Site site, Verdicts verdicts)
         }
 
         var answer = summary(reply);
-        var mayLackWrites = reply.Status == 200 && (isMarked || !hasBarrier);
+        var mayLackWrites = reply.Status == 200 && isMarked;
         var right = mayLackWrites && isStale(answer) ? answer : expected;
         if (isMarked && answer == right)
         {

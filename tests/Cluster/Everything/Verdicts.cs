@@ -15,9 +15,6 @@ internal sealed class Verdicts
     private readonly ConcurrentQueue<string> _problems = [];
     private long _calmSince;
 
-    /// <summary>False below feature level 5, where a read of claims or points may miss acknowledged writes.</summary>
-    public bool HasReadBarriers { get; set; }
-
     /// <summary>Writes a line of the test's output, with the time as the nodes' logs have it.</summary>
     public static void Log(string line) =>
         TestContext.Current.TestOutputHelper?.WriteLine($"{TimeProvider.System.GetUtcNow():HH:mm:ss.fff} {line}");

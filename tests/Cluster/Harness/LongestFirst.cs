@@ -17,7 +17,8 @@ public sealed class LongestFirst : ITestCollectionOrderer
         typeof(Backup.S3DisasterTests), typeof(Backup.DisasterTests), typeof(Lifecycle.ClusterSizeTests),
         typeof(Shards.OperatingTests), typeof(Shards.RoomTests), typeof(Import.LiveImportTests),
         typeof(Assertions.ErasureTests), typeof(Compatibility.MixedToolkitTests), typeof(Assertions.SharedClaimsTests),
-        typeof(Compatibility.ReleasedDataTests), typeof(Scenarios.RedisCliReplicaTests),
+        typeof(Compatibility.ReleasedDataTests), typeof(Compatibility.ReleasedBackupTests),
+        typeof(Scenarios.RedisCliReplicaTests),
         typeof(TimeSeries.ContinuousFailoverTests), typeof(Lifecycle.RemovalTests), typeof(Managed.StartTests),
     ];
 

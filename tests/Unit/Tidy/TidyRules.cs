@@ -38,14 +38,12 @@ internal static partial class TidyRules
             .Select(name => $"{path}: {name}: name packages, not where they are kept");
 
     /// <summary>Folder = namespace: src/A/B/C.cs is Trefoil.A.B. Files of top-level statements have none.</summary>
-    /// <remarks>A type that <paramref name="isReleased"/> knows by its full name keeps its namespace when it moves.</remarks>
-    public static IEnumerable<string> NamespaceIsFolder(string path, string text, Func<string, bool>? isReleased = null)
+    public static IEnumerable<string> NamespaceIsFolder(string path, string text)
     {
         var parts = Regex.Replace(path, @"^src/(\w+)\.(Engine|Files)/", "src/$1/").Split('/')[1..^1];
         var expected = $"Trefoil.{string.Join('.', parts)}";
         var found = Namespaces().Match(text);
         return found.Success && found.Groups[1].Value != expected
-            && isReleased?.Invoke($"{found.Groups[1].Value}.{Path.GetFileName(path).Split('.')[0]}") != true
             ? [$"{path}: namespace {found.Groups[1].Value}, the folder says {expected}"]
             : [];
     }

@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -33,12 +32,11 @@ public sealed class TidyTests
     [Fact]
     public void Namespaces_are_folders()
     {
-        var surface = Repository.PathOf("tests/Cluster/Compatibility/surface-0.4.0.txt.gz");
-        using var reader = new StreamReader(new GZipStream(File.OpenRead(surface), CompressionMode.Decompress));
-        var released = reader.ReadToEnd();
+        var moved = File.ReadLines(Repository.PathOf("tests/Unit/Tidy/moved-types.txt")).ToHashSet();
 
-        AssertNone(Sources().Where(file => !file.Path.StartsWith("docs/", StringComparison.Ordinal)).SelectMany(file =>
-            TidyRules.NamespaceIsFolder(file.Path, file.Text, type => released.Contains($"api {type} in "))));
+        AssertNone(Sources().Where(file => !file.Path.StartsWith("docs/", StringComparison.Ordinal))
+            .Where(file => !moved.Contains(file.Path))
+            .SelectMany(file => TidyRules.NamespaceIsFolder(file.Path, file.Text)));
     }
 
     [Fact]
