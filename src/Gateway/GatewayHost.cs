@@ -62,6 +62,8 @@ public sealed class GatewayHost : IAsyncDisposable
                 Tls = config.Tls,
                 Access = config.Access,
                 IsGuarded = () => config.Password().Length > 0 || config.Access.NodePassword is not null,
+                IsOpen = () => keys.Logins.AreNodesOpen,
+                OwnNames = () => config.Seeds.Select(seed => seed.Host),
                 IsStopping = () => host._isStopping,
                 ServesKeys = () => host._topology.IsAnswered,
                 MoreMetrics = metrics =>

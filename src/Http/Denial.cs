@@ -5,6 +5,9 @@ internal enum DenialKind
     Unauthenticated,
     Forbidden,
     ForeignOrigin,
+
+    /// <summary>A write of points under an unknown host name. The collector must keep it until that is allowed.</summary>
+    ForeignHostOfPoints,
     TooManyLogins,
     RateLimited,
 

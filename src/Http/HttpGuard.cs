@@ -12,12 +12,17 @@ internal sealed record HttpPolicy(
 {
     /// <summary>The setting <c>trusted_proxies</c>.</summary>
     public IReadOnlyList<string> Proxies { get; init; } = [];
+
+    public HostNames Hosts { get; init; } = new([], static () => []);
+
+    /// <summary>Whether clients need no credentials; null if the server's own users tell.</summary>
+    public Func<bool>? IsOpen { get; init; }
 }
 
 /// <summary>Authenticates a request and checks its route's right. Returns the denial, if any.</summary>
 internal delegate ValueTask<Denial?> Authenticator(HttpContext context, RequestIdentity identity);
 
-/// <summary>Admits requests by origin, credentials, right and rate before reading the body. Thread-safe.</summary>
+/// <summary>Admits requests by host, origin, credentials, right and rate before the body. Thread-safe.</summary>
 internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authenticator authenticate, TimeProvider time)
 {
     private readonly Lock _gate = new();
@@ -26,6 +31,8 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
     private readonly RateLimiter _reads = new(policy.ReadsPerSecond);
     private readonly RateLimiter _writes = new(policy.WritesPerSecond);
     private readonly long _began = time.GetTimestamp();
+
+    private bool IsOpen => policy.IsOpen?.Invoke() ?? access.Users.IsOpen;
 
     /// <summary>For an API outside a node, which has only the default user.</summary>
     public static HttpGuard Open() =>
@@ -42,7 +49,13 @@ internal sealed class HttpGuard(HttpPolicy policy, AccessControl access, Authent
         };
         var isPreflight = CrossOrigin.IsPreflight(context.Request);
         Denial? denial;
-        if (identity.IsForeign && (rule.Writes || isPreflight))
+        if (rule.Need != Need.Open && IsOpen && policy.Hosts.Refusal(context.Request) is { } refusal)
+        {
+            identity.AuditRefusal("the host is not among allowed_hosts");
+            var writesPoints = rule is { IsInflux: true, Writes: true };
+            denial = new(writesPoints ? DenialKind.ForeignHostOfPoints : DenialKind.ForeignOrigin, refusal);
+        }
+        else if (identity.IsForeign && (rule.Writes || isPreflight))
         {
             identity.AuditRefusal("foreign origin");
             denial = Denial.ForeignOrigin;

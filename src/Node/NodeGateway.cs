@@ -2,6 +2,7 @@ using Trefoil.Gateway;
 using Trefoil.Gateway.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Context;
+using Trefoil.Node.Security;
 
 namespace Trefoil.Node;
 
@@ -21,7 +22,7 @@ internal static class NodeGateway
         {
             var gateway = await HttpGateway.StartAsync(
                 node.Endpoint(config.GatewayPort), new Sight(node.Cluster).Look,
-                config.HttpGateway with
+                OwnNames.AddedTo(config, node.Cluster) with
                 {
                     Access = node.Security.Access,
                     IsGuarded = () => node.Security.Access.Anonymous.User is not { IsAdmin: true },

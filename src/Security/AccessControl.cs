@@ -67,6 +67,9 @@ internal sealed class AccessControl
 
     public UserWriter Writer { get; set; } = (_, _, _) => Task.FromResult<string?>("This server cannot store users");
 
+    /// <summary>True if <see cref="Writer"/> reaches all nodes, which it cannot in a static cluster.</summary>
+    public bool SharesUsers { get; set; }
+
     /// <summary>False until the node has joined the cluster that stores its users.</summary>
     public Func<bool> HasUsers { get; set; } = () => true;
 

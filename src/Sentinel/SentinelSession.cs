@@ -29,6 +29,10 @@ internal sealed class SentinelSession(
         var verb = words[0].ToLowerInvariant();
         switch (verb, words.Length)
         {
+            case var _ when HttpLine.Begins(Bytes(verb)):
+                HttpLine.Report(server.Guard.Access.Audit, from);
+                IsOver = true;
+                break;
             case ("auth", 2) when !server.Guard.NeedsLogin && !server.Guard.IsToken(Bytes(words[1])):
                 reply.Error(Guard.NoPassword);
                 break;
@@ -160,8 +164,7 @@ internal sealed class SentinelSession(
         var (guard, user) = (server.Guard, Encoding.UTF8.GetString(Bytes(name)));
         var isDefault = user == Security.User.DefaultName;
         var login = await guard.Access.LoginAsync(isDefault ? null : user, Bytes(secret), from);
-        if (login.Caller is { } caller
-            && (caller.IsProven || !isDefault || guard.AdmitsByPortPassword(Bytes(secret), from)))
+        if (login.Caller is { } caller)
         {
             _caller = caller;
             return null;

@@ -20,7 +20,7 @@ public sealed partial class DirectoryLock : IDisposable
     /// <returns>The lock to keep for the life of the process, or null and the text of the refusal.</returns>
     public static DirectoryLock? TryAcquire(string directory, out string refusal)
     {
-        Directory.CreateDirectory(directory);
+        OwnerOnly.Create(directory);
         var path = Path.Combine(directory, FileName);
         var handle = OpenUnlocked(path);
         if (handle.IsInvalid || (!OperatingSystem.IsWindows() && Flock(handle, Exclusive | NonBlocking) != 0))
@@ -31,6 +31,7 @@ public sealed partial class DirectoryLock : IDisposable
             return null;
         }
 
+        OwnerOnly.Close(handle);
         RandomAccess.SetLength(handle, 0);
         RandomAccess.Write(handle, Encoding.ASCII.GetBytes($"{Environment.ProcessId}\n"), 0);
         refusal = "";

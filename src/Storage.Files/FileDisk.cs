@@ -3,6 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Trefoil.Storage;
 
 /// <summary>The real disk, below one root directory.</summary>
+/// <remarks>The directories that it creates and the files that it opens to write are private to their owner.</remarks>
 public sealed class FileDisk : IDisk
 {
     private readonly string _root;
@@ -13,12 +14,9 @@ public sealed class FileDisk : IDisk
     {
         _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
         _below = Path.EndsInDirectorySeparator(_root) ? _root : _root + Path.DirectorySeparatorChar;
-        Directory.CreateDirectory(_root);
+        OwnerOnly.Create(_root);
         Expected = new(Exists);
     }
-
-    /// <summary>Paths that begin with one of these hold secrets, and get mode 0600 when opened.</summary>
-    internal string[] PrivatePaths { get; init; } = [];
 
     /// <summary>How files are opened. Reading alone also works on a read-only volume.</summary>
     internal FileAccess Access { get; init; } = FileAccess.ReadWrite;
@@ -45,16 +43,9 @@ public sealed class FileDisk : IDisk
 
         var mode = create ? FileMode.OpenOrCreate : FileMode.Open;
         var handle = File.OpenHandle(Full(path), mode, Access, FileShare.ReadWrite | FileShare.Delete);
-        if (!OperatingSystem.IsWindows() && PrivatePaths.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
+        if (Access != FileAccess.Read)
         {
-            try
-            {
-                File.SetUnixFileMode(handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            }
-            catch (UnauthorizedAccessException)
-            {
-                // Another user owns the file, or the file system has no modes.
-            }
+            OwnerOnly.Close(handle);
         }
 
         Expected.Add(path);
@@ -110,7 +101,7 @@ public sealed class FileDisk : IDisk
             CreateDirectory(parent);
         }
 
-        Directory.CreateDirectory(full);
+        OwnerOnly.Create(full);
         SyncDirectory(parent);
     }
 

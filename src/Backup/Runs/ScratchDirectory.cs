@@ -1,3 +1,5 @@
+using Trefoil.Storage;
+
 namespace Trefoil.Backup.Runs;
 
 /// <summary>A private directory for the temporary files of one restore.</summary>
@@ -18,8 +20,7 @@ internal sealed class ScratchDirectory : IDisposable
         try
         {
             Dispose();
-            _ = OperatingSystem.IsWindows() ? Directory.CreateDirectory(_path)
-                : Directory.CreateDirectory(_path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            OwnerOnly.Create(_path);
             return _path;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

@@ -8,8 +8,6 @@ namespace Trefoil.Backup.Stores;
 /// <remarks>A file is written and synced in <c>.tmp/</c> and then given its name, so no reader sees a part of it.</remarks>
 internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectStore
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     /// <summary>A temporary file of this age belongs to a process that was killed.</summary>
     private static readonly TimeSpan Abandoned = TimeSpan.FromHours(1);
 
@@ -58,7 +56,7 @@ internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectSt
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
         {
-            options.UnixCreateMode = OwnerOnly;
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         }
 
         using var stream = new FileStream(file, options);
@@ -159,8 +157,7 @@ internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectSt
 
         var parent = Path.GetDirectoryName(folder) ?? throw new DirectoryNotFoundException($"There is no {folder}.");
         MakeFolder(parent);
-        _ = OperatingSystem.IsWindows() ? Directory.CreateDirectory(folder)
-            : Directory.CreateDirectory(folder, OwnerOnly | UnixFileMode.UserExecute);
+        OwnerOnly.Create(folder);
         FileSync.Directory(parent);
         _durableFolders[folder] = true;
     }

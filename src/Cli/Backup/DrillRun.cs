@@ -9,6 +9,7 @@ using Trefoil.Cli.Local;
 using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Storage;
 
 namespace Trefoil.Cli.Backup;
 
@@ -52,9 +53,8 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
         var path = Path.Combine(
             Directory.CreateDirectory(parent ?? Path.GetTempPath()).FullName,
             Prefix + RandomNumberGenerator.GetHexString(12, lowercase: true));
-        return (OperatingSystem.IsWindows()
-            ? Directory.CreateDirectory(path)
-            : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute)).FullName;
+        OwnerOnly.Create(path);
+        return path;
     }
 
     private void Remove(string? path)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Trefoil.Cli.Output;
 using Trefoil.Primitives;
+using Trefoil.Storage;
 
 namespace Trefoil.Cli.Local;
 
@@ -69,19 +70,19 @@ internal sealed record LocalDirectory(string Path, int Nodes, int Replicas, int 
     /// <summary>Writes local.toml.</summary>
     public void Save()
     {
-        Directory.CreateDirectory(Path);
+        OwnerOnly.CloseWithChildren(Path);
         var file = System.IO.Path.Combine(Path, FileName);
         File.WriteAllText(file + ".new", string.Create(CultureInfo.InvariantCulture,
             $"# Written by `trefoil local up`.\nnodes = {Nodes}\nreplicas = {Replicas}\nbase_port = {BasePort}\nalone = {Word(Alone)}\nformed = {Word(Formed)}\n"));
         File.Move(file + ".new", file, overwrite: true);
     }
 
-    /// <summary>Locks the directory against concurrent commands; null if it is already locked.</summary>
+    /// <summary>Makes the directory private, and locks it against concurrent commands; null if it is locked.</summary>
     public static FileStream? TryLock(string path)
     {
         try
         {
-            Directory.CreateDirectory(path);
+            OwnerOnly.CloseWithChildren(path);
             return new FileStream(System.IO.Path.Combine(path, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException)

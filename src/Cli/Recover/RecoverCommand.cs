@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Trefoil.Cli.Output;
 using Trefoil.Node.Recovery;
+using Trefoil.Security;
 
 namespace Trefoil.Cli.Recover;
 
@@ -69,7 +70,7 @@ internal static class RecoverCommand
 
         if (writePlan is not null)
         {
-            await File.WriteAllBytesAsync(writePlan, report.Plan, cancellation);
+            PrivateFile.Write(writePlan, file => file.Write(report.Plan));
         }
 
         await output.WriteLineAsync($"'{directory}' is now in cluster {report.Cluster}, whose members are:");

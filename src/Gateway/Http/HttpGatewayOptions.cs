@@ -20,8 +20,18 @@ public sealed record HttpGatewayOptions
     /// <summary>Addresses and networks whose <c>X-Forwarded-For</c> names the client.</summary>
     internal IReadOnlyList<string> TrustedProxies { get; init; } = [];
 
-    internal HttpPolicy Policy =>
-        new(CorsOrigins, ReadsPerSecond, WritesPerSecond, PublicMetrics) { Proxies = TrustedProxies };
+    internal HttpPolicy Policy => new(CorsOrigins, ReadsPerSecond, WritesPerSecond, PublicMetrics)
+    {
+        Proxies = TrustedProxies,
+        Hosts = new(AllowedHosts, OwnNames),
+        IsOpen = IsOpen,
+    };
+
+    /// <inheritdoc cref="HttpPolicy.IsOpen"/>
+    internal Func<bool>? IsOpen { get; init; }
+
+    /// <summary>Host names that need no entry in <see cref="AllowedHosts"/>.</summary>
+    internal Func<IEnumerable<string>> OwnNames { get; init; } = static () => [];
 
     /// <summary>The audit log and the cluster's secret; null if there are none.</summary>
     internal AccessControl? Access { get; init; }

@@ -37,6 +37,7 @@ internal sealed record Problem(int Status, string Code, string Title)
     {
         DenialKind.Unauthenticated => Unauthenticated,
         DenialKind.ForeignOrigin => OriginNotAllowed,
+        DenialKind.ForeignHostOfPoints => OriginNotAllowed with { Status = StatusCodes.Status503ServiceUnavailable },
         DenialKind.TooManyLogins => TooManyLogins,
         DenialKind.RateLimited => RateLimited,
         DenialKind.Unchecked => NoNode,

@@ -61,6 +61,9 @@ internal sealed class NodeLogin : IAsyncDisposable
     /// <summary>False if the user takes any password.</summary>
     public bool IsProven { get; private set; }
 
+    /// <summary>False until a node has accepted the credential.</summary>
+    public bool WasAccepted { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <summary>Called when a node refuses the credential.</summary>
     public Action<NodeLogin> Revoked { get; init; } = _ => { };
 
@@ -132,6 +135,7 @@ internal sealed class NodeLogin : IAsyncDisposable
             if (!reply.IsError || error.StartsWith("ERR unknown command", StringComparison.Ordinal))
             {
                 Accept(reply);
+                WasAccepted = true;
                 return Verdict.Accepted;
             }
         }

@@ -47,6 +47,10 @@ internal sealed class NodeLogins : IAsyncDisposable
     /// <summary>With its own password, the gateway serves no client without credentials.</summary>
     public bool HasPassword => _config.Password().Length > 0;
 
+    /// <summary>Whether the nodes serve clients without credentials. Until one has said, the settings tell.</summary>
+    public bool AreNodesOpen => Anonymous.Rights is not null
+        && (Anonymous.WasAccepted || (!HasPassword && _config.Access.NodePassword is null));
+
     public AuditLog Audit => _config.Access.Audit;
 
     /// <summary>Told about a login that the nodes no longer accept.</summary>
@@ -124,7 +128,7 @@ internal sealed class NodeLogins : IAsyncDisposable
             cluster.CloseOthers([.. cluster.Map.Nodes, .. Own.Map.Nodes, .. _config.Seeds]);
         }
 
-        foreach (var login in HasPassword ? used : used.Append(Anonymous))
+        foreach (var login in HasPassword && Anonymous.Rights is null ? used : used.Append(Anonymous))
         {
             _ = RenewAsync(login);
         }

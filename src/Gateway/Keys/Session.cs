@@ -243,6 +243,12 @@ internal sealed partial class Session : IDisposable
 
         var words = Words;
         var spec = _proxy.Policies.Find(words);
+        if (spec is null && HttpLine.Begins(words[0]))
+        {
+            HttpLine.Report(_proxy.Logins.Audit, _address);
+            return Step.Close;
+        }
+
         _tracking?.BeginCommand(words[0]);
         if (IsForPrimary && Rights is not null && spec?.Name is not ("auth" or "hello"))
         {

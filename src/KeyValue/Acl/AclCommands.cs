@@ -271,7 +271,7 @@ internal sealed class AclCommands(Guard guard)
     private void OwnRights(CommandContext context)
     {
         var client = context.Client;
-        var isProven = client.GavePortPassword || client.Caller is { IsProven: true };
+        var isProven = client.Caller is { IsProven: true };
         if (guard.UserOf(client) is not { } user || (!isProven && user.Name == User.DefaultName && guard.NeedsLogin))
         {
             context.Reply.Error(Guard.NoAuth);

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
@@ -13,9 +12,6 @@ using Trefoil.Security;
 namespace Trefoil.KeyValue.Acl;
 
 /// <summary>Logins, permission checks and revocation on the RESP port.</summary>
-/// <remarks>A <c>requirepass</c> given at startup belongs to <see cref="Access"/> and guards every port. Otherwise
-/// <see cref="ServerSettings.Password"/> is the port password: an additional password of the default user, valid on
-/// this port only.</remarks>
 internal sealed class Guard(
     ShardMember member, ClientRegistry clients, Monitors monitors, PubSubHub hub, AccessControl access)
 {
@@ -26,8 +22,6 @@ internal sealed class Guard(
     public const string NoPassword = "ERR AUTH <password> called without any password configured for the default user. "
         + "Are you sure your configuration is correct?";
 
-    private readonly bool _sharesPassword = access.Users.RequirePass is not null;
-    private readonly LoginThrottle _throttle = new(burst: 20, TimeSpan.FromSeconds(1), member.Time);
     private UserTable _swept = access.Users;
     private bool _sweepsAgain;
 
@@ -36,40 +30,36 @@ internal sealed class Guard(
     public AclLog Log { get; } = new();
 
     /// <summary>True if a new connection must log in.</summary>
-    public bool NeedsLogin => !access.Users.IsOpen || PortPassword.Length > 0;
+    public bool NeedsLogin => !access.Users.IsOpen;
 
-    private string PortPassword => _sharesPassword ? "" : member.Settings.Password;
-
+    /// <summary>Sets this node's <c>requirepass</c>, for all its ports.</summary>
     public void SetPassword(string password)
     {
         member.Settings.Password = password;
-        if (_sharesPassword)
+        access.SetRequirePass(password);
+    }
+
+    /// <summary>Logs in the client that has just given the default user this password, if it is that user.</summary>
+    public void KeepLogin(Connection client, string password)
+    {
+        if (client.UserName != User.DefaultName || password.Length == 0)
         {
-            access.SetRequirePass(password);
+            return;
         }
+
+        var users = access.Users;
+        var credential = users.RequirePass is not null ? UserTable.RequirePassCredential
+            : users.Default.Passwords.FirstOrDefault(UserTable.NoCredential);
+        client.LogIn(new(access, User.DefaultName, credential));
+        client.Credentials = new(User.DefaultName, Encoding.UTF8.GetBytes(password));
     }
 
     /// <summary>The client's user; null if it must log in, or its login was revoked.</summary>
-    public User? UserOf(Connection client) => !client.Authenticated && NeedsLogin ? null
-        : !client.GavePortPassword ? (client.Caller ?? access.Anonymous).User
-        : access.Users.Default is { IsEnabled: true } user ? user
-        : null;
+    public User? UserOf(Connection client) =>
+        !client.Authenticated && NeedsLogin ? null : (client.Caller ?? access.Anonymous).User;
 
     public bool IsToken(ReadOnlySpan<byte> secret) =>
         access.Users.OwnerOfToken(Convert.ToHexStringLower(SHA256.HashData(secret))) is { IsEnabled: true };
-
-    /// <summary>Whether this password lets an anonymous client of another port access the keys.</summary>
-    public bool AdmitsByPortPassword(ReadOnlySpan<byte> secret, IPAddress? from)
-    {
-        var isThrottled = _throttle.IsThrottled(from, User.DefaultName);
-        if (PortPassword.Length == 0 || (!isThrottled && IsPortPassword(secret)))
-        {
-            return true;
-        }
-
-        RefusePortLogin(from, isThrottled);
-        return false;
-    }
 
     /// <summary>Writes the error and returns true if the client may not run the current command.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -100,16 +90,6 @@ internal sealed class Guard(
     public void LogIn(CommandContext context, string name, ReadOnlySpan<byte> secret, Action<string?> answer)
     {
         var (client, given) = (context.Client, new Credentials(name, secret.ToArray()));
-        var isForPort = name == User.DefaultName && PortPassword.Length > 0;
-        var isThrottled = isForPort && _throttle.IsThrottled(client.Ip, name);
-        if (isForPort && !isThrottled && IsPortPassword(secret))
-        {
-            client.LogIn(null, gavePortPassword: true);
-            client.Credentials = given;
-            answer(null);
-            return;
-        }
-
         var pending = access.LoginAsync(name == User.DefaultName ? null : name, secret, client.Ip);
         if (pending.IsCompletedSuccessfully)
         {
@@ -128,12 +108,6 @@ internal sealed class Guard(
 
         void Finish(Login login)
         {
-            if (isForPort && login.Caller is { IsProven: false })
-            {
-                login = new(null, isThrottled);
-                RefusePortLogin(client.Ip, isThrottled);
-            }
-
             if (login.Caller is not null)
             {
                 client.LogIn(login.Caller);
@@ -265,18 +239,5 @@ internal sealed class Guard(
             !client.IsSubscribed || hub.NamesOf(client, kind) is not { Length: > 0 } names
             || (client.Context.Commands.Find(command) is { } spec && names.All(name =>
                 sets.Any(set => set.MayRun(spec) && set.MayUseChannel(name, kind == SubscriptionKind.Pattern))));
-    }
-
-    private bool IsPortPassword(ReadOnlySpan<byte> secret) => access.Users.Default.IsEnabled
-        && CryptographicOperations.FixedTimeEquals(
-            SHA256.HashData(Encoding.UTF8.GetBytes(PortPassword)), SHA256.HashData(secret));
-
-    private void RefusePortLogin(IPAddress? from, bool isThrottled)
-    {
-        access.Audit.Refused(User.DefaultName, from, "login", isThrottled ? "too many failed logins" : "wrong credentials");
-        if (!isThrottled)
-        {
-            _throttle.Failed(from, User.DefaultName);
-        }
     }
 }

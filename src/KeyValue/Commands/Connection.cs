@@ -77,8 +77,6 @@ public sealed partial class Connection
     /// <summary>Set if a blocked command has ended without a reply. The connection must then move, or close.</summary>
     internal InterruptedCommand? Interrupted { get; set; }
 
-    internal bool GavePortPassword { get; private set; }
-
     internal string UserName => Caller?.Name ?? User.DefaultName;
 
     internal IPAddress? Ip => IPEndPoint.TryParse(Address, out var endpoint) ? endpoint.Address : null;
@@ -97,6 +95,9 @@ public sealed partial class Connection
 
     /// <summary>The client began with TREFOIL.LOCAL: it stays here and sees the cluster in either mode.</summary>
     internal bool IsLocal => Route.State == RouteState.Local;
+
+    /// <summary>The client has connected to another node or a gateway, which passes its commands on.</summary>
+    internal bool IsRelayed => Route.State == RouteState.Incoming;
 
     /// <summary>The client sees a standalone Redis server.</summary>
     internal bool SeesStandalone => !IsLocal && _member.View.IsStandalone;
@@ -185,7 +186,7 @@ public sealed partial class Connection
     internal void ActFor(Connection caller, long nowMicros)
     {
         (ScriptCaller, ScriptMicros, Output.Protocol) = (caller, nowMicros, 2);
-        (Caller, GavePortPassword, Authenticated) = (caller.Caller, caller.GavePortPassword, caller.Authenticated);
+        (Caller, Authenticated) = (caller.Caller, caller.Authenticated);
         (Database, ReadOnly, Asking, NoTouch) = (caller.Database, caller.ReadOnly, caller.Asking, caller.NoTouch);
         (Granted, WrittenLsn) = (caller.Granted, caller.WrittenLsn);
     }
@@ -197,8 +198,7 @@ public sealed partial class Connection
         Route.Close();
     }
 
-    internal void LogIn(Caller? caller, bool gavePortPassword = false) =>
-        (Caller, GavePortPassword, Granted, Authenticated) = (caller, gavePortPassword, default, true);
+    internal void LogIn(Caller caller) => (Caller, Granted, Authenticated) = (caller, default, true);
 
     /// <summary>Restores the state of a new connection (RESET).</summary>
     internal void Reset(bool authenticated)
@@ -211,7 +211,7 @@ public sealed partial class Connection
         Transaction = null;
         DropWatches();
         Hears = MessageSources.All;
-        (Authenticated, Caller, GavePortPassword, Granted) = (authenticated, null, false, default);
+        (Authenticated, Caller, Granted) = (authenticated, null, default);
     }
 
     /// <summary>True once unread output has exceeded the soft limit for the limit's whole duration.</summary>

@@ -339,6 +339,12 @@ internal sealed class CommandLoop(
 
     private LoopState Execute(CommandContext context, CommandSpec? named, bool sharesClock)
     {
+        if (named is null && HttpLine.Begins(context[0]))
+        {
+            HttpLine.Report(guard.Access.Audit, client.Ip);
+            return LoopState.Abort;
+        }
+
         context.Deferred = null;
         if (client.Tracker is Tracker tracker)
         {

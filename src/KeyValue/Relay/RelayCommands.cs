@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Commands;
+using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Relay;
 
@@ -19,6 +20,15 @@ internal static class RelayCommands
             binding.Handler(context);
         }
     });
+
+    /// <summary>Tells a relayed client how to send a command that concerns one node to the node that it means.</summary>
+    public static string WrongNode(CommandContext context, string command)
+    {
+        var own = context.Cluster.Topology.Find(context.Cluster.Self)?.Endpoints;
+        var primary = own is null ? context.Client.LocalAddress : $"{new HostPort(own.Host, own.RespPort)}";
+        return $"this connection is relayed to the primary, {primary}. For the primary, send the command to that "
+            + $"address. For another node, run 'trefoil kv --local --node HOST:PORT {command}'";
+    }
 
     private static void Local(CommandContext context)
     {

@@ -56,6 +56,11 @@ public sealed class KeyValueServer : IDisposable
         Holds = new(member, inFlight);
         Memory = new(member, Clients, Holds, Diagnostics.Latency);
         Memory.BoundOutput(); // Clients may come before the first tick.
+        if (member.Settings.Password.Length > 0)
+        {
+            access.SetRequirePass(member.Settings.Password);
+        }
+
         Guard = new(member, Clients, Monitors, PubSub, access);
         Tracking = new(member, Clients, Guard.MayRead);
         Publishes = new(member, Statistics, access);

@@ -70,11 +70,19 @@ public sealed class RewrittenSettings(IDisk disk)
     internal static ulong VersionOf(IDisk disk) => ReadText(disk).Split('\n' + VersionLine) is [_, var rest, ..]
         && ulong.TryParse(rest.Split('\n')[0], CultureInfo.InvariantCulture, out var version) ? version : 0;
 
+    /// <summary>Stores one value, or removes it if it is null, and keeps the others; durable on return.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    internal void Keep(string name, string? value)
+    {
+        var lines = (disk.Exists(Path) ? ReadText(disk) : Head).TrimEnd('\n').Split('\n')
+            .Where(line => line.Split('=')[0].Trim() != name);
+        Replace(string.Join('\n', lines) + '\n' + (value is null ? "" : $"{name} = {TomlText.Quote(value)}\n"));
+    }
+
     /// <summary>Replaces the file; durable on return.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     internal void Write(IReadOnlyList<KeyValuePair<string, string>> values, bool isForFirstRelease = false)
     {
-        const string temporary = Path + ".tmp";
         var text = new StringBuilder(Head).Append(Version > 0 ? $"{VersionLine}{Version}\n" : "");
         foreach (var (name, value) in values)
         {
@@ -82,9 +90,15 @@ public sealed class RewrittenSettings(IDisk disk)
             text.Append(name).Append(" = ").Append(TomlText.Quote(value)).Append('\n');
         }
 
+        Replace(text.ToString());
+    }
+
+    private void Replace(string text)
+    {
+        const string temporary = Path + ".tmp";
         using (var file = disk.Open(temporary, create: true))
         {
-            var bytes = Encoding.UTF8.GetBytes(text.ToString());
+            var bytes = Encoding.UTF8.GetBytes(text);
             file.Truncate(0);
             file.Write(0, bytes);
             file.Sync();

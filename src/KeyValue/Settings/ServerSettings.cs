@@ -108,6 +108,7 @@ public sealed class ServerSettings
     internal IReadOnlyList<double> LatencyPercentiles { get; set; } = [50, 99, 99.9];
 
     /// <summary>The default user's password (requirepass); empty: none is required.</summary>
+    /// <remarks>A server reads it when it is created. Change it later through <c>Configure</c>.</remarks>
     public string Password { get; set; } = "";
 
     /// <summary>The password of other nodes, where it is not <see cref="Password"/> (primaryauth).</summary>

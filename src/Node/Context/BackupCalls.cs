@@ -2,8 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
-using Trefoil.Http;
-using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Lifetime;
@@ -67,10 +65,9 @@ internal sealed class BackupCalls
         Reads["cluster/report"] = Metrics.ReportAsync;
         Reads[HoldReport.Call] = (request, _) => Task.FromResult(Hold(node, request.Span));
         var roles = new RoleCalls(node, keys);
-        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange =>
-            AnswerAsync(node, keys.Guard, exchange, FindRead(exchange));
+        node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, exchange, FindRead(exchange));
         node.Api.NodeRoutes["/v1/restore/{path}"] = exchange => AnswerAsync(
-            node, keys.Guard, exchange,
+            node, exchange,
             roles.Find(exchange.Variable, exchange.Identity.Caller) ?? FindWrite(exchange, node.Role.Current));
     }
 
@@ -123,20 +120,8 @@ internal sealed class BackupCalls
         return default;
     }
 
-    /// <summary>A <c>requirepass</c> from CONFIG SET leaves the API port open, but must still guard the keys.</summary>
-    private static bool IsAdmitted(Guard guard, Exchange exchange) =>
-        exchange.Identity.Caller is { IsProven: true } || guard.AdmitsByPortPassword(
-            Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false)?.Secret,
-            exchange.Identity.Address);
-
-    private async Task AnswerAsync(NodeContext node, Guard guard, Exchange exchange, BackupCall? call)
+    private async Task AnswerAsync(NodeContext node, Exchange exchange, BackupCall? call)
     {
-        if (!IsAdmitted(guard, exchange))
-        {
-            await exchange.RefuseAsync(ProblemCodes.Unauthenticated, "send the node's requirepass");
-            return;
-        }
-
         if (call is null)
         {
             if (exchange.Variable.Split('/') is ["keys", _, _])

@@ -3,12 +3,9 @@ using Trefoil.Storage;
 
 namespace Trefoil.Node.Lifetime;
 
-/// <summary>Locks a data directory for this process. Refuses one with foreign files or one already in use.</summary>
+/// <summary>Locks a data directory and makes it private. Refuses one with foreign files or one in use.</summary>
 internal sealed class DataDirectory : IDisposable
 {
-    /// <summary>The topology and Raft log hold password hashes, and the rewritten settings hold requirepass.</summary>
-    private static readonly string[] Secrets = ["topology", "wal/raft/", "config-rewrite.toml"];
-
     private readonly DirectoryLock _lock;
 
     private DataDirectory(FileDisk disk, DirectoryLock @lock)
@@ -32,9 +29,10 @@ internal sealed class DataDirectory : IDisposable
                 return null;
             }
 
+            OwnerOnly.CloseWithChildren(path);
             var held = DirectoryLock.TryAcquire(path, out var refusal);
             failure = held is null ? StartFailure.Failed(refusal) : null;
-            return held is null ? null : new DataDirectory(new FileDisk(path) { PrivatePaths = Secrets }, held);
+            return held is null ? null : new DataDirectory(new FileDisk(path), held);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -26,7 +26,7 @@ internal sealed class ClusterUsers
         users.Apply(stored);
         cluster.TopologyChanged += users.Refresh;
         users.Refresh();
-        access.Writer = users.WriteAsync;
+        (access.Writer, access.SharesUsers) = (users.WriteAsync, true);
     }
 
     /// <summary>Rules that cannot be read disable the user. Leaving it out would open the default user.</summary>

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Server;
 using Trefoil.Node.Configuration;
 using Trefoil.Security;
+using Trefoil.Storage;
 
 namespace Trefoil.Node.Security;
 
@@ -17,8 +19,27 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
     /// <summary>Null without <c>users_file</c>.</summary>
     public WatchedUsersFile? UsersFile { get; private init; }
 
-    /// <summary>The settings with the password from <c>requirepass_file</c>; null, and the problem, if it is wrong.</summary>
+    /// <summary>The settings with the password that a file holds; null, and the problem, if it is wrong.</summary>
+    /// <remarks>One from CONFIG SET wins. It is read here so that it guards the first port that opens.</remarks>
     public static NodeConfig? WithFiledPassword(NodeConfig config, out string problem)
+    {
+        var complete = WithPasswordFile(config, out problem);
+        try
+        {
+            var rewritten = complete is not null && Directory.Exists(config.DataDir)
+                ? RewrittenSettings.ValueOf(new FileDisk(config.DataDir) { Access = FileAccess.Read }, "requirepass")
+                : null;
+            return rewritten is null ? complete
+                : config with { Parameters = config.Parameters.SetItem("requirepass", rewritten) };
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            problem = $"data_dir '{config.DataDir}' cannot be used: {error.Message}";
+            return null;
+        }
+    }
+
+    private static NodeConfig? WithPasswordFile(NodeConfig config, out string problem)
     {
         (var path, problem) = (config.Security.RequirePassFile, "");
         try

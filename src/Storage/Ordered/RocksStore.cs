@@ -54,7 +54,7 @@ public sealed unsafe class RocksStore : IOrderedStore
 
         try
         {
-            Directory.CreateDirectory(directory);
+            OwnerOnly.Create(directory);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

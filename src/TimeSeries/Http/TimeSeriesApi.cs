@@ -176,8 +176,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         denial.Kind switch
         {
             DenialKind.Unauthenticated => StatusCodes.Status401Unauthorized,
-            DenialKind.TooManyLogins or DenialKind.RateLimited or DenialKind.Unchecked =>
-                StatusCodes.Status503ServiceUnavailable,
+            DenialKind.TooManyLogins or DenialKind.RateLimited or DenialKind.Unchecked
+                or DenialKind.ForeignHostOfPoints => StatusCodes.Status503ServiceUnavailable,
             _ => StatusCodes.Status403Forbidden,
         },
         denial.Detail);

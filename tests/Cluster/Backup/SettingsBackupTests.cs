@@ -55,7 +55,6 @@ public sealed class SettingsBackupTests
         Assert.Contains("trefoil_archive_gap 1\n", metrics);
         Assert.Matches(@"trefoil_archive_lag_seconds (9\d|[1-9]\d\d)\n", metrics);
 
-        // A password from CONFIG SET leaves the API port open, but not these routes.
         await RunAsync(target, "OK", "CONFIG", "SET", "requirepass", "later");
         foreach (var (password, status) in new[] { ("", 401), ("wrong", 401), ("later", 200) })
         {

@@ -1,5 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Relay;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
@@ -72,7 +73,7 @@ internal static class ConfigCommands
 
             var problem = changes.Exists(change => change.Parameter == parameter)
                 ? "duplicate parameter"
-                : parameter.Check(context.Server, value);
+                : parameter.Check(context.Server, value) ?? ScopeProblem(context, parameter, value);
             if (problem is not null)
             {
                 context.Reply.Error(Encoding.Latin1.GetBytes($"ERR CONFIG SET failed (possibly related to argument '{name}') - {problem}"));
@@ -86,11 +87,29 @@ internal static class ConfigCommands
         Change(context, changes);
     }
 
+    /// <summary>Why the change would miss a node that the client means; null if it would not.</summary>
+    private static string? ScopeProblem(CommandContext context, ConfigParameter parameter, string value) =>
+        parameter.Name == PasswordChange.Name ? PasswordChange.Problem(context.Server, value)
+        : context.Client.IsRelayed && NodeSettings.Names.Contains(NameOf(parameter))
+            ? "it belongs to one node, and " + RelayCommands.WrongNode(context, $"config set {parameter.Name} VALUE")
+        : null;
+
+    /// <summary>The first row with a key is the one that is not an alias.</summary>
+    private static string NameOf(ConfigParameter parameter) =>
+        ConfigTable.All.FirstOrDefault(row => row.Key == parameter.Key, parameter).Name;
+
     private static void Change(CommandContext context, List<(ConfigParameter Parameter, string Value)> changes)
     {
         var server = context.Server;
         var shared = changes.Select(change => change.Parameter).Where(_ => context.Client.SeesStandalone).ToList();
         server.Shared.CatchUp();
+        if (changes.Find(change => change.Parameter.Name == PasswordChange.Name) is ({ }, _) password)
+        {
+            changes.Remove(password);
+            context.Defer(SetWithPasswordAsync(server, context.Client, password, changes, shared));
+            return;
+        }
+
         if (changes.Exists(change => change.Parameter.IsCommitted(server)))
         {
             context.Defer(SetForAllAsync(server, changes, shared));
@@ -107,6 +126,29 @@ internal static class ConfigCommands
         }
 
         context.Reply.Ok();
+    }
+
+    /// <summary>Stores the password first. If that fails, nothing else is set.</summary>
+    private static async ValueTask<Action<RespWriter>> SetWithPasswordAsync(
+        KeyValueServer server, Connection client, (ConfigParameter Parameter, string Value) password,
+        List<(ConfigParameter Parameter, string Value)> others, List<ConfigParameter> shared)
+    {
+        client.IsChangingUsers = true;
+        var isLocal = !PasswordChange.IsForAllNodes(server) && password.Value != server.Settings.Password;
+        var problem = await PasswordChange.StoreAsync(server, password.Value);
+        var answer = problem is null ? await SetForAllAsync(server, others, shared)
+            : reply => reply.Error($"ERR CONFIG SET failed (possibly related to argument 'requirepass') - {problem}");
+        return reply =>
+        {
+            if (problem is null)
+            {
+                Apply(server, isLocal ? [password] : []);
+                server.Guard.KeepLogin(client, password.Value);
+            }
+
+            answer(reply);
+            server.Guard.EndChange(client);
+        };
     }
 
     /// <summary>The value is local, so it stays set even if it cannot be published to the cluster now.</summary>

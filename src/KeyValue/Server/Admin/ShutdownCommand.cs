@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Relay;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Server.Admin;
@@ -30,7 +31,12 @@ internal static class ShutdownCommand
         }
 
         var saves = options.Save || (!options.NoSave && server.Settings.SavePoints.Count > 0);
-        if (server.Busy.IsOn && !options.NoSave)
+        if (context.Client.IsRelayed)
+        {
+            context.Reply.Error($"ERR SHUTDOWN is refused: {RelayCommands.WrongNode(context, "shutdown")}, "
+                + "or send its process SIGTERM, which also stops a gateway");
+        }
+        else if (server.Busy.IsOn && !options.NoSave)
         {
             server.Busy.Refuse(context);
         }

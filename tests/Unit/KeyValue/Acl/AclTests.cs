@@ -330,13 +330,14 @@ public sealed class AclTests : IDisposable
     }
 
     [Fact]
-    public void A_password_set_at_run_time_guards_only_this_port_and_keeps_open_connections()
+    public void A_password_set_at_run_time_guards_all_ports_and_keeps_only_the_connection_that_set_it()
     {
+        using var earlier = Connect();
         _admin.Call("CONFIG SET requirepass pw");
         _server.Tick();
         using var next = Connect();
 
-        Assert.True(_access.Users.IsOpen);
+        Assert.Equal((false, true), (_access.Users.IsOpen, earlier.WasAborted));
         Assert.Equal("+PONG\r\n", _admin.Call("PING"));
         Assert.StartsWith("-WRONGPASS", next.Call("AUTH default wrong"));
         Assert.Equal(NoAuth, next.Call("PING"));
@@ -355,6 +356,22 @@ public sealed class AclTests : IDisposable
 
         Assert.True(_access.Users.IsRequirePass(System.Security.Cryptography.SHA256.HashData("new"u8)));
         Assert.StartsWith("-WRONGPASS", client.Call("AUTH old"));
+    }
+
+    [Theory]
+    [InlineData(false, "", "only one node of this static cluster")]
+    [InlineData(true, "old", "the other nodes would keep the password")]
+    public void A_password_that_cannot_hold_for_all_nodes_is_refused(bool sharesUsers, string given, string reason)
+    {
+        _access.SharesUsers = sharesUsers;
+        var cluster = new ScriptedCluster(2);
+        using var server = new KeyValueServer(
+            new Keyspace(), cluster, TimeProvider.System, new() { Password = given, Access = _access }, new Prng(1));
+        using var client = new RespSession(cluster, server);
+        client.Call("AUTH default old");
+
+        Assert.Contains(reason, client.Call("CONFIG SET timeout 7 requirepass new"), StringComparison.Ordinal);
+        Assert.Equal((given, 0), (server.Settings.Password, server.Settings.IdleTimeoutSeconds));
     }
 
     [Fact]

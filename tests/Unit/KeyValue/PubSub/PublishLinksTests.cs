@@ -20,11 +20,12 @@ public sealed class PublishLinksTests
         await using var left = await LoopbackServer.StartAsync(transport, Pair());
         await using var right = await LoopbackServer.StartAsync(transport, Pair());
         left.Cluster.Move(1, "127.0.0.1", right.Endpoint.Port);
+        left.Server.Configure("requirepass", "secret");
+        right.Server.Configure("requirepass", "secret");
         using var here = await left.ConnectAsync();
         using var there = await right.ConnectAsync();
         using var publisher = await left.ConnectAsync();
-        await publisher.CallAsync("CONFIG", "SET", "requirepass", "secret");
-        right.Server.Settings.Password = "secret";
+        await publisher.CallAsync("AUTH", "secret");
         await there.CallAsync("AUTH", "secret");
         await here.CallAsync("AUTH", "secret");
         Assert.Equal("*[$psubscribe,$c*,:1]", await here.CallAsync("PSUBSCRIBE", "c*"));

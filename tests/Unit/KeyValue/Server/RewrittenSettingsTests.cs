@@ -18,14 +18,14 @@ public sealed class RewrittenSettingsTests
         using (var first = Started())
         {
             first.Call("CONFIG SET cluster-node-timeout 2500 maxmemory 1mb");
-            first.Call("CONFIG", "SET", "requirepass", "q\"uo\\te");
+            first.CallAndWait("CONFIG SET requirepass q\"uo\\te");
             first.Call("CONFIG", "SET", "client-output-buffer-limit", "normal 5mb 0 0");
             Rewrite(first);
             first.Call("CONFIG SET timeout 77");
         }
 
         using var second = Started();
-        second.Client.Reset(authenticated: true);
+        second.Call("AUTH q\"uo\\te");
         Assert.Contains("2500", second.Call("CONFIG GET cluster-node-timeout"), StringComparison.Ordinal);
         Assert.Contains("1048576", second.Call("CONFIG GET maxmemory"), StringComparison.Ordinal);
         Assert.Contains("normal 5242880 0 0 slave ", second.Call("CONFIG GET client-output-buffer-limit"), StringComparison.Ordinal);
@@ -35,7 +35,7 @@ public sealed class RewrittenSettingsTests
         second.Call("CONFIG SET timeout 88");
         Rewrite(second);
         using var third = Started();
-        third.Client.Reset(authenticated: true);
+        third.Call("AUTH q\"uo\\te");
         Assert.Contains("2500", third.Call("CONFIG GET cluster-node-timeout"), StringComparison.Ordinal);
         Assert.Contains("88", third.Call("CONFIG GET timeout"), StringComparison.Ordinal);
     }
