@@ -8,11 +8,10 @@ namespace Trefoil.Assertions.Engine;
 /// <param name="Next">The place after which the next page begins; null at the end.</param>
 internal sealed record ContestedPage(List<(KeyAnswer Found, uint ConflictPpm)> Items, byte[]? Next)
 {
-    private static readonly LensOptions Skeptic = new() { Lens = LensKind.Skeptic };
-
     /// <summary>The reader may be ahead of the index. A key that has changed meanwhile shows its new state.</summary>
     public static ContestedPage Read(
-        AssertionReader reader, KeySelection selection, ReadOnlyMemory<byte> after, bool withLatent, PageRequest wanted)
+        AssertionReader reader, KeySelection selection, ReadOnlyMemory<byte> after, bool withLatent, long nowMs,
+        PageRequest wanted)
     {
         var (items, limits) = (new List<(KeyAnswer, uint ConflictPpm)>(), wanted.Limits.Page(1));
         var (claims, bytes) = (0, 0L);
@@ -31,7 +30,7 @@ internal sealed record ContestedPage(List<(KeyAnswer Found, uint ConflictPpm)> I
             {
                 claims += found.Claims.Count;
                 bytes += found.Claims.Sum(claim => (long)PageLimits.SizeOf(claim));
-                var answer = found.IsComplete ? Lens.Resolve(found.Claims, Skeptic) : null;
+                var answer = found.IsComplete ? Lens.Resolve(found.Claims, LensOptions.SkepticAt(nowMs)) : null;
                 if (answer is null or { Verdict: Verdict.Contested })
                 {
                     items.Add((new(key, answer), answer?.ConflictPpm ?? ContestedKeys.ConflictOf(place)));

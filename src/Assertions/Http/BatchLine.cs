@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Records;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
@@ -12,6 +13,9 @@ internal sealed class BatchLine
 
     /// <summary>What it says; null if it was refused.</summary>
     public PostedAssertion? Posted { get; init; }
+
+    /// <summary>The records of an exported claim, with their times; null if it has no history.</summary>
+    public List<Record>? History { get; init; }
 
     /// <summary>Why not.</summary>
     public Invalid? Refusal { get; set; }

@@ -2,8 +2,10 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
+using Trefoil.Assertions.Export;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Store;
 using Trefoil.Http;
 using Trefoil.Primitives;
@@ -70,15 +72,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         }
 
         var lines = Read(body, count);
-        Invalid? forbidden = null; // audited once
-        foreach (var line in lines)
-        {
-            if (line.Posted is { } posted && !ClaimRights.May(exchange, posted.Assertion.Subject.Span))
-            {
-                line.Refusal = forbidden ??= ClaimRights.Forbidden(exchange);
-            }
-        }
-
+        CheckRights(exchange, lines);
         var ranges = lines.Where(line => line.IsForHere).Select(line => exchange.Map.RangeOf(line.Posted!.Assertion.Subject.Span));
         if (_content.RoomProblem(exchange, level, ranges) is { } full)
         {
@@ -116,6 +110,32 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         }
     }
 
+    private static void CheckRights(Exchange exchange, List<BatchLine> lines)
+    {
+        Invalid? forbidden = null, noAdmin = null; // audited once
+        foreach (var line in lines.Where(line => line.Posted is not null))
+        {
+            var subject = line.Posted!.Assertion.Subject.Span;
+            if (!ClaimRights.May(exchange, subject))
+            {
+                line.Refusal = forbidden ??= ClaimRights.Forbidden(exchange);
+            }
+            else if (line.History is not null && !ClaimRights.MayKeepHistory(exchange, subject))
+            {
+                line.Refusal = noAdmin ??= ClaimRights.Forbidden(exchange, Need.AdminClaims) with
+                {
+                    Field = ClaimHistory.Field,
+                    Reason = "only a user with the right claims:admin on the subject can store a claim's history",
+                };
+            }
+        }
+
+        if (lines.Count(line => line is { IsForHere: true, History: not null }) is > 0 and var histories)
+        {
+            exchange.Identity.AuditAdmin($"{histories} claims with their history");
+        }
+    }
+
     private static int CountLines(ReadOnlySpan<byte> body) =>
         body.Count((byte)'\n') + (body.IsEmpty || body[^1] == (byte)'\n' ? 0 : 1);
 
@@ -128,12 +148,20 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             var end = rest.Span.IndexOf((byte)'\n');
             var text = end < 0 ? rest : rest[..end];
             rest = end < 0 ? default : rest[(end + 1)..];
-            var invalid = AssertionJson.TryRead(text.Span, scratch, out var posted) ?? service.Check(posted!);
-            lines.Add(new BatchLine { Text = text, Posted = invalid is null ? posted : null, Refusal = invalid });
+            var invalid = ClaimHistory.TryRead(text.Span, scratch, out var posted, out var history)
+                ?? service.Check(posted!) ?? CheckTimes(history);
+            lines.Add(new() { Text = text, Posted = invalid is null ? posted : null, History = history, Refusal = invalid });
         }
 
         return lines;
     }
+
+    /// <summary>A record from the future would win against all that is written until then.</summary>
+    private Invalid? CheckTimes(List<Record>? history) =>
+        history?.Max(record => TimeRules.TimeOf(record)?.PhysicalMs) - service.NowMs is > SignaturePolicy.WindowMs and var ms
+            ? new(InvalidCodes.TimeOutOfRange, ClaimHistory.Field,
+                $"the history has a time that is {ms / 1000} s ahead of this node's; check the clocks")
+            : null;
 
     /// <summary>What this node takes, by ranges: within one the order of the lines is that of their times.</summary>
     private static List<RangeWrite> WritesOf(ClusterMap map, List<BatchLine> lines)
@@ -147,7 +175,14 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
                 {
                     line.FirstRecord = records.Count;
                     line.At = clock();
-                    AssertionEngine.Post(line.Posted!, line.At, records);
+                    if (line.History is { } history)
+                    {
+                        records.AddRange(history);
+                    }
+                    else
+                    {
+                        AssertionEngine.Post(line.Posted!, line.At, records);
+                    }
                 }
             });
             writes.Add(write);
@@ -189,8 +224,8 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         ClaimState? known = null;
 
         // Known already, or redacted: only the store knows. What was new a moment ago is not looked up again, 10 000 times.
-        // A new update may have been replaced before it came.
-        if (refusal is null && (!created || line.Posted!.Assertion.SetAtMicros is not null))
+        // A new update may have been replaced before it came, and a history brings its own time and acts.
+        if (refusal is null && (!created || line.History is not null || line.Posted!.Assertion.SetAtMicros is not null))
         {
             refusal = AssertionEngine.FindPosted(reader, line.Posted!.Id, out known);
         }

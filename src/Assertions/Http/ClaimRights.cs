@@ -53,6 +53,10 @@ internal static class ClaimRights
         return refusal;
     }
 
+    /// <summary>A history has times and acts that nobody has signed, so only an administrator may store one.</summary>
+    public static bool MayKeepHistory(Exchange exchange, ReadOnlySpan<byte> subject) =>
+        exchange.Identity.User.MayOnClaims(NodeLogins.RightsOf(Need.AdminClaims), subject);
+
     /// <summary>Shared caches may store a reply only while all users may read everything.</summary>
     public static string CacheScope(Exchange exchange) =>
         exchange.Identity.Access.Anonymous.User?.MayOnClaims(Rights.Read, []) == true ? "public" : "private";

@@ -29,7 +29,7 @@ internal sealed class ConceptRoutes(AssertionService service)
         ConceptPage page;
         using (var reader = service.Read(exchange.Only))
         {
-            page = AssertionEngine.Browse(reader, path, after, (int)limit, exchange.Aborted);
+            page = AssertionEngine.Browse(reader, path, after, (int)limit, service.NowMs, exchange.Aborted);
         }
 
         exchange.Context.Response.Headers.CacheControl = "no-cache";

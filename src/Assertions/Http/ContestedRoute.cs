@@ -31,7 +31,7 @@ internal sealed class ContestedRoute(AssertionService service)
         var invalid = QueryRoutes.Select(exchange, required: false, out var selection)
             ?? Parameters.Number(exchange, "limit", 1, QueryRoutes.MaxLimit, QueryRoutes.DefaultLimit, out limit)
             ?? Parameters.Flag(exchange, "latent", out withLatent)
-            ?? (withLatent ? service.ParameterProblem("latent") : service.IndexProblem)
+            ?? service.IndexProblem
             ?? QueryCursor.TryReadPlace(exchange.Parameter("cursor"), fingerprint, out after);
 
         // Half of the time is left for other nodes, and for the answer.
@@ -46,7 +46,7 @@ internal sealed class ContestedRoute(AssertionService service)
         using (var reader = service.Read(exchange.Only))
         {
             page = ContestedPage.Read(
-                reader, selection, after, withLatent,
+                reader, selection, after, withLatent, service.NowMs,
                 new(null, (int)limit, exchange.Aborted) { Limits = exchange.Limits.Reads });
         }
 

@@ -86,7 +86,7 @@ internal sealed class QueryRoutes(AssertionService service)
             }
         }
 
-        options = query.Options with { NowMs = query.Options.Decay ? nowMs : null };
+        options = query.Options with { NowMs = nowMs };
         return null;
     }
 

@@ -54,7 +54,7 @@ internal sealed class ReliabilityFit
             _agents.Add(assertion.Agent, agent = _agents.Count);
         }
 
-        var value = Normalizes ? NormalForm.Of(assertion.Object) : assertion.Object.Canonical;
+        var value = NormalForm.Of(assertion.Object, Normalizes);
         _rows.Add(new Observation
         {
             Predicate = ValueTable.Fingerprint(assertion.Predicate.Span),

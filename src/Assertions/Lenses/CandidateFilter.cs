@@ -53,7 +53,7 @@ internal static class CandidateFilter
             candidates.Add(new LensClaim(state, confidence)
             {
                 TrustPpm = options.CandidateTrust.In(assertion.Agent),
-                Compared = options.ComparesNormalForms ? NormalForm.Of(assertion.Object) : assertion.Object.Canonical,
+                Compared = NormalForm.Of(assertion.Object, options.ComparesNormalForms),
             });
         }
 
@@ -96,7 +96,7 @@ internal static class CandidateFilter
         : !(options.Lifecycle ?? LifecycleSet.NotRejected).Contains(state.Lifecycle)
             ? options.Lifecycle is null ? ExclusionReason.Rejected : ExclusionReason.Lifecycle
         : state.Assertion.EffectiveClass > (options.MinTier ?? SourceClass.Anecdotal) ? ExclusionReason.Tier
-        : options.ValidAtMs is { } at && !state.Assertion.IsValidAt(at) ? ExclusionReason.Validity
-        : options.CandidateTrust.In(state.Assertion.Agent) == 0 ? ExclusionReason.Trust
+        : options.HoldsAtMs is { } at && !state.Assertion.IsValidAt(at) ? ExclusionReason.Validity
+        : options.Trust.In(state.Assertion.Agent) == 0 ? ExclusionReason.Trust
         : null;
 }

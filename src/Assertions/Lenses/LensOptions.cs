@@ -11,8 +11,11 @@ public sealed record LensOptions
     /// <summary>Only what was known at this instant, ms since 1970: claims accepted up to it, and votes, reviews, retractions up to it.</summary>
     public long? AsOfMs { get; init; }
 
-    /// <summary>Only claims that hold at this instant, ms since 1970. Null: validity is not looked at, so no answer depends on a clock.</summary>
+    /// <summary>Only claims that hold at this instant, ms since 1970. Null: at <see cref="AsOfMs"/>, or now.</summary>
     public long? ValidAtMs { get; init; }
+
+    /// <summary>Claims count whatever their validity.</summary>
+    internal bool IsAnyValidity { get; init; }
 
     /// <summary>Only claims of this tier or a more authoritative one.</summary>
     public SourceClass? MinTier { get; init; }
@@ -23,24 +26,26 @@ public sealed record LensOptions
     /// <summary>Confidence halves with every half-life of its tier (<see cref="Decay"/>).</summary>
     public bool Decay { get; init; }
 
-    /// <summary>The instant ages are counted to, ms since 1970; <see cref="AsOfMs"/> if that is given. Needed for <see cref="Decay"/> alone.</summary>
+    /// <summary>The present, ms since 1970: what validity and ages go by, unless the query names a time.</summary>
     public long? NowMs { get; init; }
 
     /// <summary>The answer tells which rules decided, on which ids, and what was left out and why.</summary>
     public bool Explain { get; init; }
 
-    /// <summary>Texts are equal if they differ only in Unicode form, case or white space, and numbers if only in
-    /// type.</summary>
+    /// <summary>Texts are equal if they differ only in Unicode form, case or white space.</summary>
     public bool Normalize { get; init; }
 
     /// <summary>Claims that their authors have replaced count too.</summary>
     public bool History { get; init; }
 
-    /// <summary>Weighs agents in every lens. Except in authority and layered, 0 excludes an agent's claims.</summary>
+    /// <summary>Weighs agents in every lens. A trust of 0 excludes an agent's claims.</summary>
     public AgentTrust Trust { get; init; } = AgentTrust.Full;
 
-    /// <summary>The trust that selects and weighs candidates, and so decides the conflict.</summary>
-    /// <remarks>Authority and layered only rank by trust, and programs written for 0.1.0 rely on that.</remarks>
+    /// <summary>The instant at which a candidate must hold; null if there is none.</summary>
+    internal long? HoldsAtMs => IsAnyValidity ? null : ValidAtMs ?? AsOfMs ?? NowMs;
+
+    /// <summary>The trust that weighs candidates, and so decides the conflict. Authority and layered only rank by
+    /// trust.</summary>
     internal AgentTrust CandidateTrust => Lens is LensKind.Authority or LensKind.Layered ? AgentTrust.Full : Trust;
 
     /// <summary>Needed by <see cref="LensKind.Reliability"/>, and ignored by the other lenses.</summary>
@@ -49,4 +54,7 @@ public sealed record LensOptions
     internal bool ComparesNormalForms => Normalize || (Lens == LensKind.Reliability && Model?.Model.Normalizes == true);
 
     internal bool LacksModel => Lens == LensKind.Reliability && Model is null;
+
+    /// <summary>What lists of conflicts go by.</summary>
+    internal static LensOptions SkepticAt(long nowMs) => new() { Lens = LensKind.Skeptic, NowMs = nowMs };
 }

@@ -11,6 +11,9 @@ public sealed class LensQuery
     /// <summary>Longest value, in UTF-16 units; the trust in <see cref="AgentTrust.MaxAgents"/> agents is below it.</summary>
     public const int MaxValueLength = 80 * AgentTrust.MaxAgents;
 
+    /// <summary>The value of <c>validAt</c> with which claims count whatever their validity.</summary>
+    internal const string AnyTime = "any";
+
     private const int MaxShown = 64;
 
     private static readonly string[] Known =
@@ -80,6 +83,9 @@ public sealed class LensQuery
             case "asOf":
                 invalid = InstantText.Read(name, value, out var asOf);
                 Options = Options with { AsOfMs = asOf };
+                break;
+            case "validAt" when value == AnyTime:
+                Options = Options with { IsAnyValidity = true };
                 break;
             case "validAt":
                 invalid = InstantText.Read(name, value, out var validAt);

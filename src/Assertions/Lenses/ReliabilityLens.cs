@@ -35,9 +35,11 @@ internal static class ReliabilityLens
         Log(accuracyPpm) - Log(Ppm.One - accuracyPpm) + Log(ReliabilityModel.WrongValues);
 
     /// <summary>A value's index in a table; negative if it has none of the value's spellings.</summary>
+    /// <remarks>Stored models may have a whole number under the type in which it was stated.</remarks>
     private static int PlaceOf(ValueGroup group, ValueTable table, ReliabilityModel model) => group.Claims
-        .Select(claim => ValueTable.Fingerprint(model.Normalizes ? claim.Compared.Span : claim.Object.Canonical.Span))
-        .Select(fingerprint => Array.BinarySearch(table.Values, fingerprint))
+        .Select(claim => NormalForm.Of(claim.Object, model.Normalizes))
+        .Concat(group.Claims.Select(claim => claim.Object.Canonical))
+        .Select(spelling => Array.BinarySearch(table.Values, ValueTable.Fingerprint(spelling.Span)))
         .FirstOrDefault(place => place >= 0, -1);
 
     private static LensAnswer OfValues(

@@ -95,7 +95,7 @@ public static class ActJson
         }
     }
 
-    private static Invalid? Value(in JsonFields fields, string field, out int ppm)
+    internal static Invalid? Value(in JsonFields fields, string field, out int ppm)
     {
         ppm = 0;
         return fields.Json.TokenType != JsonTokenType.Number ? fields.Wrong(field, "a number from -1 to 1")

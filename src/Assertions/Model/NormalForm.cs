@@ -2,13 +2,13 @@ using System.Text;
 
 namespace Trefoil.Assertions.Model;
 
-/// <summary>Gives equal bytes for texts that differ only in Unicode form, case or white space, and for numbers that
-/// differ only in type. References name subjects, so they stay as they are.</summary>
+/// <summary>Gives equal bytes for numbers that differ only in type, and on request for texts that differ only in
+/// Unicode form, case or white space. References name subjects, so they stay as they are.</summary>
 internal static class NormalForm
 {
-    public static ReadOnlyMemory<byte> Of(ClaimObject value) => value.Kind switch
+    public static ReadOnlyMemory<byte> Of(ClaimObject value, bool normalizesText) => value.Kind switch
     {
-        ObjectKind.Text => OfText(value.AsText.ToString()),
+        ObjectKind.Text when normalizesText => OfText(value.AsText.ToString()),
         ObjectKind.Number when FitsInteger(value.AsNumber) => ClaimObject.Integer((long)value.AsNumber).Canonical,
         _ => value.Canonical,
     };

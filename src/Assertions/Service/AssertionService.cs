@@ -39,7 +39,7 @@ public sealed class AssertionService : IDisposable
         (_store, _clock, _time, Self, WallClock) = (store, clock, time, self, time);
         _visible = _last = clock();
         Indexer = new(store, time);
-        store.Contested.MayListLatent = () => Level() >= FeatureLevel.ClaimCosts;
+        store.Contested.NowMs = () => NowMs;
         NoteArrival(store.LastArrival);
         _pump = new AssertionPump(store, new AssertionPumpOptions(), diskFailed) { Committed = OnCommitted };
     }

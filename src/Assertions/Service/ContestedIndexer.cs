@@ -11,18 +11,21 @@ internal sealed class ContestedIndexer(AssertionStore store, TimeProvider time) 
     /// <summary>How long writes accumulate before a pass, and how long after the last one it stays slow.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
 
+    /// <summary>How often an idle node looks for claims whose validity has begun or ended.</summary>
+    private static readonly TimeSpan ExpiryCheck = TimeSpan.FromSeconds(30);
+
     private readonly SemaphoreSlim _turn = new(1);
 
-    /// <summary>Works until the index has all that is stored now. False if that takes too long.</summary>
+    /// <summary>Works until the index reflects the present. False if that takes too long.</summary>
     public async Task<bool> CatchUpAsync(TimeSpan within, CancellationToken ended)
     {
-        var (wanted, began) = (store.LastArrival, time.GetTimestamp());
-        while (store.Contested.Through < wanted && time.GetElapsedTime(began) < within)
+        var (wanted, nowMs, began) = (store.LastArrival, store.Contested.NowMs(), time.GetTimestamp());
+        while (!store.Contested.Reflects(wanted, nowMs) && time.GetElapsedTime(began) < within)
         {
             await StepAsync(ended);
         }
 
-        return store.Contested.Through >= wanted;
+        return store.Contested.Reflects(wanted, nowMs);
     }
 
     /// <summary>Keeps the index current until it is cancelled.</summary>
@@ -36,7 +39,8 @@ internal sealed class ContestedIndexer(AssertionStore store, TimeProvider time) 
             await Task.Delay(Quiet, time, stop);
             var next = arrived();
             var (wanted, seen, seenAt) = (store.LastArrival, store.LastArrival, time.GetTimestamp());
-            while (isAllowed() && store.Contested.Through < wanted)
+            var nowMs = store.Contested.NowMs();
+            while (isAllowed() && !store.Contested.Reflects(wanted, nowMs))
             {
                 var began = time.GetTimestamp();
                 await StepAsync(stop);
@@ -47,7 +51,7 @@ internal sealed class ContestedIndexer(AssertionStore store, TimeProvider time) 
                 }
             }
 
-            await next.WaitAsync(stop);
+            await next.WaitAsync(ExpiryCheck, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -7,7 +7,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Store;
 
-/// <summary>Lists the contested keys by conflict. It trails the store's arrivals, off the write path.</summary>
+/// <summary>Lists the contested keys by conflict. It trails the arrivals and the clock, off the write path.</summary>
 /// <remarks>One thread at a time calls <see cref="Step"/>. Index writes bypass the WAL. A crash takes a suffix of all
 /// batches, the recorded progress included, so what was lost is done again.</remarks>
 internal sealed class ContestedIndex(IOrderedStore store)
@@ -21,22 +21,30 @@ internal sealed class ContestedIndex(IOrderedStore store)
     /// <summary>If this share of all claims is new, one scan is faster than looking up their keys.</summary>
     private const int ScanShare = 8;
 
+    /// <summary>If the clock is set back by more than this, all keys are ranked again.</summary>
+    private const long MaxSetBackMs = 60_000;
+
     private static readonly PageLimits WholeKeys = new(StepSize, Lens.MaxClaims) { Scope = ClaimScope.Current };
-    private static readonly LensOptions Skeptic = new() { Lens = LensKind.Skeptic };
-    private static readonly LensOptions Normalizing = Skeptic with { Normalize = true };
+    private static readonly LensOptions AtAnyTime = new() { IsAnyValidity = true };
 
     private readonly Lock _writing = new();
     private readonly OrderedBatch _batch = new();
     private readonly ByteWriter _value = new();
     private IEnumerator<bool>? _pass;
     private ulong _through;
-    private volatile bool _hasLatent;
+    private long _rankedAtMs;
+    private long _nextDueMs = long.MaxValue;
 
-    /// <summary>The feature level allows latent conflicts. An index without them is then built again.</summary>
-    public Func<bool> MayListLatent { get; set; } = static () => false;
+    /// <summary>The wall clock, by which claims are valid.</summary>
+    public Func<long> NowMs { get; set; } = static () => 0;
 
     /// <summary>The index reflects every arrival up to this one. Any thread.</summary>
-    public ulong Through => _hasLatent || !MayListLatent() ? Volatile.Read(ref _through) : 0;
+    public ulong Through => IsAheadOfClock ? 0 : Volatile.Read(ref _through);
+
+    private bool IsAheadOfClock => Volatile.Read(ref _rankedAtMs) > NowMs() + MaxSetBackMs;
+
+    /// <summary>Whether it has an arrival, and the validities that began or ended up to a time. Any thread.</summary>
+    public bool Reflects(ulong arrival, long ms) => Through >= arrival && Volatile.Read(ref _nextDueMs) > ms;
 
     /// <summary>Whether the key of a claim is listed.</summary>
     public bool Lists(Record.Claim claim)
@@ -55,6 +63,11 @@ internal sealed class ContestedIndex(IOrderedStore store)
             {
                 var fields = ClaimFields.Read(claim.Body.Span);
                 batch.Put([ContestedKeys.Redacted, .. claim.Id.ToArray()], [.. fields.Subject, 0, .. fields.Predicate]);
+                AssertionCodec.TryDecode(claim.Body, out var assertion);
+                foreach (var ms in BoundsOf(assertion!))
+                {
+                    batch.Delete(ContestedKeys.Due(ms, claim.Id));
+                }
             }
 
             write();
@@ -65,7 +78,7 @@ internal sealed class ContestedIndex(IOrderedStore store)
     /// <param name="claims">The number of claims in the store.</param>
     public void Step(long claims)
     {
-        if (_pass is null && Through >= store.AppliedLsn)
+        if (_pass is null && Reflects(store.AppliedLsn, NowMs()))
         {
             return;
         }
@@ -123,6 +136,11 @@ internal sealed class ContestedIndex(IOrderedStore store)
         }
 
         var notes = RedactionNotes(changed);
+        while (CollectDue(notes, changed) && notes.Count < MaxKeys)
+        {
+            yield return true;
+        }
+
         for (var left = new Queue<ClaimKey>(changed); left.Count > 0;)
         {
             yield return true;
@@ -137,14 +155,18 @@ internal sealed class ContestedIndex(IOrderedStore store)
     private ulong Load()
     {
         _value.Clear();
-        var through = store.TryGet([ContestedKeys.Progress], _value)
-            ? BinaryPrimitives.ReadUInt64LittleEndian(_value.Written)
-            : 0;
-        var hadLatent = _value.Length > sizeof(ulong);
-        var gainsLatent = !hadLatent && MayListLatent();
-        through = gainsLatent ? 0 : through;
+        var isOwn = store.TryGet([ContestedKeys.Progress], _value) && !_value.Written.ContainsAnyExcept((byte)0)
+            && _value.Length == sizeof(ulong);
+        _value.Clear();
+        var position = new ByteReader(isOwn && store.TryGet(ContestedKeys.Position, _value) ? _value.Written : []);
+        var (through, rankedAtMs, nowMs) = (position.UInt64(), (long)position.UInt64(), NowMs());
+        if (position.Failed || Math.Max(rankedAtMs, _rankedAtMs) > nowMs + MaxSetBackMs)
+        {
+            (through, rankedAtMs) = (0, nowMs);
+        }
+
         Volatile.Write(ref _through, Math.Min(_through, through));
-        _hasLatent = hadLatent || gainsLatent;
+        Volatile.Write(ref _rankedAtMs, Math.Max(rankedAtMs, nowMs));
         if (through == 0)
         {
             Save(0);
@@ -157,9 +179,12 @@ internal sealed class ContestedIndex(IOrderedStore store)
     {
         _value.Clear();
         _value.UInt64(through);
-        _value.Raw(_hasLatent ? [1] : []);
-        _batch.Put([ContestedKeys.Progress], _value.Written);
+        _value.UInt64((ulong)_rankedAtMs);
+        _batch.Put([ContestedKeys.Progress], new byte[sizeof(ulong)]);
+        _batch.Put(ContestedKeys.Position, _value.Written);
         Flush();
+        using var due = store.Scan(ContestedKeys.Due(0, default), ContestedKeys.Due(long.MaxValue, default));
+        Volatile.Write(ref _nextDueMs, due.MoveNext() ? ContestedKeys.ReadDue(due.Key).Ms : long.MaxValue);
         Volatile.Write(ref _through, through);
     }
 
@@ -221,6 +246,26 @@ internal sealed class ContestedIndex(IOrderedStore store)
         return notes;
     }
 
+    /// <summary>Adds the next keys with a claim whose validity has begun or ended. False at the end.</summary>
+    private bool CollectDue(List<byte[]> notes, SortedSet<ClaimKey> changed)
+    {
+        using var reader = new AssertionReader(store);
+        var lookup = new RecordLookup(reader.Pairs);
+        var start = notes is [.., [ContestedKeys.Progress, ..] last] ? [.. last, 0] : ContestedKeys.Due(0, default);
+        using var cursor = reader.Pairs.Scan(start, ContestedKeys.Due(_rankedAtMs + 1, default));
+        var read = 0;
+        for (; read < StepSize && cursor.MoveNext(); read++)
+        {
+            notes.Add(cursor.Key.ToArray());
+            if (lookup.TryEntry(ContestedKeys.ReadDue(cursor.Key).Id, out var entry) && !entry.Names.IsEmpty)
+            {
+                changed.Add(ContestedKeys.KeyOf(entry.Names));
+            }
+        }
+
+        return read == StepSize;
+    }
+
     private void Refresh(Queue<ClaimKey> left)
     {
         using var reader = new AssertionReader(store);
@@ -233,19 +278,47 @@ internal sealed class ContestedIndex(IOrderedStore store)
         }
     }
 
-    private static bool IsLatent(IReadOnlyList<ClaimState> agreed) =>
-        agreed.Any(claim => claim.Assertion is not { ValidFromMs: null, ValidToMs: null })
-        || Lens.Resolve(agreed, Normalizing).Verdict == Verdict.Contested;
+    private static IEnumerable<long> BoundsOf(Assertion claim) =>
+        new[] { claim.ValidFromMs, claim.ValidToMs }.OfType<long>();
+
+    /// <summary>Notes the next time at which the claims that are valid change.</summary>
+    private void Schedule(IReadOnlyList<ClaimState> claims)
+    {
+        var coming = claims.SelectMany(claim => BoundsOf(claim.Assertion), (claim, ms) => (Ms: ms, claim.Id))
+            .Where(bound => bound.Ms > _rankedAtMs).ToList();
+        if (coming.Count > 0)
+        {
+            var (ms, id) = coming.Min();
+            _batch.Put(ContestedKeys.Due(ms, id), []);
+        }
+    }
+
+    /// <summary>The rank of a key now; empty if it is not listed.</summary>
+    private byte[] RankOf(IReadOnlyList<ClaimState> claims, bool dependsOnTime)
+    {
+        var skeptic = LensOptions.SkepticAt(_rankedAtMs);
+        var answer = claims.Count < 2 ? null : Lens.Resolve(claims, skeptic);
+        if (answer is { Verdict: Verdict.Contested })
+        {
+            return ContestedKeys.RankOf(answer.ConflictPpm);
+        }
+
+        var isLatent = dependsOnTime || (answer is { Verdict: Verdict.Agreed }
+            && Lens.Resolve(claims, skeptic with { Normalize = true }).Verdict == Verdict.Contested);
+        return isLatent ? [.. ContestedKeys.LatentRank] : [];
+    }
 
     private void Update(KeyCandidates key)
     {
-        var answer = key.Claims.Count < 2 ? null : Lens.Resolve(key.Claims, Skeptic);
-        byte[] rank = answer?.Verdict switch
+        var dependsOnTime = key.Claims.Count > 1
+            && key.Claims.Any(claim => claim.Assertion is not { ValidFromMs: null, ValidToMs: null })
+            && Lens.Resolve(key.Claims, AtAnyTime).Verdict is Verdict.Agreed or Verdict.Contested;
+        if (dependsOnTime)
         {
-            Verdict.Contested => ContestedKeys.RankOf(answer.ConflictPpm),
-            Verdict.Agreed when _hasLatent && IsLatent(key.Claims) => [.. ContestedKeys.LatentRank],
-            _ => [],
-        };
+            Schedule(key.Claims);
+        }
+
+        var rank = RankOf(key.Claims, dependsOnTime);
         var names = ContestedKeys.NamesOf(key.Key);
         byte[] entry = [ContestedKeys.Ranks, .. names];
         _value.Clear();

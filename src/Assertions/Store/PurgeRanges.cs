@@ -14,7 +14,7 @@ internal sealed class PurgeRanges
     private static readonly KeyRange[] Unordered =
     [
         new([StoreKeys.Trees], [StoreKeys.Trees, StoreKeys.TreeJournal]),
-        new([ContestedKeys.Lists], [ContestedKeys.Redacted + 1]),
+        new([ContestedKeys.Progress], [ContestedKeys.Redacted + 1]),
     ];
 
     private readonly ByteWriter _key = new();

@@ -1,19 +1,38 @@
+using System.CommandLine;
 using System.Text.Json;
 using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
 
-/// <summary>export: prints all claims as submitted, in the order of their ingestion, as import reads them.</summary>
-internal static class ExportVerb
+/// <summary>export: prints all claims with their histories, the earliest first, as import reads them.</summary>
+internal sealed class ExportVerb
 {
     private static readonly string[] Head = ["SUBJECT", "PREDICATE", "VALUE", "CONFIDENCE", "ID"];
 
-    public static async Task<CliFailure?> RunAsync(
-        AssertClient client, string? prefix, bool withRetracted, bool asTable, TextWriter output, TextWriter error,
-        CancellationToken cancellation)
+    private readonly Option<string?> _prefix =
+        new("--prefix") { Description = "Only subjects under this path, such as drug.", HelpName = "PATH" };
+
+    private readonly Option<bool> _claimsOnly = new("--claims-only")
     {
-        var directory = Path.GetTempPath();
-        using var order = new ExportOrder(directory, withRetracted);
+        Description = "Leave out times, votes and reviews, and the claims that are retracted or rejected.",
+    };
+
+    private readonly Option<bool> _retracted = new("--retracted")
+    {
+        Description = "Include retracted claims, also with --claims-only. Importing those makes them count again.",
+    };
+
+    public Symbol[] Symbols => [_prefix, _claimsOnly, _retracted];
+    public static Task<CliFailure?> RunAsync(AssertClient c, string? p, bool w, bool t, TextWriter o, TextWriter e, CancellationToken k) => throw new InvalidOperationException();
+
+    public async Task<CliFailure?> RunAsync(ParseResult parsed, AssertClient client, CancellationToken cancellation)
+    {
+        var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+        var (prefix, asTable, directory) = (parsed.GetValue(_prefix), parsed.WantsTable(), Path.GetTempPath());
+        var content = !asTable && !parsed.GetValue(_claimsOnly) ? ExportContent.Everything
+            : parsed.GetValue(_retracted) ? ExportContent.ClaimsAndRetracted
+            : ExportContent.Claims;
+        using var order = new ExportOrder(directory, content);
         IEnumerable<string> claims = [];
         var failure = await FeedVerbs.ReadAllAsync(
             client, prefix, record => Sort(directory, () => order.Add(record)), cancellation);
@@ -30,7 +49,7 @@ internal static class ExportVerb
         }
 
         await output.FlushAsync(cancellation);
-        foreach (var line in (asTable ? [] : order.Summary.Differences()).Prepend($"{order.Summary}"))
+        foreach (var line in order.Summary.Lines(content))
         {
             await error.WriteLineAsync(line);
         }

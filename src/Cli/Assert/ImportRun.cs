@@ -2,10 +2,12 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using Trefoil.Assertions.Export;
 using Trefoil.Assertions.Model;
 using Trefoil.Claims;
 using Trefoil.Cli.Input;
 using Trefoil.Cli.Output;
+using Trefoil.Primitives;
 
 namespace Trefoil.Cli.Assert;
 
@@ -19,6 +21,10 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
     /// <summary>Bytes per batch, excluding its last line. A node accepts 16 MiB.</summary>
     public const int BatchBytes = 4 << 20;
 
+    private const string WithoutHistory =
+        "pass --claims-only to store the claims without their times, votes and reviews";
+
+    private readonly ByteWriter _scratch = new();
     private readonly List<long> _numbers = [];
     private readonly ArrayBufferWriter<byte> _batch = new();
     private readonly SimilarNames _names = new(report);
@@ -33,6 +39,12 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
     /// <summary>If set, receives the valid claims instead of the node.</summary>
     public TextWriter? DryRun { get; init; }
 
+    /// <summary>Whether exported claims lose their histories.</summary>
+    public bool IsClaimsOnly { get; init; }
+
+    /// <summary>Retracted and rejected claims, which would count again without their histories.</summary>
+    public long LeftOut { get; private set; }
+
     public long Created { get; private set; }
 
     public long Known { get; private set; }
@@ -43,9 +55,12 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
     /// <summary>Stored or known claims that are not current, because their author has set a later value.</summary>
     public long Replaced { get; private set; }
 
-    public override string ToString() => DryRun is not null ? $"{Created} to store, {report.Refused} refused"
+    private string Counts => DryRun is not null ? $"{Created} to store, {report.Refused} refused"
         : $"{Created} stored, {Known} known already, {(Retracted > 0 ? $"{Retracted} known and retracted, " : "")}{report.Refused} refused"
             + (Replaced > 0 ? $"; {Replaced} replaced by a later value of the same author" : "");
+
+    public override string ToString() =>
+        LeftOut > 0 ? $"{Counts}; {LeftOut} retracted or rejected claims left out" : Counts;
 
     public async Task<CliFailure?> RunAsync(IEnumerable<ClaimLine> claims, CancellationToken cancellation)
     {
@@ -82,6 +97,18 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
 
     private static bool IsCreated(string result) => result.StartsWith("{\"status\":201", StringComparison.Ordinal);
 
+    /// <summary>The failure of an import whose histories the node does not take; null for any other result.</summary>
+    private static CliFailure? HistoryFailure(string result) =>
+        (IsCreated(result) ? null : Problem.Of(JsonElement.Parse(result))) switch
+        {
+            { Field: ClaimHistory.Field, Code: "forbidden" } => CliFailure.Failed(
+                "only an administrator can import the history of claims. Log in as a user with the right claims:admin, "
+                + $"or {WithoutHistory}."),
+            { Field: ClaimHistory.Field, Code: InvalidCodes.UnknownField } => CliFailure.Failed(
+                $"a node is too old to import the history of claims. Upgrade all nodes, or {WithoutHistory}."),
+            _ => null,
+        };
+
     private CliFailure Stopped(CliFailure failure, long line)
     {
         var rerun = Updates is null ? "duplicates are ignored" : "earlier lines then appear twice in the history";
@@ -100,8 +127,13 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
         }
 
         _names.Check(claim);
-        var json = Key?.SignClaim(claim.Json, Updates?.Next()) ?? claim.Json;
-        if (Updates is not null && json == claim.Json && AssertionJson.TryRead(json, out _) is null)
+        if (Wanted(claim) is not { } wanted)
+        {
+            return;
+        }
+
+        var json = Key?.SignClaim(wanted, Updates?.Next()) ?? wanted;
+        if (Updates is not null && json == wanted && AssertionJson.TryRead(json, out _) is null)
         {
             report.Refuse(claim.Line, "the claim names another agent, and --set replaces only the claims of --key");
             return;
@@ -118,7 +150,7 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
             _batch.Write(json);
             _batch.Write("\n"u8);
         }
-        else if (AssertionJson.TryRead(json, out _) is { } invalid)
+        else if (ClaimHistory.TryRead(json, _scratch, out _, out _) is { } invalid)
         {
             report.Refuse(claim.Line, $"{new Problem(invalid.Code, invalid.Field, invalid.Reason)}");
         }
@@ -127,6 +159,31 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
             Created++;
             DryRun.WriteLine(Screen.Safe(Encoding.UTF8.GetString(json).Replace('\t', ' ')));
         }
+    }
+
+    /// <summary>What is to be stored of a line; null if nothing is.</summary>
+    private byte[]? Wanted(ClaimLine line)
+    {
+        if ((!IsClaimsOnly && Key is null) || !ClaimHistory.TrySplit(line.Json, out var claim, out _))
+        {
+            return line.Json;
+        }
+
+        if (!IsClaimsOnly)
+        {
+            throw InputReport.Stop(
+                line.Line, $"an exported claim cannot be signed and keep its history. Leave out --key, or {WithoutHistory}");
+        }
+
+        if (ClaimHistory.TryRead(line.Json, _scratch, out _, out var records) is { } invalid)
+        {
+            report.Refuse(line.Line, $"{new Problem(invalid.Code, invalid.Field, invalid.Reason)}");
+            return null;
+        }
+
+        var isWithdrawn = ClaimHistory.IsWithdrawn(records!);
+        LeftOut += isWithdrawn ? 1 : 0;
+        return isWithdrawn ? null : claim;
     }
 
     private async Task<CliFailure?> SendAsync(CancellationToken cancellation)
@@ -148,9 +205,21 @@ internal sealed class ImportRun(AssertClient client, InputReport report)
             return client.Strange($"{results.Length} results to {_numbers.Count} lines");
         }
 
+        CliFailure? hopeless = null;
         foreach (var (result, number) in results.Zip(_numbers))
         {
+            if (HistoryFailure(result) is { } cause)
+            {
+                hopeless = cause;
+                continue;
+            }
+
             Count(number, result);
+        }
+
+        if (hopeless is not null)
+        {
+            return hopeless;
         }
 
         // Later batches would overtake such a line, and it would become the latest claim in the next run.

@@ -28,6 +28,11 @@ internal sealed class ImportVerb(Terminal terminal)
             "Each claim replaces the earlier ones of --key about its subject and predicate, also those in the file.",
     };
 
+    private readonly Option<bool> _claimsOnly = new("--claims-only")
+    {
+        Description = "Of an export, store no times, votes or reviews, and no claims that are retracted or rejected.",
+    };
+
     private readonly Option<string?> _type = ParsedOption.Of(
         "--type", "TYPE", $"CSV: type of values whose row names none: {string.Join(", ", ClaimObject.All)}.",
         $"one of {string.Join(", ", ClaimObject.All)}", CsvClaims.TypeOf);
@@ -36,7 +41,7 @@ internal sealed class ImportVerb(Terminal terminal)
         "--confidence", "C", "CSV: confidence of rows that have none.", "a number from 0 to 1",
         text => decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value) && value <= 1 ? value : null);
 
-    public Symbol[] Symbols => [_file, _key, _set, .. _input.Common, .. Own, .. _input.Csv];
+    public Symbol[] Symbols => [_file, _key, _set, _claimsOnly, .. _input.Common, .. Own, .. _input.Csv];
 
     private Option[] Own => [_type, _confidence, _input.Precision];
 
@@ -61,6 +66,7 @@ internal sealed class ImportVerb(Terminal terminal)
         {
             Key = parsed.GetValue(_key),
             Updates = parsed.GetValue(_set) ? new(client.Time) : null,
+            IsClaimsOnly = parsed.GetValue(_claimsOnly),
             DryRun = !isDry ? null : isJson ? TextWriter.Null : output,
         };
         failure = await report.RunAsync(
@@ -75,6 +81,7 @@ internal sealed class ImportVerb(Terminal terminal)
         json.WriteNumber("known", run.Known);
         json.WriteNumber("retracted", run.Retracted);
         json.WriteNumber("replaced", run.Replaced);
+        json.WriteNumber("leftOut", run.LeftOut);
         json.WriteNumber("refused", report.Refused);
     });
 

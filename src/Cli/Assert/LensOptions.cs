@@ -14,7 +14,7 @@ internal sealed class LensOptions
         ("predicate", new("--predicate") { Description = "Only this predicate.", HelpName = "NAME" }),
         ("lens", LensOption()),
         ("asOf", new("--as-of") { Description = "Use only what was known at this time: ms since 1970, or a date like 2024-05-01 or 2024-05-01T12:00:00Z.", HelpName = "TIME" }),
-        ("validAt", new("--valid-at") { Description = "Only claims that are valid at this time.", HelpName = "TIME" }),
+        ("validAt", new("--valid-at") { Description = "Only claims that are valid at this time, or 'any'. Default: --as-of, or now.", HelpName = "TIME" }),
         ("minTier", new("--min-tier") { Description = "Minimum source class, such as PeerReviewed.", HelpName = "TIER" }),
         ("lifecycle", new("--lifecycle") { Description = "Only these lifecycle states, such as Approved,UnderReview.", HelpName = "STATES" }),
         ("decay", new("--decay") { Description = "Reduce confidence with age, using the half-life of the source class.", HelpName = "on|off" }),
@@ -31,7 +31,7 @@ internal sealed class LensOptions
 
     public static Option<bool> Normalize() => new("--normalize")
     {
-        Description = "Ignore Unicode form, case and white space in texts, and the type of numbers.",
+        Description = "Ignore Unicode form, case and white space in texts.",
     };
 
     /// <summary>The parameters of the URL.</summary>

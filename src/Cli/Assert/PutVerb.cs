@@ -8,6 +8,9 @@ namespace Trefoil.Cli.Assert;
 /// <summary>put: one claim.</summary>
 internal static class PutVerb
 {
+    private const string Replaced = "this claim does not count, because its author has set a value with a later time. "
+        + "To make it current, use `trefoil assert set`, with a clock that is not behind.";
+
     public static async Task<CliFailure?> RunAsync(AssertClient client, byte[] claim, bool json, TextWriter output, CancellationToken cancellation)
     {
         var (answer, failure) = await client.AskAsync("/v1/assertions", claim, cancellation);
@@ -19,7 +22,10 @@ internal static class PutVerb
         var note = answer.Said("retracted") == "true" ? "known, and retracted" : answer.Said("created") == "true" ? "stored" : "known";
         note += answer.Said("replaced") == "true" ? ", but a value with a later time stays current" : "";
         await output.WriteLineAsync(json ? answer.GetRawText() : $"{Screen.Safe(answer.Said("id"))} {note}");
-        return null;
+        return answer.Said("retracted") == "true"
+            ? CliFailure.Failed("this claim was retracted, and does not count. To state it again, pass a new --nonce.")
+            : answer.Said("replaced") == "true" ? CliFailure.Failed(Replaced)
+            : null;
     }
 
     /// <summary>Whether a claim is well formed, but not valid now.</summary>

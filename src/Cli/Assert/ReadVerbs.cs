@@ -42,8 +42,10 @@ internal static class ReadVerbs
         Layout? table, TextWriter output, CancellationToken cancellation)
     {
         var rows = new List<string[]>();
+        CliFailure? unresolved = null;
         var failure = await EachAsync(client, route, parameters, limit, async answer =>
         {
+            unresolved ??= Unresolved(answer);
             if (table is null)
             {
                 await output.WriteLineAsync(answer.GetRawText());
@@ -58,15 +60,17 @@ internal static class ReadVerbs
             await output.WriteAsync(rows.Count == 0 ? table.Empty + "\n" : TextTable.Format(table.Head, rows));
         }
 
-        return failure;
+        return failure ?? unresolved;
     }
 
     public static async Task<CliFailure?> ExplainAsync(
         AssertClient client, IReadOnlyList<(string Name, string? Value)> parameters, int limit, bool json, TextWriter output, CancellationToken cancellation)
     {
         var text = new StringBuilder();
+        CliFailure? unresolved = null;
         var failure = await EachAsync(client, "/v1/query", [.. parameters, ("explain", "true")], limit, async answer =>
         {
+            unresolved ??= Unresolved(answer);
             if (json)
             {
                 await output.WriteLineAsync(answer.GetRawText());
@@ -81,7 +85,21 @@ internal static class ReadVerbs
             await output.WriteAsync(text.Length == 0 ? "no claims\n" : text.ToString());
         }
 
-        return failure;
+        return failure ?? unresolved;
+    }
+
+    /// <summary>The failure for a question without an answer. A contested one that has its conflict is answered.</summary>
+    private static CliFailure? Unresolved(JsonElement answer)
+    {
+        var key = Screen.Safe($"{answer.Said("subject")} {answer.Said("predicate")}");
+        if (answer.Said("noModel") == "true")
+        {
+            return CliFailure.Failed($"no model applies to {key}. Run `trefoil assert learn` with a prefix of it.");
+        }
+
+        return answer.Said("tooManyClaims") == "true" && answer.Said("conflict").Length == 0
+            ? CliFailure.Failed($"{key} has too many claims. Use the lens recency, or raise max_claims_per_answer.")
+            : null;
     }
 
     private static async Task<CliFailure?> EachAsync(

@@ -105,12 +105,13 @@ internal sealed class StatementTools(ClaimClient client)
         }
     }
 
-    /// <summary>Null if there is no claim, or if the agent may write but not read.</summary>
+    /// <summary>Asks about all periods. Null if there is no claim, or if the agent may write but not read.</summary>
     private async Task<Answer?> AskAsync(Claim claim, string lens, CancellationToken ended)
     {
         try
         {
-            return await client.AskAsync(claim.Subject, claim.Predicate, lens, ended);
+            var query = new ClaimQuery { Subject = claim.Subject, Predicate = claim.Predicate, Lens = lens };
+            return await client.QueryAsync(query, ended).FirstOrDefaultAsync(ended);
         }
         catch (ClaimException error) when (error.Code is "forbidden" or "too_many_claims")
         {

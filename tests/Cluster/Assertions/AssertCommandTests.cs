@@ -67,18 +67,16 @@ public sealed class AssertCommandTests
         Assert.Equal(3, exported.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
         await node.SendAsync("POST", "/v1/votes", Encoding.UTF8.GetBytes($$"""{"id":"{{PainId}}","value":1}"""));
         await node.SendAsync("POST", "/v1/retractions", Encoding.UTF8.GetBytes($$"""{"id":"{{PainId}}"}"""));
-        (string Flag, string Said)[] summaries =
+        (string Flags, string Said)[] summaries =
         [
-            ("--prefix=drug/aspirin/dose", "1 claims exported; not exported: 0 retracted, 0 votes, 0 reviews\n"),
-            ("--prefix=drug", "2 claims exported; not exported: 1 retracted, 0 votes, 0 reviews\n"),
-            ("--retracted", "3 claims exported; not exported: 0 retracted, 1 votes, 0 reviews\n"),
+            ("--prefix=drug/aspirin/dose", "1 claims exported, with 0 votes, 0 reviews and 0 retractions\n"),
+            ("--prefix=drug", "3 claims exported, with 1 votes, 0 reviews and 1 retractions\n"),
+            ("--claims-only", "2 claims exported; not exported: 1 retracted or rejected, 0 votes, 0 reviews\n"),
+            ("--claims-only --retracted", "3 claims exported; not exported: 0 retracted or rejected, 1 votes, 0 reviews\n"),
         ];
-        foreach (var (flag, said) in summaries)
+        foreach (var (flags, said) in summaries)
         {
-            var summary = (await Tool.TrefoilAsync("assert", "export", flag, "--url", url)).Ok().Error;
-            Assert.StartsWith(said, summary, StringComparison.Ordinal);
-            Assert.Equal(
-                flag == "--retracted", summary.Contains("1 retracted claims count again", StringComparison.Ordinal));
+            Assert.Equal(said, (await Tool.TrefoilAsync(["assert", "export", .. flags.Split(' '), "--url", url])).Ok().Error);
         }
 
         var nothing = await Tool.TrefoilAsync("assert", "import", "", "--url", url);

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Trefoil.Claims;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
@@ -54,23 +53,22 @@ public sealed class RoundTripTests
             result => result.ExitCode == 0, SeededNodes.Deadline);
         var import = (await RunAsync(target[0], export.Output, "import", "-")).Ok();
 
-        Assert.StartsWith($"{_made} stored, 0 known already, 0 refused", import.Output);
+        Assert.StartsWith($"{_made + 2} stored, 0 known already, 0 refused", import.Output);
         foreach (var lens in Lenses)
         {
             Assert.Equal(await AnswersAsync(nodes[0], lens), await AnswersAsync(target[0], lens));
         }
 
         var subjects = export.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(line => JsonElement.Parse(line))
+            .Select(line => JsonElement.Parse(line)).Where(claim => claim.TryGetProperty("nonce", out _))
             .GroupBy(claim => $"{claim.GetProperty("subject")}", claim => $"{claim.GetProperty("nonce")}");
         Assert.All(subjects, nonces => Assert.Equal(nonces.Order(StringComparer.Ordinal), nonces));
-        Assert.StartsWith($"{_made} claims exported; not exported: 2 retracted, 0 votes, 0 reviews\n", export.Error);
+        Assert.StartsWith($"{_made + 2} claims exported, with 0 votes, 0 reviews and 2 retractions\n", export.Error);
     }
 
     private static Task<ToolResult> RunAsync(SeededNode node, string input, params string[] words) =>
         Tool.RunWithInputAsync(input, Tool.Trefoil, ["assert", .. words, "--url", node.Api]);
 
-    /// <summary>Without the times and nodes of ingestion.</summary>
     private static async Task<List<string>> AnswersAsync(SeededNode node, string lens)
     {
         var (_, body) = await Eventually.See(
@@ -78,8 +76,7 @@ public sealed class RoundTripTests
             reply => reply.Status == 200, SeededNodes.Deadline);
         var answers = JsonElement.Parse(body).GetProperty("answers").EnumerateArray();
         Assert.Equal(Names.Length * 10, answers.Count());
-        var texts = answers.Select(answer => JsonSerializer.Serialize(answer));
-        return [.. texts.Select(text => Regex.Replace(text, @"""ingested"":\{[^}]*\}", ""))];
+        return [.. answers.Select(answer => JsonSerializer.Serialize(answer))];
     }
 
     /// <summary>Its last update is retracted, which brings back what that replaced.</summary>

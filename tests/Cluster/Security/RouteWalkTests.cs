@@ -205,6 +205,40 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
     }
 
     [Fact]
+    public async Task Only_an_administrator_imports_reviews_and_times_also_through_a_gateway()
+    {
+        using var source = await Assertions.ApiNode.StartAsync();
+        var from = $"http://127.0.0.1:{source.Port}";
+        const string Put = "put --subject dose --predicate is --confidence 1 --value";
+        (await RunAsync($"{Put} 5mg --url {from}")).Ok();
+        var wrong = (await RunAsync($"{Put} 500mg --url {from}")).Ok().Output[..64];
+        (await RunAsync($"review {wrong} --state Rejected --url {from}")).Ok();
+        var export = (await RunAsync($"export --url {from}")).Ok().Output;
+        await cluster.UserAsync("loader", "claims:write:dose");
+        await cluster.UserAsync("mover", "claims:read,write,admin:dose");
+
+        var (refused, moved) = (await ImportAsync("loader"), await ImportAsync("mover"));
+
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("claims:admin, or pass --claims-only", refused.Error, StringComparison.Ordinal);
+        Assert.Equal("2 stored, 0 known already, 0 refused\n", moved.Ok().Output);
+        const string Query = "/v1/query?subject=dose&explain=on";
+        Assert.Equal(
+            (await cluster.SendAsync(from + Query, null)).Json.GetProperty("answers").GetRawText(),
+            (await cluster.SendAsync(cluster.Gateway + Query, AdminLogin)).Json.GetProperty("answers").GetRawText());
+
+        static Task<ToolResult> RunAsync(string words, string input = "") =>
+            Tool.RunWithInputAsync(input, Tool.Trefoil, ["assert", .. words.Split(' ')]);
+
+        async Task<ToolResult> ImportAsync(string user)
+        {
+            var file = $"{Node.Data}.{user}";
+            await File.WriteAllTextAsync(file, $"{user}-pw", TestContext.Current.CancellationToken);
+            return await RunAsync($"import - --url {cluster.Gateway} --user {user} --password-file {file}", export);
+        }
+    }
+
+    [Fact]
     public async Task A_feed_shows_only_the_users_prefix_and_ends_when_the_user_is_disabled()
     {
         var (reader, ended) = (await cluster.UserAsync("reader", "claims:read:news/a"), TestContext.Current.CancellationToken);

@@ -35,9 +35,49 @@ public sealed class ExportOrderTests
     }
 
     [Fact]
-    public void Claims_come_once_in_the_order_of_their_ingestion_and_the_summary_has_what_is_lost()
+    public void Claims_come_once_in_the_order_of_their_ingestion_and_the_summary_counts_their_acts()
     {
-        using var order = new ExportOrder(Path.GetTempPath(), withRetracted: false);
+        using var order = Order(ExportContent.Everything);
+
+        Assert.Equal(["gone", "twice", "c", "b", "a"], Ids(order));
+        Assert.Equal(
+            [
+                "5 claims exported, with 2 votes, 2 reviews and 1 retractions",
+                "After an import, run `trefoil assert learn` for each model of `trefoil assert models`.",
+                "1 claims have an agent but no signature. Their import needs require_signatures off.",
+            ],
+            order.Summary.Lines(ExportContent.Everything));
+    }
+
+    [Fact]
+    public void Without_histories_retracted_and_rejected_claims_are_left_out()
+    {
+        using var order = Order(ExportContent.Claims);
+
+        Assert.Equal(["twice", "c", "b"], Ids(order));
+        Assert.Equal(
+            "3 claims exported; not exported: 2 retracted or rejected, 0 votes, 1 reviews",
+            order.Summary.Lines(ExportContent.Claims).First());
+    }
+
+    [Fact]
+    public void Many_votes_are_spread_over_lines_that_an_import_can_read()
+    {
+        using var order = new ExportOrder(Path.GetTempPath(), ExportContent.Everything);
+        order.Add(Claim("a", "1-0"));
+        Enumerable.Range(0, 4001).ToList().ForEach(i => order.Add(Event("vote", "a", $"2-{i}")));
+
+        Assert.Equal(
+            [2, 2001, 2001],
+            order.Claims().Select(line => JsonElement.Parse(line).GetProperty("history").GetArrayLength()).Order());
+    }
+
+    private static IEnumerable<string?> Ids(ExportOrder order) =>
+        order.Claims().Select(json => JsonElement.Parse(json).GetProperty("id").GetString());
+
+    private static ExportOrder Order(ExportContent content)
+    {
+        var order = new ExportOrder(Path.GetTempPath(), content);
         FeedEvent[] events =
         [
             Event("retraction", "gone", "1-0"), Claim("a", "10-10"), Claim("b", "10-9"), Claim("twice", "11-0"),
@@ -46,25 +86,8 @@ public sealed class ExportOrderTests
             Event("lifecycle", "a", "100-0", "Rejected"), Event("lifecycle", "a", "99-0", "Approved"),
             Event("lifecycle", "b", "12-0", "Approved"), Event("model", "m", "12-0"),
         ];
-
         Array.ForEach(events, order.Add);
-
-        Assert.Equal(
-            ["twice", "c", "b", "a"],
-            order.Claims().Select(json => JsonElement.Parse(json).GetProperty("id").GetString()));
-        Assert.Equal("4 claims exported; not exported: 1 retracted, 1 votes, 2 reviews", $"{order.Summary}");
-        Assert.Equal(
-            [
-                "After an import:",
-                "  Claims keep their order but get new times, so answers with asOf or decay differ.",
-                "  The reliability lens has no model until you run `trefoil assert learn`.",
-                "  The votes are gone, so the vote lens can choose other claims.",
-                "  The reviews are gone, so each claim has the lifecycle that it states.",
-                "  1 rejected claims count again, in every lens.",
-                "  1 claims have an agent but no signature, and need require_signatures off.",
-                "To keep everything, use `trefoil backup`.",
-            ],
-            order.Summary.Differences());
+        return order;
     }
 
     private static FeedEvent Claim(string id, string time, string? agent = null) =>

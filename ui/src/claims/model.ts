@@ -70,13 +70,15 @@ export interface Question {
   asOf: string | null;
   limit: number;
   history?: boolean;
+  validAt?: "any";
 }
 
 /** A text is quoted, so that "1" and 1 differ. */
 export const textOf = ({ type, value }: Value): string =>
   type === "Text" ? `“${value}”` : type === "Reference" ? `→ ${value}` : String(value);
 
-export const identityOf = ({ type, value }: Value): string => `${type} ${value}`;
+/** Equal numbers agree, whatever their type. */
+export const identityOf = ({ type, value }: Value): string => `${type === "Integer" ? "Number" : type} ${value}`;
 
 async function get<T>(path: string, query: Record<string, string | number | boolean | null>, signal: AbortSignal) {
   return parseExact<T>(await (await request(path, { query, signal })).text());
@@ -132,7 +134,7 @@ export async function loadPredicates(question: Question, signal: AbortSignal) {
 /** When the subject's claims were accepted, ascending. */
 export async function loadHistory(subject: string, limit: number, signal: AbortSignal): Promise<number[]> {
   const question = { subject, asOf: null, limit };
-  const withReplaced = await ask({ ...question, history: true }, "all", signal).catch(withoutLens);
+  const withReplaced = await ask({ ...question, history: true, validAt: "any" }, "all", signal).catch(withoutLens);
   const { answers } = withReplaced ?? await ask(question, "all", signal);
   const claims = (await withExcluded(answers, signal)).flatMap((found) => found.claims);
   return [...new Set(claims.map((claim) => claim.ingested.ms))].sort((left, right) => left - right);

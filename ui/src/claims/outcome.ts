@@ -39,6 +39,7 @@ function lossOfValue(claim: Claim, winner: Claim, answer: Answer, lens: Lens): s
 /** Why a claim did not win. The server explains only the winner against the runner-up. */
 export function lossOf(claim: Competitor, answer: Answer | undefined, lens: Lens): string {
   const winner = answer?.winner;
+  if (claim.excluded === "validity") return "Does not count: not valid at this time";
   if (claim.excluded) return `Does not count: ${claim.excluded}`;
   if (!winner) return "";
   const reason = answer.explain?.excluded.find(({ id }) => id === claim.assertion.id)?.reason;

@@ -149,16 +149,16 @@ public class AssertionEngineTests
         world.Post(Claim("drug", "p", "1", 1), Claim("drug/a/deep", "p", "1", 2), Claim("drug/a/deep", "p", "2", 3), Claim("drug/b", "p", "1", 4), Claim("fda://x", "p", "1", 5));
         using var reader = world.Store.Read();
 
-        var page = AssertionEngine.Browse(reader, "drug", default, 1, Token);
+        var page = AssertionEngine.Browse(reader, "drug", default, 1, 0, Token);
 
         Assert.Equal(new ClaimCount(4, false), page.Claims);
         Assert.Equal("p", Assert.Single(page.Own).Predicate.ToString());
         var child = Assert.Single(page.Below);
         Assert.Equal(("drug/a", false, true, 2, Verdict.Contested), (child.Path.ToString(), child.HasOwn, child.HasBelow, child.Claims.Count, child.Verdict));
-        var next = AssertionEngine.Browse(reader, "drug", page.Next, 1, Token);
+        var next = AssertionEngine.Browse(reader, "drug", page.Next, 1, 0, Token);
         Assert.Equal(("drug/b", Verdict.Unanimous), (Assert.Single(next.Below).Path.ToString(), next.Below[0].Verdict));
         Assert.True(next.Next.IsEmpty);
-        Assert.Equal(["drug", "fda://"], AssertionEngine.Browse(reader, default, default, 10, Token).Below.Select(root => root.Path.ToString()));
+        Assert.Equal(["drug", "fda://"], AssertionEngine.Browse(reader, default, default, 10, 0, Token).Below.Select(root => root.Path.ToString()));
     }
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -86,7 +86,7 @@ public class EngineLimitTests
 
         Assert.Throws<OperationCanceledException>(() => AssertionEngine.Ask(reader, KeySelection.Under(""), new LensOptions(), gone, out _));
         Assert.Throws<OperationCanceledException>(() => AssertionEngine.Compare(reader, KeySelection.Under(""), new LensOptions(), Between, gone, out _));
-        Assert.Throws<OperationCanceledException>(() => AssertionEngine.Browse(reader, "a", default, 10, gone.Ended));
+        Assert.Throws<OperationCanceledException>(() => AssertionEngine.Browse(reader, "a", default, 10, 0, gone.Ended));
     }
 
     [Fact]
@@ -169,7 +169,7 @@ public class EngineLimitTests
             [("full", false), ("many", true), ("over", true)],
             Browse("").Below.Select(child => (child.Path.ToString(), child.IsPartial)));
 
-        ConceptPage Browse(string path) => AssertionEngine.Browse(reader, path, default, 10, TestContext.Current.CancellationToken, Three);
+        ConceptPage Browse(string path) => AssertionEngine.Browse(reader, path, default, 10, 0, TestContext.Current.CancellationToken, Three);
     }
 
     private static PageRequest Page(int limit, EngineLimits? limits = null) => new(null, limit) { Limits = limits ?? Three };

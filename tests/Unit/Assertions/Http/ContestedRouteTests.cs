@@ -48,6 +48,32 @@ public sealed class ContestedRouteTests
     }
 
     [Fact]
+    public async Task Expired_claims_and_equal_numbers_make_no_conflict_on_any_route()
+    {
+        await using var cluster = await ServedCluster.StartAsync(new RangeCluster(1, [1]));
+        const string Claims = """
+            {"subject":"a","predicate":"price","object":{"Integer":5},"confidence":1}
+            {"subject":"a","predicate":"price","object":{"Number":5.0},"confidence":1}
+            {"subject":"a","predicate":"price","object":{"Integer":9},"confidence":1,"validTo":1000}
+            """;
+        await cluster.AskAsync(1, "/v1/assertions:batch", Claims);
+
+        Assert.Empty(await PagesAsync(cluster, "/v1/contested?prefix="));
+        foreach (var route in (string[])["query?subject=a", "layered?prefix=", "concepts/a", "contested?latent=true"])
+        {
+            var (_, body) = await cluster.AskAsync(1, $"/v1/{route}");
+            Assert.Contains("\"candidates\":2", body, StringComparison.Ordinal);
+            Assert.Contains("\"verdict\":\"Unanimous\"", body, StringComparison.Ordinal);
+        }
+
+        foreach (var time in (string[])["validAt=999", "validAt=any", "asOf=999"])
+        {
+            var answer = Assert.Single(await PagesAsync(cluster, $"/v1/query?subject=a&{time}"));
+            Assert.Equal("Contested", answer.GetProperty("verdict").GetString());
+        }
+    }
+
+    [Fact]
     public async Task Below_feature_level_3_it_says_how_to_upgrade()
     {
         await using var cluster = await ServedCluster.StartAsync(new RangeCluster(1, [1]));

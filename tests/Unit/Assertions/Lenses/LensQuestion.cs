@@ -37,7 +37,7 @@ internal sealed class LensQuestion(string query)
 
             value = name switch
             {
-                "asOf" or "validAt" => LensCase.Ms(value).ToString(CultureInfo.InvariantCulture),
+                "asOf" or "validAt" when value != "any" => LensCase.Ms(value).ToString(CultureInfo.InvariantCulture),
                 "trust" => string.Join(',', value.Split(',').Select(one => $"{LensCase.Agent(one.Split(':')[0])}:{one.Split(':')[1]}")),
                 _ => value,
             };

@@ -25,7 +25,7 @@ public sealed class OracleTests
                 var counting = lens is LensKind.Authority or LensKind.Layered
                     ? options with { Trust = AgentTrust.Full }
                     : options;
-                var candidates = Candidates(states, counting);
+                var candidates = Candidates(states, options);
 
                 Assert.Equal(candidates.Count, answer.Candidates);
                 Assert.Equal(candidates.Count == 0 ? null : Winner(candidates, options).Id, answer.Winner?.Id);
@@ -41,7 +41,7 @@ public sealed class OracleTests
            where state is not null && !state.IsRetracted
            where options.Lifecycle is { } set ? set.States.Contains(state.Lifecycle) : state.Lifecycle != Lifecycle.Rejected
            where options.MinTier is not { } tier || state.Assertion.EffectiveClass <= tier
-           where options.ValidAtMs is not { } at || state.Assertion.IsValidAt(at)
+           where state.Assertion.IsValidAt(options.ValidAtMs ?? options.AsOfMs ?? options.NowMs!.Value)
            where options.Trust.In(state.Assertion.Agent) > 0
            orderby state.Ingested.PhysicalMs descending, state.Ingested.Counter descending, state.Ingested.Node descending, state.Id descending
            select state,
@@ -65,7 +65,10 @@ public sealed class OracleTests
     private static ClaimState Best(List<ClaimState> latestFirst, Func<ClaimState, decimal> score) => latestFirst.MaxBy(score)!;
 
     private static List<ClaimState> BestValue(List<ClaimState> latestFirst, Func<IEnumerable<ClaimState>, decimal> score) =>
-        [.. latestFirst.GroupBy(claim => Convert.ToHexString(claim.Assertion.Object.Canonical.Span)).MaxBy(score)!];
+        [.. latestFirst.GroupBy(ValueOf).MaxBy(score)!];
+
+    private static string ValueOf(ClaimState claim) => claim.Assertion.Object is var value
+        && value.Kind is ObjectKind.Number or ObjectKind.Integer ? $"number {value}" : $"{value.Kind} {value}";
 
     private static decimal Agents(IEnumerable<ClaimState> claims, LensOptions options) =>
         claims.SelectMany(claim => claim.Signers.Append(claim.Assertion.Agent)).Distinct()
@@ -88,7 +91,7 @@ public sealed class OracleTests
     private static double Entropy(List<ClaimState> claims, LensOptions options)
     {
         var weigh = Weigher(claims, options);
-        var shares = claims.GroupBy(claim => Convert.ToHexString(claim.Assertion.Object.Canonical.Span)).Select(group => (double)(weigh(group) / weigh(claims))).ToArray();
+        var shares = claims.GroupBy(ValueOf).Select(group => (double)(weigh(group) / weigh(claims))).ToArray();
         return shares.Length < 2 ? 0 : shares.Where(share => share > 0).Sum(share => -share * Math.Log(share)) / Math.Log(shares.Length);
     }
 }

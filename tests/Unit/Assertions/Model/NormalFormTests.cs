@@ -37,5 +37,6 @@ public sealed class NormalFormTests
         Assert.False(AreEqual(ClaimObject.Reference(ConceptPath.Of("a")), ClaimObject.Reference(ConceptPath.Of("A"))));
     }
 
-    private static bool AreEqual(ClaimObject one, ClaimObject other) => NormalForm.Of(one).Span.SequenceEqual(NormalForm.Of(other).Span);
+    private static bool AreEqual(ClaimObject one, ClaimObject other) =>
+        NormalForm.Of(one, normalizesText: true).Span.SequenceEqual(NormalForm.Of(other, normalizesText: true).Span);
 }

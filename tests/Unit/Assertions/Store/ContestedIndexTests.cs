@@ -4,6 +4,7 @@ using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Storage;
+using Trefoil.Storage.Ordered;
 using Xunit;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;
 using Record = Trefoil.Assertions.Records.Record;
@@ -20,7 +21,7 @@ public sealed class ContestedIndexTests
     [Theory]
     [InlineData(0, 40)]
     [InlineData(2500, 4)]
-    public void It_lists_what_a_scan_finds_through_retractions_redactions_and_crashes(int others, int seeds)
+    public void It_lists_what_a_scan_finds_through_retractions_redactions_expiry_and_crashes(int others, int seeds)
     {
         for (var seed = 0; seed < seeds; seed++)
         {
@@ -29,6 +30,8 @@ public sealed class ContestedIndexTests
             world.Post([.. Enumerable.Range(0, others).Select(i => Claim($"z/{i}", "p", "v", 1))]);
             for (var turn = 1; turn <= 150; turn++)
             {
+                var nowMs = turn;
+                world.Store.Contested.NowMs = () => nowMs;
                 world.Post(Next(random, known, turn));
                 if (random.Chance(0.5))
                 {
@@ -39,6 +42,7 @@ public sealed class ContestedIndexTests
                 {
                     world.Crash(random, CrashMode.LoseAll);
                     world.Start();
+                    world.Store.Contested.NowMs = () => nowMs;
                 }
 
                 listed += turn % 15 == 0 ? Compare(world) : 0;
@@ -70,15 +74,12 @@ public sealed class ContestedIndexTests
     }
 
     [Fact]
-    public void After_an_upgrade_it_also_lists_what_only_normalized_values_contest()
+    public void It_also_lists_what_only_normalized_values_contest()
     {
         using var world = Open();
         var rivals = new[] { "oslo", "Oslo", "OSLO" }.Select(value => Claim("a", "p", value, 1));
         var most = Enumerable.Range(0, 17).Select(i => Claim("a", "p", "Rome", 1, Claim("b", "p", $"{i}", 1).Id));
         world.Post([.. rivals, .. most]);
-        Assert.Equal((0, 0), (Compare(world), Latent()));
-
-        world.Store.Contested.MayListLatent = () => true;
 
         Assert.Equal((0, 1), (Compare(world), Latent()));
 
@@ -89,12 +90,53 @@ public sealed class ContestedIndexTests
         }
     }
 
+    [Fact]
+    public void It_follows_the_clock_in_both_directions_without_a_write()
+    {
+        using var world = Open();
+        world.Post(Claim("a", "p", "1", 1), Dated(Claim("a", "p", "2", 1), 1_000_000, 2_000_000));
+
+        long[] times = [999_999, 1_000_000, 2_000_000, 1_500_000, 0, 1_999_999];
+        Assert.Equal([0, 1, 0, 1, 0, 1], times.Select(ms =>
+        {
+            world.Store.Contested.NowMs = () => ms;
+            return Compare(world);
+        }));
+    }
+
+    [Fact]
+    public void It_ranks_all_keys_again_after_an_earlier_release_has_run()
+    {
+        using var world = Open();
+        world.Post(Claim("a", "p", "1", 1), Claim("a", "p", "2", 1));
+        Assert.Equal(1, Compare(world));
+        var (earlier, progress) = (new OrderedBatch(), new ByteWriter());
+        progress.UInt64(world.Store.LastArrival);
+        earlier.Put([ContestedKeys.Progress], [.. progress.Written, 1]);
+        earlier.Delete([ContestedKeys.Ranks, .. "a\0p"u8]);
+        earlier.Delete([ContestedKeys.Lists, 0, .. ContestedKeys.RankOf(Ppm.One), .. "a\0p"u8]);
+        world.Ordered.Write(earlier);
+
+        world.Store.Close();
+        world.Start();
+
+        Assert.Equal(1, Compare(world));
+    }
+
+    private static Record.Claim Dated(Record.Claim claim, long? fromMs, long? toMs)
+    {
+        Assert.Null(AssertionCodec.TryDecode(claim.Body, out var stated));
+        var body = AssertionCodec.Encode(stated! with { ValidFromMs = fromMs, ValidToMs = toMs });
+        return new(AssertionCodec.IdOf(body), claim.Ingested, body);
+    }
+
     private static Record Next(Prng random, List<Record.Claim> known, int turn)
     {
         if (known.Count == 0 || random.Chance(0.65))
         {
             known.Add(Claim(Subjects[random.Below(Subjects.Length)], $"p{random.Below(2)}", $"{random.Below(3)}", turn,
                 [.. known.TakeLast(1).Select(claim => claim.Id)]));
+            known[^1] = random.Chance(0.5) ? known[^1] : Dated(known[^1], random.Below(80), 80 + random.Below(80));
             return known[^1];
         }
 
@@ -111,7 +153,8 @@ public sealed class ContestedIndexTests
 
     private static int Compare(StoreWorld world)
     {
-        while (world.Store.Contested.Through < world.Store.LastArrival)
+        var nowMs = world.Store.Contested.NowMs();
+        while (!world.Store.Contested.Reflects(world.Store.LastArrival, nowMs))
         {
             world.Store.Contested.Step(world.Store.Counts.Claims);
         }
@@ -119,7 +162,7 @@ public sealed class ContestedIndexTests
         using var reader = world.Store.Read();
         var contested = (
             from key in reader.Keys(KeySelection.Under(""), null, new(100_000, 100_000)).Keys
-            let answer = Lens.Resolve(key.Claims, new())
+            let answer = Lens.Resolve(key.Claims, LensOptions.SkepticAt(nowMs))
             where answer.Verdict == Verdict.Contested
             orderby answer.ConflictPpm descending
             select (key.Key, answer.ConflictPpm)).ToList();
