@@ -27,6 +27,12 @@ internal sealed class PromoteRun(BackupRepository? repository, IClusterLink link
                 "The standby has not finished its first copy, so it cannot be promoted. Run 'trefoil standby follow' on.");
         }
 
+        // In a wrong place, the note that seals the source or lifts a seal would reach no archiver.
+        if (!view.Role.IsActive && repository is not null && await repository.BackupIdsAsync(cancellation) is [])
+        {
+            throw Faults.Misconfigured($"{repository.Store.Location} has no complete backup. Check the path.");
+        }
+
         if (view.Role.Kind != RoleKind.Standby || repository is null)
         {
             return view.Role;

@@ -59,7 +59,11 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
 
     private Command List() => WithRepository(
         new("list", "List the backups, the times that can be restored, and gaps in the archive."),
-        async (session, cancellation) => RepositoryOutcomes.Of(await Catalog.ListAsync(session.Repository, cancellation)));
+        async (session, cancellation) =>
+        {
+            await session.Repository.RequireBackupsAsync(null, cancellation);
+            return RepositoryOutcomes.Of(await Catalog.ListAsync(session.Repository, cancellation));
+        });
 
     private Command Verify()
     {

@@ -10,7 +10,7 @@ namespace Trefoil.Cli.Backup;
 internal static class RepositoryOutcomes
 {
     public static BackupOutcome Of(Listing listing) => new(
-        (listing.Backups.Count == 0 ? "no backups\n" : Table(listing.Backups))
+        Table(listing.Backups)
         + string.Concat(listing.Windows.Select(
             window => $"restorable from {UnixTime.Text(window.FromMs)} to {UnixTime.Text(window.ToMs)}\n"))
         + string.Concat(listing.Gaps.Select(gap => Screen.Safe(

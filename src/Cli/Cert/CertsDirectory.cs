@@ -57,7 +57,9 @@ internal sealed class CertsDirectory(string root, DateTimeOffset now)
         var (directory, old) = (PathOf(names), Issued(names));
         if (old is { } kept && !renews)
         {
-            return $"{directory}: kept, valid until {kept.Until:yyyy-MM-dd}. Pass --renew to replace it.";
+            return kept.Until > now.UtcDateTime
+                ? $"{directory}: kept, valid until {kept.Until:yyyy-MM-dd}. Pass --renew to replace it."
+                : throw new IOException($"the certificate in '{directory}' has expired. Pass --renew to replace it.");
         }
 
         var (from, until) = (new DateTimeOffset(authority.NotBefore), new DateTimeOffset(authority.NotAfter));

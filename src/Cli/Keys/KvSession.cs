@@ -64,7 +64,9 @@ internal sealed class KvSession(RoamingConnection link, ReplyPrinter printer, Ti
     }
 
     private static string? ErrorWithin(RespCommand command, RespReply reply) =>
-        command.Word(0) == "exec" ? reply.Items?.FirstOrDefault(item => item.IsError)?.Text : null;
+        command.Word(0) != "exec" ? null
+        : reply is { Items: null, Bytes: null } ? "a watched key has changed, so the transaction did not run"
+        : reply.Items?.FirstOrDefault(item => item.IsError)?.Text;
 
     private static bool IsAboutSubscriptions(RespCommand command) =>
         command.Word(0).EndsWith("subscribe", StringComparison.Ordinal);

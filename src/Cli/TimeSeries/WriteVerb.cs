@@ -25,9 +25,14 @@ internal sealed class WriteVerb(Option<string> database, Terminal terminal)
     private readonly Option<string[]> _fields =
         Columns("--field", $"CSV: a column that is a field, optionally with :TYPE ({PointColumn.TypeNames}). Repeatable.");
 
+    private readonly Option<bool> _keepLast = new("--keep-last")
+    {
+        Description = "CSV: of rows with the same time and tags, keep the last one's values. Default: store nothing.",
+    };
+
     public Symbol[] Symbols => [_file, database, _input.Precision, .. _input.Common, .. Own, .. _input.Csv];
 
-    private Option[] Own => [_measurement, _times, _tags, _fields];
+    private Option[] Own => [_measurement, _times, _tags, _fields, _keepLast];
 
     public async Task<CliFailure?> RunAsync(ParseResult parsed, TsClient client, CancellationToken cancellation)
     {
@@ -99,7 +104,8 @@ internal sealed class WriteVerb(Option<string> database, Terminal terminal)
         var stem = Path.GetFileName(file.Name).Split('.')[0];
         var choices = new PointChoices(
             parsed.GetValue(_measurement), file.IsStdin || file.Length == 0 || stem.Length == 0 ? null : stem,
-            parsed.GetValue(_times) ?? [], parsed.GetValue(_tags) ?? [], parsed.GetValue(_fields) ?? []);
-        return new CsvPoints(csv.Value, settings, choices, report).Steps(name);
+            parsed.GetValue(_times) ?? [], parsed.GetValue(_tags) ?? [], parsed.GetValue(_fields) ?? [],
+            parsed.GetValue(_keepLast));
+        return new CsvPoints(csv.Value, settings, choices, report).Steps(name, cancellation);
     }
 }

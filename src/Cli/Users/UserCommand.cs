@@ -92,6 +92,11 @@ internal sealed class UserCommand(ClusterOptions shared)
         var file = FileOption();
         return shared.Looking("list", "List users with their rights and token names.", [file], async (parsed, session, cancellation) =>
         {
+            if (parsed.GetValue(file) is { } path && !File.Exists(path))
+            {
+                return CliFailure.Failed($"there is no file {path}. Check --file.");
+            }
+
             var (users, failure) = await new UserStore(session, parsed.GetValue(file)).ReadAsync(cancellation);
             await session.Output.WriteAsync(failure is not null ? ""
                 : session.IsJson ? JsonText.Object(json => json.Objects("users", users, user =>

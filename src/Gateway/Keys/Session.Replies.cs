@@ -51,6 +51,8 @@ internal sealed partial class Session
                 return Step.Close;
             case "reset":
                 return Reset();
+            case "info" when NamesStatistics(words):
+                return Alone(new("INFO", "stats"), InformWithEvictionsAsync);
             case "info":
                 _own.Verbatim("txt", Information());
                 break;
@@ -303,7 +305,35 @@ internal sealed partial class Session
     }
 
     /// <summary>The INFO text: fields that clients check on connecting, and the gateway's own state.</summary>
-    private string Information() => string.Create(CultureInfo.InvariantCulture, $"""
+    private static bool NamesStatistics(CommandArguments words)
+    {
+        for (var i = 1; i < words.Count; i++)
+        {
+            if (Ascii.EqualsIgnoreCase(words[i], "stats"u8))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Only this form of INFO asks the primaries, so that a health check needs none of them.</summary>
+    private async Task<byte[]> InformWithEvictionsAsync(RespCommand statistics, CancellationToken cancellation)
+    {
+        var replies = await _routes.Cluster.ForwardToAllAsync(statistics, cancellation);
+        if (Array.Find(replies, reply => reply[0] == (byte)'-') is { } failed)
+        {
+            return failed;
+        }
+
+        var evicted = replies.Sum(reply => InfoFields.Read(RespReply.Parse(reply).Text).Number("evicted_keys"));
+        using var answer = new RespWriter { Protocol = _own.Protocol };
+        answer.Verbatim("txt", Information(FormattableString.Invariant($"\nevicted_keys:{evicted}")));
+        return answer.Written.ToArray();
+    }
+
+    private string Information(string moreStatistics = "") => string.Create(CultureInfo.InvariantCulture, $"""
         # Server
         redis_version:{CommandTable.RedisVersion}
         server_name:{ServerVersion.Name}
@@ -322,7 +352,7 @@ internal sealed partial class Session
 
         # Stats
         total_connections_received:{_proxy.Connections}
-        total_commands_processed:{_proxy.Commands + _commands}
+        total_commands_processed:{_proxy.Commands + _commands}{moreStatistics}
 
         # Replication
         role:master

@@ -71,7 +71,8 @@ internal sealed class SnapshotReader(Keyspace keys, ReplayWorkers workers, LoadL
             reader._keys, file.Length, lsn, Math.Max(lsn, reader._lastLsn), reader._history, reader._shipped,
             (problem ?? misfit) is null ? null
             : source.IsTooNew && RdbVersion.DialectOf(source.Version) == RdbDialect.Redis
-                ? $"{path} has {problem}, which this release cannot read. {RdbVersion.TooNewRemedy}"
+                ? $"{path} has {problem}, which a node does not load. Move the file away, start the node and run "
+                    + "'trefoil kv import FILE'."
             : source.IsTooNew ? UnknownFormat.Refusal($"{path} has {problem}")
             : problem is null || source.IsIntact()
                 ? $"{path} is intact, but cannot be loaded: {problem ?? misfit}. Nothing was changed."

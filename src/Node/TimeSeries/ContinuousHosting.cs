@@ -38,13 +38,9 @@ internal static class ContinuousHosting
                 : new HostPort(node.Config.Bind, node.Config.RespPort).ToString(),
             Ran = (query, took, lagSeconds) =>
             {
-                if (ContinuousScheduler.HasFailed(query.Last))
+                if (query.Last.Error.Length > 0)
                 {
                     NodeLog.ContinuousQueryFailed(node.Log, query.Name, query.Database, lagSeconds, query.Last.Error);
-                }
-                else if (query.Last.Error.Length > 0)
-                {
-                    NodeLog.ContinuousPointsRefused(node.Log, query.Name, query.Database, query.Last.Error);
                 }
                 else
                 {

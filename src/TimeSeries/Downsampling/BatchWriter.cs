@@ -10,8 +10,6 @@ internal delegate Task<WriteResult> PointSink(string database, string policy, Po
 /// <summary>Writes a query's points in order, one batch while the next is filled. Blocks the caller.</summary>
 internal sealed class BatchWriter
 {
-    public const string PartialPrefix = "partial write: ";
-
     private const int BatchBytes = 256 << 10;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -20,8 +18,6 @@ internal sealed class BatchWriter
     private readonly CancellationToken _stop;
     private Task<WriteResult>? _sending;
     private long _written;
-    private long _refused;
-    private string? _firstRefusal;
 
     public BatchWriter(Policy target, PointSink sink, Budget budget)
     {
@@ -30,12 +26,6 @@ internal sealed class BatchWriter
     }
 
     public PointBatch Batch { get; private set; } = new();
-
-    /// <summary>Refused points are only counted. Otherwise they end the query.</summary>
-    public bool SkipsRefused { get; init; }
-
-    /// <summary>The error for the points that were refused so far; null if there are none.</summary>
-    public string? PartialWrite => _refused == 0 ? null : $"{PartialPrefix}{_firstRefusal}dropped={_refused}";
 
     public void SendIfFull()
     {
@@ -89,11 +79,11 @@ internal sealed class BatchWriter
         }
 
         var stored = result as WriteResult.Stored ?? throw new QueryFailure(ErrorOf(result));
-        (_written, _refused) = (_written + stored.Written, _refused + stored.Refused);
-        _firstRefusal ??= stored.Refusals is [var first, ..] ? first.Error + " " : null;
-        if (!SkipsRefused && PartialWrite is { } error)
+        _written += stored.Written;
+        if (stored.Refused > 0)
         {
-            throw new QueryFailure(error);
+            var reason = stored.Refusals is [var first, ..] ? first.Error + " " : "";
+            throw new QueryFailure($"partial write: {reason}dropped={stored.Refused}");
         }
     }
 

@@ -44,10 +44,6 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
     public static bool HasMajority(ShardRouter map, IReadOnlyList<NodeId> reached) => map.Shards.All(shard =>
         2 * shard.Owners.Count(owner => owner == map.Self || reached.Contains(owner)) > shard.Owners.Count);
 
-    /// <summary>A run whose only error is about refused points is done: a repeat would have them refused too.</summary>
-    public static bool HasFailed(QueryAttempt attempt) =>
-        attempt.Error.Length > 0 && !attempt.Error.StartsWith(BatchWriter.PartialPrefix, StringComparison.Ordinal);
-
     /// <summary>The run to make now; null if there is none. Call <see cref="End"/> before asking again.</summary>
     public ScheduledRun? Next(IEnumerable<SchemaRecord.KeepQuery> records, RunnerView view, long nowNs)
     {
@@ -108,7 +104,7 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
     /// <summary>A run is over. Returns the record to store and send: a failure leaves its progress.</summary>
     public SchemaRecord.KeepQuery End(ScheduledRun run, QueryAttempt attempt, long nowNs)
     {
-        var (state, hasFailed) = (_states[SchemaKey.Of(run.Record)], HasFailed(attempt));
+        var (state, hasFailed) = (_states[SchemaKey.Of(run.Record)], attempt.Error.Length > 0);
         state.CountAttempt(hasFailed, nowNs);
         var isBehind = run.Query.LagNs(run.Run.DueNs, nowNs - DelayNs) > 0;
         state.CatchesUpFromNs = !hasFailed && isBehind ? run.Run.DueNs : null;

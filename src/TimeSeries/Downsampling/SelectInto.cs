@@ -16,9 +16,14 @@ internal sealed class SelectInto
     private readonly (int Column, byte[] Name)[] _fields;
     private readonly SeriesKeyWriter _key = new();
 
+    /// <summary>By column, the time of its last value in <see cref="_group"/>, whose rows are in order.</summary>
+    private readonly long?[] _lastNs;
+    private Group? _group;
+
     private SelectInto(SelectPlan plan, string measurement, BatchWriter writer)
     {
         (_plan, _measurement, _writer) = (plan, measurement, writer);
+        _lastNs = new long?[plan.Columns.Count];
 
         // The tags that top() and bottom() choose by stay tags. The planner puts their columns after the call's.
         _tagColumns = [.. plan.Fields.SelectMany((field, at) => Enumerable.Range(at + 1, KeysOf(field.Expression))
@@ -27,17 +32,21 @@ internal sealed class SelectInto
             .Select(column => (column, Encoding.UTF8.GetBytes(plan.Columns[column])))];
     }
 
+    /// <summary>False for a continuous query: top() may find equal times in any interval, and would stop it.</summary>
+    private bool RefusesOverwrites { get; init; }
+
     /// <summary>Returns when all points are acknowledged. What was written before a failure stays.</summary>
-    /// <remarks>A continuous query goes on after refused points. Its result then has both a row and an error.</remarks>
     public static QueryResult Run(
         Statement.Select select, IPoints points, QueryRequest request, long nowNs, Budget budget, PointSink sink)
     {
         var planner = new Planner(points, request, request.DueNs ?? nowNs, budget);
         var (plan, target) = Plan(select, planner);
-        var writer = new BatchWriter(target, sink, budget) { SkipsRefused = request.DueNs is not null };
-        var into = new SelectInto(plan, select.Target!.Name, writer);
-        var earliestNs = request.DueNs is null ? TimeRange.Earliest
-            : Math.Max(TimeRange.Earliest, Expiry.CutoffOf(target.Settings.DurationNs, nowNs));
+        var writer = new BatchWriter(target, sink, budget);
+        var into = new SelectInto(plan, select.Target!.Name, writer) { RefusesOverwrites = request.DueNs is null };
+
+        // A continuous query leaves out what has expired, or its run would fail for ever.
+        var cutoffNs = Math.Max(target.CutoffNs, Expiry.CutoffOf(target.Settings.DurationNs, nowNs));
+        var earliestNs = request.DueNs is null ? TimeRange.Earliest : Math.Max(TimeRange.Earliest, cutoffNs);
         foreach (var (group, rows) in new SelectRunner(plan, points, budget).Run())
         {
             into.Write(group, rows, earliestNs);
@@ -45,7 +54,7 @@ internal sealed class SelectInto
 
         var result = new ResultSeries("result", ["time", "written"]);
         result.Add(Cell.At(0), Cell.Of(writer.Complete()));
-        return new QueryResult(0, [result], writer.PartialWrite);
+        return new QueryResult(0, [result]);
     }
 
     /// <summary>Plans the query, and checks that its rows can be points.</summary>
@@ -101,6 +110,12 @@ internal sealed class SelectInto
 
     private void Write(Group group, RowTable rows, long earliestNs)
     {
+        if (!ReferenceEquals(group, _group))
+        {
+            _group = group;
+            Array.Clear(_lastNs);
+        }
+
         for (var i = 0; i < rows.Count; i++)
         {
             var row = rows[i];
@@ -116,6 +131,7 @@ internal sealed class SelectInto
                 if (row[column] is { IsNull: false } cell
                     && (cell.Kind != CellKind.Float || double.IsFinite(cell.Float)))
                 {
+                    NoteTime(column, rows.Times[i]);
                     Add(batch, name, cell);
                     hasValue = true;
                 }
@@ -127,6 +143,18 @@ internal sealed class SelectInto
                 _writer.SendIfFull();
             }
         }
+    }
+
+    /// <summary>With tag columns, the rows of a group belong to different series.</summary>
+    private void NoteTime(int column, long timeNs)
+    {
+        if (RefusesOverwrites && _tagColumns.Length == 0 && _lastNs[column] == timeNs)
+        {
+            throw new QueryFailure($"two values of {_plan.Columns[column]} have the time {timeNs}, and would overwrite "
+                + "each other: add GROUP BY * to keep their series apart, or aggregate them");
+        }
+
+        _lastNs[column] = timeNs;
     }
 
     private void NameSeries(Group group, ReadOnlySpan<Cell> row)

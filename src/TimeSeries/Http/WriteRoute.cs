@@ -184,9 +184,15 @@ internal sealed class WriteRoute(
         {
             var problem = result is WriteResult.Stored stored ? samples.Problem(stored) : null;
             metrics.Count(result, samples.Dropped);
-            return problem is null ? null : Bad(problem);
+            return problem is null ? AwaitSchema(result) : Bad(problem);
         });
     }
+
+    /// <summary>Prometheus drops its samples after a 404, and keeps them after a 503.</summary>
+    private static Refusal? AwaitSchema(WriteResult result) =>
+        AnswerTo(result) is { Status: StatusCodes.Status404NotFound } missing
+            ? new(StatusCodes.Status503ServiceUnavailable, $"{missing.Error}: nothing was stored, retry once it exists")
+            : null;
 
     private bool HasBadLine(WriteTarget target, PointLoader loader, ReadOnlySpan<byte> text)
     {

@@ -22,8 +22,16 @@ public static class DumpPayload
     public static bool TryOpen(ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> value)
     {
         value = default;
+        return payload.Length >= FooterBytes
+            && RdbVersion.IsKnown(VersionOf(payload))
+            && TryOpenAnyVersion(payload, out value);
+    }
+
+    /// <summary>The type and value of a payload; false if it is too short or damaged.</summary>
+    internal static bool TryOpenAnyVersion(ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> value)
+    {
+        value = default;
         if (payload.Length < FooterBytes
-            || !RdbVersion.IsKnown(VersionOf(payload))
             || BinaryPrimitives.ReadUInt64LittleEndian(payload[^8..]) != Crc64.Of(payload[..^8]))
         {
             return false;

@@ -29,6 +29,9 @@ internal sealed class RdbFile(long length, RdbFileRead read)
 
     public int Version { get; private set; }
 
+    /// <summary>Reads an unknown version as the newest of its dialect. That is only for other servers' files.</summary>
+    public bool TriesNewer { get; init; }
+
     /// <summary>The header has a version that is not known.</summary>
     public bool IsTooNew => !RdbVersion.IsKnown(Version);
 
@@ -39,7 +42,8 @@ internal sealed class RdbFile(long length, RdbFileRead read)
         var version = 0;
         var isRdb = rdb.TryRaw(RdbVersion.HeaderBytes, out var header) && RdbVersion.TryReadHeader(header, out version);
         (Version, rdb.Dialect) = (version, RdbVersion.DialectOf(version));
-        _headerProblem = !isRdb ? "it does not begin as an RDB file does" : IsTooNew ? RdbVersion.TooNew(version)
+        _headerProblem = !isRdb ? "it does not begin as an RDB file does"
+            : IsTooNew && !TriesNewer ? RdbVersion.TooNew(version)
             : null;
         _ = _headerProblem is null || rdb.Fail(_headerProblem);
         return rdb;

@@ -37,6 +37,10 @@ internal static class RdbVersion
 
     public static bool IsKnown(int version) => version is <= NewestRedis or (>= FieldExpiry and <= NewestValkey);
 
+    /// <summary>The version itself if it is known, and else the newest of its dialect.</summary>
+    public static int NearestKnown(int version) =>
+        Math.Min(version, version < FieldExpiry ? NewestRedis : NewestValkey);
+
     public static RdbDialect DialectOf(int version) =>
         version is > Streams and < FieldExpiry ? RdbDialect.Redis : RdbDialect.Valkey;
 
@@ -61,10 +65,6 @@ internal static class RdbVersion
         var digits = header.StartsWith("REDIS"u8) ? header[5..] : header.StartsWith("VALKEY"u8) ? header[6..] : default;
         return int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out version);
     }
-
-    /// <summary>What to do with another server's data of a version that is not known.</summary>
-    public static string TooNewRemedy =>
-        "If no later release of Trefoil reads it, copy the keys with a tool that uses ordinary commands.";
 
     /// <summary>Names a version that is not known.</summary>
     public static string TooNew(int version) =>

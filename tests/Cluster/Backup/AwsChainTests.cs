@@ -23,7 +23,7 @@ public sealed class AwsChainTests : IDisposable
         Assert.Contains("--aws-credential-chain", without.Error, StringComparison.Ordinal);
         Assert.Empty(_aws.Heard);
 
-        (await _aws.ListAsync(usesChain: true)).Ok();
+        AssertListed(await _aws.ListAsync(usesChain: true));
         Assert.Equal(["s3 OWN eu-west-2"], _aws.Heard.Distinct());
     }
 
@@ -41,7 +41,7 @@ public sealed class AwsChainTests : IDisposable
             region = eu-west-3
             """);
 
-        (await _aws.ListAsync(usesChain: true, "AWS_PROFILE=second")).Ok();
+        AssertListed(await _aws.ListAsync(usesChain: true, "AWS_PROFILE=second"));
 
         Assert.Equal(
             [
@@ -55,7 +55,7 @@ public sealed class AwsChainTests : IDisposable
     [Fact]
     public async Task A_web_identity_token_is_exchanged_and_its_refusal_is_named()
     {
-        (await ListWithTokenAsync("valid")).Ok();
+        AssertListed(await ListWithTokenAsync("valid"));
         Assert.Equal(
             ["AssumeRoleWithWebIdentity unsigned arn:aws:iam::1:role/pod valid", "s3 ISSUED1 us-east-1"],
             _aws.Heard.Distinct());
@@ -66,7 +66,7 @@ public sealed class AwsChainTests : IDisposable
     [Fact]
     public async Task A_container_gives_credentials()
     {
-        (await _aws.ListAsync(usesChain: true, Container)).Ok();
+        AssertListed(await _aws.ListAsync(usesChain: true, Container));
 
         Assert.Equal(["container", "s3 ISSUED1 us-east-1"], _aws.Heard.Distinct());
     }
@@ -78,7 +78,7 @@ public sealed class AwsChainTests : IDisposable
         _aws.Write("credentials", "[base]\naws_access_key_id = OWN\naws_secret_access_key = s\n");
         _aws.Write("config", "[default]\nrole_arn = arn:aws:iam::1:role/backup\nsource_profile = base\n");
 
-        (await _aws.ListAsync(usesChain: true)).Ok();
+        AssertListed(await _aws.ListAsync(usesChain: true));
 
         Assert.True(_aws.Heard.Distinct().Count(call => call.StartsWith("s3 ISSUED", StringComparison.Ordinal)) > 1);
     }
@@ -90,6 +90,9 @@ public sealed class AwsChainTests : IDisposable
         AssertFails(await _aws.ListAsync(usesChain: true, "AWS_PROFILE=absent"), "\"absent\" profile");
         Assert.Empty(_aws.Heard);
     }
+
+    /// <summary>The mock's bucket is empty.</summary>
+    private static void AssertListed(ToolResult result) => AssertFails(result, "has no complete backup");
 
     private Task<ToolResult> ListWithTokenAsync(string token) => _aws.ListAsync(
         usesChain: true, "AWS_ROLE_ARN=arn:aws:iam::1:role/pod",

@@ -16,10 +16,11 @@ public sealed class BackupVerbTests
         await using var site = await Site.StartAsync(1);
         await FixedData.WriteAsync(site, bulkKeys: 400);
 
+        AssertFails(await repository.RunAsync("list", null), repository.Location, "Check the path");
         using var slow = repository.Start("create", site, "--rate-limit", "1k");
         await slow.SaysAsync("backing up keys");
         AssertFails(await slow.TerminateAsync(), "interrupted");
-        Assert.Equal("no backups\n", (await repository.RunAsync("list", null)).Ok().Output);
+        AssertFails(await repository.RunAsync("list", null), "has no complete backup");
 
         using var terminal = new PseudoTerminal(
             $"stty cols 100 rows 30; {Tool.Trefoil} backup create --to {repository.Location} {string.Join(' ', site.Options)}");

@@ -118,6 +118,25 @@ public sealed class LiveExportTests
     }
 
     [Fact]
+    public async Task A_Valkey_that_evicts_after_the_last_write_fails_the_export()
+    {
+        using var nodes = new SeededNodes("start", 1, seeds: 0, KeysOnly);
+        var port = await StartAsync(nodes);
+        using var valkey = await RedisServer.StartPlainAsync(
+            "valkey-server", "--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lru");
+        using var export = new FollowProcess(UrlOf(valkey), port, "export");
+        await export.SaysAsync("caught up");
+
+        ImportSource.Call(port, "SET", "large", "a");
+        ImportSource.Call(port, "SETRANGE", "large", "8000000", "z");
+        var ended = await export.CutOverAsync();
+
+        Assert.True(
+            ended.ExitCode == 1 && ended.Error.Contains("the target evicted 1 keys", StringComparison.Ordinal),
+            ended.ToString());
+    }
+
+    [Fact]
     public async Task A_sharded_cluster_and_a_target_that_is_no_empty_Valkey_are_refused()
     {
         using var standalone = new SeededNodes("start", 1, seeds: 0, KeysOnly);

@@ -1,3 +1,5 @@
+using System.Globalization;
+using Trefoil.Client;
 using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Gateway;
 using Trefoil.Cluster.Harness;
@@ -113,12 +115,9 @@ public sealed class LiveImportTests
     public async Task A_followed_replica_continues_in_the_database_that_its_primary_had_selected()
     {
         using var primary = await ImportSource.StartAsync("valkey-9.1");
-        using var replica = await ImportSource.StartAsync("valkey-9.1");
+        using var replica = await StartReplicaAsync(primary);
         await using var target = await EmbeddedServer.StartAsync(standalone: true);
         using var third = new KeyClient(primary.Port, 3);
-        replica.Client.Call("REPLICAOF", "127.0.0.1", $"{primary.Port}");
-        primary.Client.Call("SET", "a", "zero");
-        Assert.Equal("1", KeyClient.Show(primary.Client.Call("WAIT", "1", "20000")));
         third.Call("SET", "a", "old");
         third.Call("WAIT", "1", "20000");
         using var import = new FollowProcess(replica.Url, target.Port);
@@ -131,6 +130,70 @@ public sealed class LiveImportTests
         using var copy = new KeyClient(target.Port, 3);
         Assert.Equal(
             ("zero", "three"), (ImportSource.Call(target.Port, "GET", "a"), KeyClient.Show(copy.Call("GET", "a"))));
+    }
+
+    [Fact]
+    public async Task A_replica_whose_link_is_down_lags_and_fails_the_cut_over()
+    {
+        using var primary = await ImportSource.StartAsync("valkey-9.1");
+        using var replica = await StartReplicaAsync(primary);
+        await using var target = await EmbeddedServer.StartAsync();
+        using var import = new FollowProcess(replica.Url, target.Port);
+        await import.SaysAsync("caught up");
+
+        replica.Client.Call("CONFIG", "SET", "primaryuser", "nobody", "primaryauth", "wrong");
+        primary.Client.Call("CLIENT", "KILL", "TYPE", "replica");
+        primary.Client.Call("EVAL", "for i = 1, 900 do redis.call('SET', i, i) end", "0");
+        await Eventually.See(
+            "the import", "a lag", () => Task.FromResult(import.Said),
+            said => said.Contains(" KiB, ", StringComparison.Ordinal), Deadline);
+        var ended = await import.CutOverAsync();
+
+        Assert.Equal(3, ended.ExitCode);
+        Assert.Matches("the cut-over is not confirmed: .* its link is down", ended.Error);
+    }
+
+    [Fact]
+    public async Task The_cut_over_waits_for_the_writes_that_a_replica_has_not_applied_yet()
+    {
+        using var primary = await ImportSource.StartAsync("valkey-9.1");
+        using var replica = await StartReplicaAsync(primary);
+        await using var target = await EmbeddedServer.StartAsync();
+        using var import = new FollowProcess(replica.Url, target.Port);
+        await import.SaysAsync("caught up");
+
+        // A paused replica keeps its link up, and applies nothing.
+        replica.Client.Call("CLIENT", "PAUSE", "1000", "WRITE");
+        primary.Client.Call("SET", "late", "1");
+        (await import.CutOverAsync()).Ok();
+
+        Assert.Equal("1", ImportSource.Call(target.Port, "GET", "late"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_import_during_which_the_target_evicts_fails_with_their_number(bool usesGateway)
+    {
+        const string Fill = """
+            local members = {}
+            for i = 1, 200 do members[i] = i end
+            for i = 1, 4000 do redis.call('SADD', i, unpack(members)) redis.call('EXPIRE', i, 900) end
+            """;
+        using var source = await ImportSource.StartAsync("valkey-9.1");
+        await using var target = await LocalCluster.UpAsync(1);
+        using var gateway = usesGateway ? await GatewayProcess.StartAsync(target) : null;
+        var port = target.Resp(1);
+        source.Client.Call("EVAL", Fill, "0");
+        var limit = InfoFields.Read(ImportSource.Call(port, "INFO", "memory")).Number("used_memory") + (1 << 20);
+        ImportSource.Call(port, "CONFIG", "SET", "maxmemory-policy", "volatile-lru", "maxmemory", $"{limit}");
+
+        var ended = await Tool.TrefoilAsync("kv", "import", source.Url, "--node", $"127.0.0.1:{gateway?.Port ?? port}");
+
+        var missing = 4000 - int.Parse(ImportSource.Call(port, "DBSIZE"), CultureInfo.InvariantCulture);
+        Assert.True(ended.ExitCode == 1 && missing > 0, $"{missing} are missing after {ended}");
+        var evicted = ended.Error.Split("the target evicted ")[1].Split(' ')[0];
+        Assert.InRange(int.Parse(evicted, CultureInfo.InvariantCulture), missing * 9 / 10, missing);
     }
 
     [Fact]
@@ -148,6 +211,15 @@ public sealed class LiveImportTests
 
         Assert.Equal((2, 0, "1"), (wrong.ExitCode, right.ExitCode, ImportSource.Call(target.Port, "GET", "a")));
         Assert.DoesNotMatch(@"\bsword|/word", wrong.Error + right.Error + right.Output);
+    }
+
+    private static async Task<ImportSource> StartReplicaAsync(ImportSource primary)
+    {
+        var replica = await ImportSource.StartAsync("valkey-9.1");
+        replica.Client.Call("REPLICAOF", "127.0.0.1", $"{primary.Port}");
+        primary.Client.Call("SET", "a", "zero");
+        Assert.Equal("1", KeyClient.Show(primary.Client.Call("WAIT", "1", "20000")));
+        return replica;
     }
 
     /// <summary>Writes go on from before the snapshot until after <paramref name="disturb"/>.</summary>

@@ -55,6 +55,7 @@ public sealed class UserCommandTests : IDisposable
     {
         var (file, port) = (Path.Combine(_directory, "users"), Ports.Take());
         Task<ToolResult> UserAsync(params string[] words) => Tool.TrefoilAsync(["user", .. words, "--file", file]);
+        Assert.Equal(1, (await UserAsync("list")).ExitCode);
         (await UserAsync("set", "default", "off")).Ok();
         (await UserAsync("add", "ann", "metrics")).Ok();
         var token = Field(await UserAsync("token", "add", "ann", "ci", "-o", "json"), "token");

@@ -34,10 +34,6 @@ public sealed class PrometheusTests : IDisposable
         await using var cluster = await LocalCluster.WithAllModelsAsync(3, "--set", "timeseries=true");
         using var gateway = await GatewayProcess.StartAsync(cluster);
         using var client = new InfluxClient(gateway.HttpPort);
-        await Eventually.See(
-            "create the databases", "no error",
-            () => client.QueryAsync("CREATE DATABASE routed; CREATE DATABASE direct"),
-            answer => !answer.Contains("error", StringComparison.Ordinal), Deadline);
         string Url(int port, string verb, string database) =>
             $"http://127.0.0.1:{port}/api/v1/prom/{verb}?db={database}";
         const string Queue = "queue_config: {batch_send_deadline: 100ms, max_backoff: 500ms}";
@@ -55,7 +51,13 @@ public sealed class PrometheusTests : IDisposable
             Start($"remote_read: [{{url: '{Url(cluster.BasePort + 502, "read", "direct")}', read_recent: true}}]"),
         ];
 
+        // Prometheus must keep the samples that it sends before their database exists.
         await ScrapesAsync();
+        await Eventually.See(
+            "create the databases", "no error",
+            () => client.QueryAsync("CREATE DATABASE routed; CREATE DATABASE direct"),
+            answer => !answer.Contains("error", StringComparison.Ordinal), Deadline);
+        await CompareAsync("the databases came late", writer, readers);
         foreach (var node in cluster.Indexes)
         {
             await cluster.KillAsync(node);

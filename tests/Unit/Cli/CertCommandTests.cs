@@ -1,4 +1,5 @@
 using Trefoil.Cli;
+using Trefoil.Cli.Cert;
 using Trefoil.Cli.Output;
 using Trefoil.Security;
 using Xunit;
@@ -46,6 +47,20 @@ public sealed class CertCommandTests : IDisposable
         File.Delete(Path.Combine(_root, "ca.key"));
         Assert.Contains("ca.key' is missing", (await InitAsync("c")).Text, StringComparison.Ordinal);
         Assert.Equal(authority, Read("ca.crt"));
+    }
+
+    [Fact]
+    public async Task An_expired_certificate_is_not_kept()
+    {
+        var earlier = new CertsDirectory(_root, TimeProvider.System.GetUtcNow().AddDays(-3));
+        using var authority = earlier.OpenAuthority(TextWriter.Null);
+        earlier.Issue(authority, ["a"], days: 1, renews: false);
+
+        var (code, text) = await InitAsync("a");
+
+        Assert.Equal(ExitCodes.Failed, code);
+        Assert.Contains("has expired. Pass --renew", text, StringComparison.Ordinal);
+        Assert.Equal(ExitCodes.Ok, (await InitAsync("a", "--renew")).Code);
     }
 
     [Theory]

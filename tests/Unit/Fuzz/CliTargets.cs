@@ -69,7 +69,8 @@ internal static class CliTargets
                 ['[' or '{', ..] => JsonClaims.Read(file, report).Count(),
                 ['s', 'u', ..] => new CsvClaims(new(file, ',', default), new(), null, null, report).Read().Count(),
                 ['s' or 'n', ..] or ['#', 'c', ..] =>
-                    new CsvPoints(new(file, null, default), new(), new(null, "m", [], [], []), report).Steps("db").Count(),
+                    new CsvPoints(new(file, null, default), new(), new(null, "m", [], [], [], KeepsLast: false), report)
+                        .Steps("db", CancellationToken.None).Count(),
                 _ => new PointFile(file.Text, new("db", "", TimePrecision.Seconds), false, report).Steps().Count(),
             };
         }

@@ -40,7 +40,21 @@ internal sealed class FollowRun(ValkeyTarget target, ServerAccess access, Import
                 : failure with { Message = $"{failure.Message} {Remedy} {BeginAgain}" };
         }
 
+        failure ??= CheckEvictions();
         return failure is null ? null : failure with { Message = $"{failure.Message} {BeginAgain}" };
+    }
+
+    private CliFailure? CheckEvictions()
+    {
+        try
+        {
+            target.CheckEvictions();
+            return null;
+        }
+        catch (ImportStopped stopped)
+        {
+            return stopped.Failure;
+        }
     }
 
     private async Task<CliFailure?> TryFollowAsync(CancellationToken interrupt)

@@ -14,9 +14,12 @@ internal sealed class ValkeyTarget(HostPort node, ClusterClientOptions login, Ti
 {
     private const int BatchBytes = 2 << 20;
 
+    private static readonly RespCommand Statistics = new("INFO", "stats");
+
     private readonly SourceCalls _calls = new(node, login, time);
     private readonly List<RespCommand> _batch = [];
     private long _batchBytes;
+    private long _evictedBefore;
     private int _database;
 
     public HostPort Node => node;
@@ -45,6 +48,7 @@ internal sealed class ValkeyTarget(HostPort node, ClusterClientOptions login, Ti
     {
         Call(new("CONFIG", "SET", "import-mode", "yes"));
         IsImporting = true;
+        _evictedBefore = EvictedIn(Call(Statistics));
         Call(new("CLIENT", "IMPORT-SOURCE", "ON"));
     }
 
@@ -55,6 +59,15 @@ internal sealed class ValkeyTarget(HostPort node, ClusterClientOptions login, Ti
         using var calls = new SourceCalls(node, login, time);
         var reply = await calls.TryCallAsync(new("CONFIG", "SET", "import-mode", "no"), CancellationToken.None);
         return reply is { IsError: false };
+    }
+
+    /// <summary>After the import mode: the last batch can exceed maxmemory, and the next command then evicts.</summary>
+    public void CheckEvictions()
+    {
+        if (EvictedIn(Call(Statistics)) - _evictedBefore is > 0 and var evicted)
+        {
+            throw new ImportStopped(EvictionCount.Explain(evicted));
+        }
     }
 
     /// <summary>Chooses the database of the following commands.</summary>
@@ -107,6 +120,8 @@ internal sealed class ValkeyTarget(HostPort node, ClusterClientOptions login, Ti
     }
 
     public void Dispose() => _calls.Dispose();
+
+    private static long EvictedIn(RespReply info) => InfoFields.Read(info.Text).Number(EvictionCount.Field);
 
     private bool IsEmpty(RespReply info) =>
         !info.Text!.Contains(":keys=", StringComparison.Ordinal) && Call(new("FUNCTION", "LIST")).Items is [];

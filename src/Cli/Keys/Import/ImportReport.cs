@@ -20,6 +20,9 @@ internal enum Tally
 
     /// <summary>Times a key was re-read from the source instead of applying a command.</summary>
     Recopied,
+
+    /// <summary>Keys that the target evicted meanwhile.</summary>
+    Evicted,
 }
 
 /// <summary>The counters and messages of an import. Thread-safe.</summary>

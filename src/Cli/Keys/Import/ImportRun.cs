@@ -29,7 +29,7 @@ internal sealed class ImportRun(ImportPlan plan, ServerAccess access, ImportRepo
     private bool _hasWritten;
     private int _keptLibraries;
     private int _loading;
-    private volatile string? _silent;
+    private volatile string? _doubt;
 
     private bool HasTarget => !_plan.IsDryRun || access.NamedNode is not null;
 
@@ -65,8 +65,9 @@ internal sealed class ImportRun(ImportPlan plan, ServerAccess access, ImportRepo
     }
 
     private CliFailure? Verdict() =>
-        _silent is not null ? CliFailure.Unreachable(
-            $"the source {_silent} did not answer at the end. All that it sent was applied, but it may have had more.")
+        _doubt is not null ? CliFailure.Unreachable(
+            $"the cut-over is not confirmed: {_doubt}. All that was sent is applied, but writes may be missing. "
+            + "Run FLUSHALL on the target, and import again from a primary.")
         : report[Tally.Existing] + _keptLibraries > 0 ? CliFailure.Failed(
             $"{report[Tally.Existing]} keys and {_keptLibraries} libraries exist in the target, and are kept. "
             + "--replace overwrites them.")
@@ -98,12 +99,17 @@ internal sealed class ImportRun(ImportPlan plan, ServerAccess access, ImportRepo
             throw new ImportStopped(problem ?? Verdict()!.Message);
         }
 
+        var evictions = _plan.IsDryRun ? null : new EvictionCount(target);
+        await (evictions?.TakeAsync(Stop) ?? Task.CompletedTask);
         _hasWritten = !_plan.IsDryRun;
         await LoadLibrariesAsync(target);
         (_state, _loading) = (() => $"loading: {Done()}, {report[Tally.Stored]} keys", _snapshots.Count);
-        await AllAsync(_snapshots, LoadAsync);
+        var loading = AllAsync(_snapshots, LoadAsync);
+        await Task.WhenAll(
+            loading, evictions is null ? Task.CompletedTask : GuardAsync(() => CountAsync(evictions, loading)));
+        Stop.ThrowIfCancellationRequested();
         _ = problem is not null && Fail(CliFailure.Failed(problem));
-        if (_isFollowing && _silent is null)
+        if (_isFollowing && _doubt is null)
         {
             report.Tell("all that the source had at the end is in the target"
                 + (_shards.Exists(shard => shard.Idle < Level) ? ", but it was still being written to" : ""));
@@ -256,18 +262,38 @@ internal sealed class ImportRun(ImportPlan plan, ServerAccess access, ImportRepo
     {
         while (!_cutOver.Task.IsCompleted)
         {
-            await shard.SampleAsync(Stop);
+            if (await shard.SampleAsync(Stop) is { } doubt)
+            {
+                report.TellOnce($"the lag grows: {doubt}");
+            }
+
             await Task.WhenAny(_cutOver.Task, Task.Delay(2 * SourceShard.Tick, time, Stop));
             Stop.ThrowIfCancellationRequested();
         }
 
         report.TellOnce("applying the rest");
-        if (!await shard.SampleAsync(Stop) && !await shard.SampleAsync(Stop))
+        var last = await shard.SampleAsync(Stop) is null ? null : await shard.SampleAsync(Stop);
+        if (last is not null)
         {
-            _silent = shard.Link.Node.ToString();
+            _doubt = last;
         }
 
-        shard.End = shard.Head;
+        shard.End = last is null ? shard.Head : shard.Link.Received;
+    }
+
+    /// <summary>An eviction fails a copy at its end, and ends following at once.</summary>
+    private async Task CountAsync(EvictionCount evictions, Task loading)
+    {
+        for (var isLast = false; !isLast;)
+        {
+            isLast = await Task.WhenAny(loading, Task.Delay(Level, time, Stop)) == loading;
+            Stop.ThrowIfCancellationRequested();
+            report.Add(Tally.Evicted, await evictions.TakeAsync(Stop));
+            if (report[Tally.Evicted] > 0 && (isLast || _isFollowing))
+            {
+                throw new ImportStopped(EvictionCount.Explain(report[Tally.Evicted]));
+            }
+        }
     }
 
     private async Task LimitDrainAsync()

@@ -88,10 +88,9 @@ internal sealed class KeyLoader(
             return null;
         }
 
-        if (!DumpPayload.TryOpen(bytes.Span, out var body))
+        if (!DumpPayload.TryOpenAnyVersion(bytes.Span, out var body))
         {
-            throw new ImportStopped(
-                $"the source's DUMP of {RefusedKeys.Quote(key)} is damaged, or of a newer version.");
+            throw new ImportStopped($"the source's DUMP of {RefusedKeys.Quote(key)} is damaged.");
         }
 
         var rdb = new RdbReader(body) { Dialect = DumpPayload.DialectOf(bytes.Span) };
@@ -101,7 +100,14 @@ internal sealed class KeyLoader(
             return foreign;
         }
 
-        Add(database, key, new(DumpPayload.VersionOf(bytes.Span), type, rdb.Offset, rdb.Remaining, Read), expireAtMs);
+        var value = new StoredValue(DumpPayload.VersionOf(bytes.Span), type, rdb.Offset, rdb.Remaining, Read);
+        if (!RdbVersion.IsKnown(value.Version) && ValuePieces.Skip(ref rdb, type) == "")
+        {
+            throw new ImportStopped($"the source's DUMP of {RefusedKeys.Quote(key)} has "
+                + $"{RdbVersion.TooNew(value.Version)}, and cannot be read: {rdb.Failure}.");
+        }
+
+        Add(database, key, value, expireAtMs);
         return null;
 
         int Read(long offset, Span<byte> into)
@@ -129,7 +135,7 @@ internal sealed class KeyLoader(
         var payload = new byte[1 + value.Length + DumpPayload.FooterBytes];
         payload[0] = value.Type;
         value.Read(value.Offset, payload.AsSpan(1, (int)value.Length));
-        DumpPayload.Seal(payload, value.Version);
+        DumpPayload.Seal(payload, RdbVersion.NearestKnown(value.Version));
         return payload;
     }
 

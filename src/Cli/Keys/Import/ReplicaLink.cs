@@ -43,14 +43,18 @@ internal sealed class ReplicaLink(HostPort node, ClusterClientOptions login, Tim
     /// <summary>The offset up to which the target has the writes. It is acknowledged to the source.</summary>
     public long Applied { get => Volatile.Read(ref _applied); set => Volatile.Write(ref _applied, value); }
 
-    /// <summary>The offset in the node's INFO, if it belongs to the replication history of this link.</summary>
-    public long OffsetOf(RespReply info) =>
-        info.IsError ? throw new ImportStopped(SourceCalls.Explain(node, info.Text!))
-        : new[] { info.Field("master_replid"), info.Field("master_replid2") }
-            .Any(id => id == _id || id == _firstId) && RespNumber.TryParse(
-                Encoding.ASCII.GetBytes(info.Field("master_repl_offset")), out var offset)
-            ? offset
-            : throw Discontinued();
+    /// <summary>The offset in the node's INFO. The import stops unless it is of this link's history.</summary>
+    public long OffsetOf(RespReply info) => info.IsError
+        ? throw new ImportStopped(SourceCalls.Explain(node, info.Text!))
+        : TryOffsetOf(info) ?? throw Discontinued();
+
+    /// <summary>The offset in any server's INFO; null unless it belongs to the history of this link.</summary>
+    public long? TryOffsetOf(RespReply info)
+    {
+        string[] ids = [info.Field("master_replid"), info.Field("master_replid2")];
+        var isShared = ids.Contains(_id) || ids.Contains(_firstId);
+        return isShared && TryNumber(info.Field("master_repl_offset"), out var offset) ? offset : null;
+    }
 
     /// <summary>Requests a full sync and writes the snapshot to <paramref name="file"/>.</summary>
     public async Task ReceiveSnapshotAsync(FileStream file, bool follows, CancellationToken cancellation)

@@ -36,7 +36,7 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
     /// <summary>Counts the keys, reports unsupported ones, and verifies the file.</summary>
     public void Check(ImportPlan plan, ImportReport report, CancellationToken cancellation)
     {
-        var (source, walker) = (new RdbFile(file.Length, Read), new RdbWalker());
+        var (source, walker) = (Open(), new RdbWalker());
         var found = new Dictionary<(ulong Database, string Type), long>();
         var rdb = source.Open();
         for (RdbItem item; (item = walker.Next(ref rdb, out var text)) is not (RdbItem.End or RdbItem.Failure);)
@@ -89,7 +89,7 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
         Action<int, byte[], StoredValue, long?> add, ImportPlan plan, ImportReport report,
             CancellationToken cancellation)
     {
-        var (source, walker) = (new RdbFile(file.Length, Read), new RdbWalker());
+        var (source, walker) = (Open(), new RdbWalker());
         var rdb = source.Open();
         for (RdbItem item; (item = walker.Next(ref rdb, out _)) is not (RdbItem.End or RdbItem.Failure);)
         {
@@ -107,6 +107,9 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
     }
 
     public void Dispose() => file.Dispose();
+
+    /// <summary>A newer version is tried, because most only add types, and the check finds those.</summary>
+    private RdbFile Open() => new(file.Length, Read) { TriesNewer = true };
 
     private int Read(long offset, Span<byte> into)
     {
@@ -137,7 +140,8 @@ internal sealed class Snapshot(string name, FileStream file, SourceShard? shard 
         if (source.Finish(ref rdb) is { } problem)
         {
             throw new ImportStopped(
-                source.IsTooNew ? $"{name} has {problem}, which this release cannot read. {RdbVersion.TooNewRemedy}"
+                source.IsTooNew ? $"{name} has {RdbVersion.TooNew(source.Version)}, and cannot be read: {problem}. "
+                    + "If no later release of Trefoil reads it, copy the keys with a tool that uses ordinary commands."
                 : source.Version == 0 ? $"{name} is not an RDB file. If it is compressed, unpack it first."
                 : source.IsIntact() ? $"{name} is intact, but cannot be imported: {problem}."
                 : $"{name} is damaged or incomplete: {problem}.");

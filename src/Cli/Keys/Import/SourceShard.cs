@@ -16,6 +16,7 @@ internal sealed class SourceShard(
 
     /// <summary>Sampled source offsets that are not applied yet, each with the time of its request.</summary>
     private readonly Queue<(long Offset, long At)> _samples = [];
+    private SourceOrigin? _origin;
     private string? _ownSlots;
     private long _sampled;
     private long _levelAt = time.GetTimestamp();
@@ -43,7 +44,7 @@ internal sealed class SourceShard(
     /// <summary>Time since the last write was read from the stream.</summary>
     public TimeSpan Idle => time.GetElapsedTime(Volatile.Read(ref _writtenAt));
 
-    /// <summary>The target has all the source had this long ago. Grows while the source is unresponsive.</summary>
+    /// <summary>The target has all the source had this long ago. Grows while its offset is unknown.</summary>
     public TimeSpan Lag
     {
         get
@@ -59,6 +60,8 @@ internal sealed class SourceShard(
             }
         }
     }
+
+    private string Silence => $"the source {node} does not answer";
 
     /// <summary>A node can hold keys of other slots, which no client sees.</summary>
     public bool Serves(ReadOnlySpan<byte> key) => slots?[HashSlot.Of(key)] != false;
@@ -89,28 +92,35 @@ internal sealed class SourceShard(
         return own == (_ownSlots ??= RangesOf(slots)) ? true : throw Moving();
     }
 
-    /// <summary>Asks the source for its offset; false if it does not answer. One caller at a time.</summary>
-    public async Task<bool> SampleAsync(CancellationToken cancellation)
+    /// <summary>Asks for the offset of the newest write. Returns why that is unknown, or null.</summary>
+    /// <remarks>One caller at a time.</remarks>
+    public async Task<string?> SampleAsync(CancellationToken cancellation)
     {
         var askedAt = time.GetTimestamp();
         var info = await _calls.TryCallAsync(SourceCalls.Replication, cancellation);
         if (info is null || info.Text?.StartsWith("BUSY", StringComparison.Ordinal) == true)
         {
-            return false;
+            return Silence;
         }
 
-        Volatile.Write(ref _sampled, Link.OffsetOf(info));
-        lock (_gate)
+        _origin ??= new(Link, login, time);
+        var (offset, doubt) = await _origin.FindAsync(info, cancellation);
+        Volatile.Write(ref _sampled, offset);
+        if (doubt is null)
         {
-            _samples.Enqueue((_sampled, askedAt));
+            lock (_gate)
+            {
+                _samples.Enqueue((offset, askedAt));
+            }
         }
 
-        return await CheckSlotsAsync(cancellation);
+        return await CheckSlotsAsync(cancellation) ? doubt : Silence;
     }
 
     public void Dispose()
     {
         _calls.Dispose();
+        _origin?.Dispose();
         Link.Dispose();
         Stream.Dispose();
     }

@@ -5,25 +5,25 @@ using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.Cli.TimeSeries.Csv;
 
-/// <summary>Converts CSV to points in two passes, so that an ambiguous file is refused before anything is stored.</summary>
+/// <summary>Converts CSV to points. It reads the whole file first, and refuses an ambiguous one.</summary>
 internal sealed partial class CsvPoints(CsvFile file, CsvSettings settings, PointChoices choices, InputReport report)
 {
     /// <summary>Columns in all different headers together, and different values of <c>_field</c>.</summary>
     public const int MostColumns = 100_000;
 
-    /// <summary>Rows among which two with the same series and time are noticed.</summary>
-    private const int MostCompared = 500_000;
-
     private readonly Dictionary<string, PointTable> _tables = [];
     private readonly Dictionary<string, PointColumn> _values = [];
-    private readonly Dictionary<(ulong Series, long Time), (ulong Point, long Line)> _seen = [];
     private readonly LineWriter _point = new();
     private int _columns;
-    private bool _hasSent;
 
-    public IEnumerable<FileStep> Steps(string database)
+    public IEnumerable<FileStep> Steps(string database, CancellationToken cancellation)
     {
         Survey();
+        if (!choices.KeepsLast)
+        {
+            RefuseOverwrites(cancellation);
+        }
+
         var part = new PointPart(database, "", TimePrecision.Nanoseconds);
         foreach (var (table, row) in Rows())
         {
@@ -38,7 +38,6 @@ internal sealed partial class CsvPoints(CsvFile file, CsvSettings settings, Poin
 
             if (part.IsFull)
             {
-                _hasSent = true;
                 yield return part;
                 part.Clear();
             }
@@ -62,6 +61,8 @@ internal sealed partial class CsvPoints(CsvFile file, CsvSettings settings, Poin
                 {
                     ColumnOf(table, cells, index).Observe(cells[index], row.Line);
                 }
+
+                RefuseUnnamed(table, cells, row.Line);
             }
             else if (table.Columns.Any(column => column is { Role: ColumnRole.Time, Name.Length: > 0 }
                 && CsvFile.Find(row.Cells, column.Name) >= 0))
@@ -87,6 +88,39 @@ internal sealed partial class CsvPoints(CsvFile file, CsvSettings settings, Poin
             var roles = table.Columns.Where(column => column.Name.Length > 0 && column.Role != ColumnRole.Ignored)
                 .Select(column => $"{column.Name} ({column.Role.ToString().ToLowerInvariant()})");
             report.Note($"{(table.MeasurementColumn < 0 ? $"measurement {table.Measurement}, " : "")}columns {string.Join(", ", roles)}");
+        }
+    }
+
+    /// <summary>Only the first column may lack a name, because programs put their row numbers there.</summary>
+    private static void RefuseUnnamed(PointTable table, string[] cells, long line)
+    {
+        for (var index = 1; index < cells.Length; index++)
+        {
+            if (table.LeavesOutUnnamed(index) && cells[index].Length > 0)
+            {
+                throw InputReport.Stop(line, $"{InputReport.Quote(cells[index])} is in column {index + 1}, which has "
+                    + "no name: name it in the header, and pass --ignore with that name to leave it out");
+            }
+        }
+    }
+
+    /// <summary>A numeric id that was taken for a field would make rows overwrite each other.</summary>
+    private void RefuseOverwrites(CancellationToken cancellation)
+    {
+        using var overwrites = new Overwrites(Path.GetTempPath());
+        foreach (var (table, row) in Rows())
+        {
+            if (Convert(table, row) is null && !_point.Written.IsEmpty)
+            {
+                overwrites.Add(_point.Written.Span, row.Line);
+            }
+        }
+
+        if (overwrites.Find(cancellation) is var (line, earlier, rows))
+        {
+            var count = rows > 1 ? $" ({rows} rows would do that)" : "";
+            throw InputReport.Stop(line, $"the row has the time and tags of line {earlier}, and would replace its "
+                + $"values{count}: pass --tag with the column that tells them apart, or --keep-last to accept that");
         }
     }
 
@@ -212,7 +246,11 @@ internal sealed partial class CsvPoints(CsvFile file, CsvSettings settings, Poin
         }
 
         _point.End(table.Time is null ? null : (long)time);
-        Compare(table, row.Line, series, (long)time);
+        if (PointFile.IsIn1970((long)time) && table.Time!.Fallback is not null && settings.Precision is null)
+        {
+            PointFile.WarnOf1970(report, row.Line, (long)time, TimePrecision.Nanoseconds);
+        }
+
         return null;
     }
 
@@ -236,10 +274,9 @@ internal sealed partial class CsvPoints(CsvFile file, CsvSettings settings, Poin
             _ = value.Length > 0 ? _point.Tag(key, value) : null;
         }
 
-        if (!table.IsAnnotated && table.FieldName < 0 && table.Columns.Index().Any(column =>
-            column.Item is { Name: "", Role: ColumnRole.Ignored } && cells[column.Index].Length > 0))
+        if (table.LeavesOutUnnamed(0) && cells[0].Length > 0)
         {
-            report.Warn(line, "unnamed", "a column without a name is left out");
+            report.Warn(line, "unnamed", "the first column has no name, and is left out");
         }
 
         return null;
@@ -269,29 +306,6 @@ internal sealed partial class CsvPoints(CsvFile file, CsvSettings settings, Poin
         }
 
         return null;
-    }
-
-    /// <summary>A numeric id that was taken for a field would make rows overwrite each other.</summary>
-    private void Compare(PointTable table, long line, int seriesBytes, long time)
-    {
-        if (PointFile.IsIn1970(time) && table.Time!.Fallback is not null && settings.Precision is null)
-        {
-            PointFile.WarnOf1970(report, line, time, TimePrecision.Nanoseconds);
-        }
-
-        if (table.IsAnnotated || table.FieldName >= 0 || _seen.Count == MostCompared)
-        {
-            return;
-        }
-
-        var (key, point) = ((Hash64.Of(_point.Written.Span[..seriesBytes]), time), Hash64.Of(_point.Written.Span));
-        if (!_seen.TryAdd(key, (point, line)) && _seen[key].Point != point)
-        {
-            var text = $"the row has the time and tags of line {_seen[key].Line}, and replaces its values: "
-                + "pass --tag with the column that tells them apart";
-            report.Warn(line, "same", _hasSent || choices.Tags.Length + choices.Fields.Length > 0 ? text
-                : throw InputReport.Stop(line, $"{text}, or --field with any field to accept that"));
-        }
     }
 
     private static IEnumerable<(string, string)> Unpack(string tags) => PackedTag().Matches(tags)

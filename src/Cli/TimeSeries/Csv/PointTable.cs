@@ -10,7 +10,9 @@ namespace Trefoil.Cli.TimeSeries.Csv;
 /// <param name="Times">Columns whose cells, joined, are the time.</param>
 /// <param name="Tags">Columns.</param>
 /// <param name="Fields">Columns, each optionally with :TYPE.</param>
-internal sealed record PointChoices(string? Measurement, string? FileName, string[] Times, string[] Tags, string[] Fields);
+/// <param name="KeepsLast">A row may replace the values of an earlier one.</param>
+internal sealed record PointChoices(
+    string? Measurement, string? FileName, string[] Times, string[] Tags, string[] Fields, bool KeepsLast);
 
 /// <summary>A header with its annotations: which column is which part of a point.</summary>
 internal sealed partial class PointTable
@@ -88,6 +90,10 @@ internal sealed partial class PointTable
     public static bool IsInfluxHeader(CsvRow row) => row[0] == "name" && (row[1] == "time" || (row[1] == "tags" && row[2] == "time"));
 
     public static bool NamesTime(string cell) => TimeNames.Contains(CsvFile.Key(cell));
+
+    /// <summary>Whether a column is ignored only because it has no name.</summary>
+    public bool LeavesOutUnnamed(int index) =>
+        !IsAnnotated && FieldName < 0 && Columns[index] is { Name: "", Role: ColumnRole.Ignored };
 
     /// <summary>One cell per column, with defaults and computed columns.</summary>
     public string[] CellsOf(CsvRow row)

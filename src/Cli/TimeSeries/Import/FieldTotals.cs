@@ -11,9 +11,6 @@ namespace Trefoil.Cli.TimeSeries.Import;
 /// <summary>Totals of each field's values in a period: of all series together, or of each by itself.</summary>
 internal sealed class FieldTotals
 {
-    /// <summary>Sums of floats depend on the order of adding. A larger difference only costs another copy.</summary>
-    private const double Tolerance = 1e-12;
-
     /// <summary>By the hash of the tags, and by the field's name at the source.</summary>
     private readonly Dictionary<(ulong Series, string Field), Total> _totals = [];
 
@@ -22,24 +19,22 @@ internal sealed class FieldTotals
     /// <summary>A lower bound, since a point need not have every field.</summary>
     public long Points => _totals.Values.Select(total => total.Count).DefaultIfEmpty().Max();
 
-    /// <summary>The columns that <see cref="AddAggregates"/> reads.</summary>
-    public static string Aggregates(IEnumerable<StoredField> fields, bool withSums) => string.Join(
-        ", ", fields.Select(stored => stored.Field.Selector)
-            .Select(name => withSums ? $"count({name}), sum({name})" : $"count({name})"));
+    /// <summary>The columns that <see cref="AddCounts"/> reads.</summary>
+    public static string Counts(IEnumerable<StoredField> fields) =>
+        string.Join(", ", fields.Select(stored => $"count({stored.Field.Selector})"));
 
-    /// <summary>Takes a series of counts, or of counts and sums. A sum that is unknown matches no other.</summary>
-    public void AddAggregates(JsonElement series, IReadOnlyList<StoredField> fields, bool withSums)
+    /// <summary>Takes a series of counts.</summary>
+    public void AddCounts(JsonElement series, IReadOnlyList<StoredField> fields)
     {
         var tags = HashOfTags(series);
         foreach (var row in series.Each("values"))
         {
-            var column = 1;
-            double? Next() => row[column++] is { ValueKind: JsonValueKind.Number } cell ? cell.GetDouble() : null;
-            foreach (var field in fields)
+            for (var column = 0; column < fields.Count; column++)
             {
-                var count = (long)(Next() ?? 0);
-                var sum = withSums ? Next() ?? double.NaN : double.NaN;
-                Add((tags, field.Origin), new(count, sum, 0));
+                if (row[column + 1] is { ValueKind: JsonValueKind.Number } count)
+                {
+                    Add((tags, fields[column].Origin), new((long)count.GetDouble(), 0));
+                }
             }
         }
     }
@@ -55,7 +50,7 @@ internal sealed class FieldTotals
             {
                 if (row[column + 1] is { ValueKind: not JsonValueKind.Null } cell)
                 {
-                    Add((tags, fields[column].Origin), new(1, 0, Hash(time, HashOf(cell, fields[column].Field))));
+                    Add((tags, fields[column].Origin), new(1, Hash(time, HashOf(cell, fields[column].Field))));
                 }
             }
         }
@@ -74,12 +69,8 @@ internal sealed class FieldTotals
     public long MissingFrom(FieldTotals target) =>
         _totals.Sum(own => Math.Max(0, own.Value.Count - target._totals.GetValueOrDefault(own.Key).Count));
 
-    public bool Matches(FieldTotals target) => _totals.All(own =>
-    {
-        var (count, sum, hash) = target._totals.GetValueOrDefault(own.Key);
-        var hasEqualSum = Math.Abs(sum - own.Value.Sum) <= Tolerance * Math.Abs(sum);
-        return count == own.Value.Count && hash == own.Value.Hash && hasEqualSum;
-    });
+    public bool Matches(FieldTotals target) =>
+        _totals.All(own => own.Value == target._totals.GetValueOrDefault(own.Key));
 
     /// <summary>An empty tag is one that only other series have.</summary>
     private static ulong HashOfTags(JsonElement series) => RowWriter.TagsOf(series)
@@ -106,9 +97,9 @@ internal sealed class FieldTotals
         if (more.Count > 0)
         {
             ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(_totals, key, out _);
-            total = new(total.Count + more.Count, total.Sum + more.Sum, total.Hash + more.Hash);
+            total = new(total.Count + more.Count, total.Hash + more.Hash);
         }
     }
 
-    private readonly record struct Total(long Count, double Sum, ulong Hash);
+    private readonly record struct Total(long Count, ulong Hash);
 }

@@ -8,9 +8,6 @@ namespace Trefoil.Cli.TimeSeries.Import;
 internal sealed class MeasurementCopy(
     CopySession session, MeasurementPath path, PolicyRow sourcePolicy, PolicyRow targetPolicy, PolicyCounts counts)
 {
-    /// <summary>Reading so many values costs about as much as asking for their sums.</summary>
-    private const int MostValuesHashed = 20_000;
-
     /// <summary>The node that counts may not be among those that acknowledged the last writes.</summary>
     private const int MostWaits = 60;
 
@@ -96,16 +93,16 @@ internal sealed class MeasurementCopy(
     private async Task CopyAsync(Piece piece, TargetMeasurement target)
     {
         var (fields, period, totals) = piece;
-        if (totals.Values == 0 || await IsPresentAsync(piece, target))
-        {
-            _report.Advance(totals.Values, isSent: false);
-        }
-        else if (await Source(fields).SplitAsync(period, totals.Points) is [_, ..] parts)
+        if (await Source(fields).SplitAsync(period, totals.Points) is [_, ..] parts)
         {
             foreach (var part in parts)
             {
                 await CopyAsync(await PieceAsync(fields, part), target);
             }
+        }
+        else if (totals.Values == 0 || await IsPresentAsync(piece, target))
+        {
+            _report.Advance(totals.Values, isSent: false);
         }
         else if (session.IsDryRun)
         {
@@ -117,7 +114,7 @@ internal sealed class MeasurementCopy(
         }
     }
 
-    /// <summary>Compares series by series, once the target has enough values.</summary>
+    /// <summary>Compares the values of each series, once the target has enough values.</summary>
     private async Task<bool> IsPresentAsync(Piece piece, TargetMeasurement target)
     {
         var (fields, period, totals) = piece;
@@ -126,12 +123,9 @@ internal sealed class MeasurementCopy(
             return false;
         }
 
-        var sumsNumbers = totals.Values > MostValuesHashed;
-        var expected = await Source(fields).FingerprintAsync(period, sumsNumbers);
-        var isPresent = expected.Values >= totals.Values
-            && expected.Matches(await target.TryReadAsync(side => side.FingerprintAsync(period, sumsNumbers)));
-        session.Result.SkippedByCount |= isPresent && sumsNumbers && fields.Exists(key => key.IsNumber);
-        return isPresent;
+        var expected = await Source(fields).HashAsync(period);
+        return expected.Values >= totals.Values
+            && expected.Matches(await target.TryReadAsync(side => side.HashAsync(period)));
     }
 
     private async Task TransferAsync(Piece piece, TargetMeasurement target)

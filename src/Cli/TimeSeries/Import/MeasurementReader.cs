@@ -35,19 +35,13 @@ internal sealed class MeasurementReader(QueryStream server, MeasurementPath path
     }
 
     /// <summary>The numbers of values, of all series together.</summary>
-    public Task<FieldTotals> CountAsync(Period period) => AggregateAsync(period, grouping: "", withSums: false);
+    public Task<FieldTotals> CountAsync(Period period) => CountAsync(period, grouping: "");
 
-    public Task<FieldTotals> CountBySeriesAsync(Period period) => AggregateAsync(period, BySeries, withSums: false);
+    public Task<FieldTotals> CountBySeriesAsync(Period period) => CountAsync(period, BySeries);
 
-    /// <summary>Totals of each series: hashes of all values, or counts and sums in place of those of numbers.</summary>
-    public async Task<FieldTotals> FingerprintAsync(Period period, bool sumsNumbers)
-    {
-        var isSummed = fields.ToLookup(stored => sumsNumbers && stored.Field.IsNumber);
-        MeasurementReader With(bool summed) => new(server, path, [.. isSummed[summed]]);
-        var totals = await With(summed: true).SumAsync(period);
-        totals.Add(await With(summed: false).HashAsync(period));
-        return totals;
-    }
+    /// <summary>The hashes of all times and values, by series.</summary>
+    public Task<FieldTotals> HashAsync(Period period) =>
+        TotalAsync(period, part => Select(part) + BySeries, (totals, series) => totals.AddValues(series, fields));
 
     /// <summary>Passes on all points, and adds up the numbers of values that <paramref name="take"/> returns.</summary>
     /// <remarks>After an interruption some points come again, and <paramref name="repeats"/> is called first.</remarks>
@@ -93,25 +87,9 @@ internal sealed class MeasurementReader(QueryStream server, MeasurementPath path
         }
     }
 
-    private async Task<FieldTotals> SumAsync(Period period)
-    {
-        try
-        {
-            return await AggregateAsync(period, BySeries, withSums: true);
-        }
-        catch (QueryRefusal)
-        {
-            // A sum may be infinite, which InfluxDB cannot put in JSON.
-            return await CountBySeriesAsync(period);
-        }
-    }
-
-    private Task<FieldTotals> AggregateAsync(Period period, string grouping, bool withSums) => TotalAsync(
-        period, part => Select(FieldTotals.Aggregates(fields, withSums), part) + grouping,
-        (totals, series) => totals.AddAggregates(series, fields, withSums));
-
-    private Task<FieldTotals> HashAsync(Period period) =>
-        TotalAsync(period, part => Select(part) + BySeries, (totals, series) => totals.AddValues(series, fields));
+    private Task<FieldTotals> CountAsync(Period period, string grouping) => TotalAsync(
+        period, part => Select(FieldTotals.Counts(fields), part) + grouping,
+        (totals, series) => totals.AddCounts(series, fields));
 
     private async Task<FieldTotals> TotalAsync(
         Period period, Func<Period, string> query, Action<FieldTotals, JsonElement> add)

@@ -30,7 +30,8 @@ internal sealed class RowWriter(MeasurementPath path, List<FieldKey> fields, IPo
     {
         if (HasReplacedBytes(series))
         {
-            report.Warn($"{path}: bytes that are not UTF-8 are stored as U+FFFD, as the source's queries show them");
+            report.Problem($"{path}: bytes that are not UTF-8 are stored as U+FFFD, as the source's queries show them. "
+                + "To keep them, convert the output of `influx_inspect export`, and load it with `trefoil ts write`");
         }
 
         var key = KeyOf(series);

@@ -107,9 +107,8 @@ internal sealed class ServerCopy(CopySession session)
                 continue;
             }
 
-            session.Result.HasUnread = true;
-            _report.Warn($"the source lists {named}, but its queries find no field to copy. If it has points, load an "
-                + "export with `trefoil ts write`");
+            _report.Problem($"the source lists {named}, but its queries find no field to copy. If it has points, load "
+                + "an export with `trefoil ts write`. If it has none, drop it at the source");
         }
     }
 

@@ -98,19 +98,15 @@ public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPai
         await pair.Target.MustWriteAsync("again", $"m v=1 {Month + 10}\nm v=0.5 {2 * Month}");
         var repeat = (await pair.ImportAsync("again")).Ok();
         Assert.Equal(1004, Total(repeat, "sent"));
-        Assert.Matches("skippedByCount\": ?false", repeat.Output);
         Assert.Equal("1 1 1 1 3", await pair.ValuesAsync("SELECT v FROM again..m"));
         Assert.Equal("new", await pair.ValuesAsync("SELECT first(s) FROM again..m"));
         Assert.Equal(1004, Total((await pair.ImportAsync("again", "--all")).Ok(), "sent"));
     }
 
-    /// <summary>Few numbers are compared one by one, and many by their sums.</summary>
-    [Theory]
-    [InlineData(100, "No value is missing.")]
-    [InlineData(11_000, "not compared one by one")]
-    public async Task A_repeat_finds_a_corrected_tag_and_an_overwritten_boolean(int points, string verdict)
+    [Fact]
+    public async Task A_repeat_finds_a_corrected_tag_an_overwritten_boolean_and_exchanged_numbers()
     {
-        var database = $"tag{points}";
+        var (database, points) = ("tag", 11_000);
         string Points(string room) =>
             string.Concat(Enumerable.Range(0, points).Select(time => $"m,room={room} v={time},on=true {time}\n"));
         await pair.FillAsync(database, Points("kitchn"));
@@ -126,17 +122,20 @@ public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPai
         (await pair.ImportAsync(database)).Ok();
         await pair.AssertSameAsync(database, "SELECT * FROM m WHERE room = 'kitchen' AND time = 7");
 
+        await pair.Source.MustWriteAsync(database, "m,room=kitchen v=9 8\nm,room=kitchen v=8 9");
+        (await pair.ImportAsync(database)).Ok();
+        await pair.AssertSameAsync(database, "SELECT * FROM m WHERE room = 'kitchen' AND time < 10");
+
         var last = await pair.ImportFromAsync($"http://127.0.0.1:{pair.Source.Port}", "--source-db", database);
         Assert.Matches(" 0 +0 +0\n", last.Ok().Output);
-        Assert.Contains(verdict, last.Output);
-        Assert.Equal(points == 100, last.Output.Contains("No value is missing", StringComparison.Ordinal));
+        Assert.Contains("No value is missing.", last.Output);
     }
 
     [Fact]
     public async Task Names_that_are_not_UTF8_are_reported()
     {
         await pair.FillAsync("latin", "m ok=1 1");
-        foreach (var point in new[] { "caf\u00e9 v=1 1", "m caf\u00e9=1 1" })
+        foreach (var point in new[] { "caf\u00e9 v=1 1", "m caf\u00e9=1 1", "text s=\"caf\u00e9\" 1" })
         {
             // InfluxDB fails to save the list of fields, but keeps the field for the next write.
             for (var attempt = 0; attempt < 2; attempt++)
@@ -149,7 +148,8 @@ public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPai
 
         var run = await pair.ImportAsync("latin");
 
-        Assert.Equal((1, 1), (run.ExitCode, Total(run, "target")));
+        Assert.Equal((1, 2), (run.ExitCode, Total(run, "target")));
+        Assert.Contains("error: latin.autogen.text: bytes that are not UTF-8", run.Error);
         Assert.Matches("field \"caf.\"::float is not copied: its name is not UTF-8", run.Error);
         Assert.Matches("measurement \"caf.\" in latin is not copied", run.Error);
     }
@@ -161,7 +161,8 @@ public sealed class InfluxImportTests(ImportPair pair) : IClassFixture<ImportPai
 
         var run = await pair.ImportFromAsync($"http://127.0.0.1:{pair.Source.Port}", "--source-db", "hidden");
 
-        Assert.EndsWith("Some measurements could not be compared: see the warnings.\n", run.Ok().Output);
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("its queries find no field to copy", run.Error);
     }
 
     [Fact]

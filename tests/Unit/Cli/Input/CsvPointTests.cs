@@ -38,6 +38,8 @@ public sealed class CsvPointTests
     [InlineData("#datatype measurement,long,duration,field\nm,a,b,c\nx,1,1ms,2u\n\n#datatype measurement,boolean:ja:nein\nm,d\ny,nein", "", "x a=1i,b=1000000i,c=2u\ny d=false\n")]
     [InlineData("time,a,b\n2024-02-01,18446744073709551615,1230000000000000000000000", "",
         $"room a=18446744073709551615u,b=1.23e+24 {T}\n")]
+    [InlineData("time,a,b\n2024-02-01,1,\n2024-02-01,1,2", "", $"room a=1 {T}\nroom a=1,b=2 {T}\n")]
+    [InlineData("time,a\n2024-02-01,1\n2024-02-01,2", "--keep-last", $"room a=1 {T}\nroom a=2 {T}\n")]
     public async Task Types_and_spellings_come_from_the_whole_file(string csv, string options, string points) =>
         Assert.Equal(points, await PointsAsync(csv, options));
 
@@ -53,6 +55,10 @@ public sealed class CsvPointTests
     [InlineData("time,t\n2024-02-01,1\n2024-02-02,warm", "line 3: 'warm' in column 't' is no number")]
     [InlineData("time,t\n2024-02-01,21 °C", "line 2: '21 °C' in column 't' is a number with a unit")]
     [InlineData("time,id,t\n2024-02-01,1,5\n2024-02-01,2,6", "line 3: the row has the time and tags of line 2")]
+    [InlineData("_time,_field,_value\n2024-02-01,a,1\n2024-02-01,a,2", "line 3: the row has the time and tags")]
+    [InlineData("#datatype measurement,long\nm,a\nx,1\nx,2", "line 4: the row has the time and tags of line 3")]
+    [InlineData("name,time,a,b,v\nx,1,p,q,1\nname,time,b,a,v\nx,1,q,p,2", "line 4: the row has the time and tags")]
+    [InlineData("time,,t\n2024-02-01,5,1", "line 2: '5' is in column 2, which has no name")]
     [InlineData("time,t,s\n2024-02-01,1,\"a\n2024-02-02,1,b\n", "line 2: the quotes of")]
     [InlineData("time,t,t\n2024-02-01,1,2", "line 1: the column 't' is there twice")]
     [InlineData("2024-02-01,1\n2024-02-02,2", "line 1: it is read as CSV, but no row names the columns")]
@@ -66,6 +72,21 @@ public sealed class CsvPointTests
 
         Assert.Equal((1, ""), (run.Code, run.Output));
         Assert.Contains($"trefoil: f: {message}", run.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>The rows are more than one request, and more than are sorted in memory.</summary>
+    [Fact]
+    public async Task Rows_that_overwrite_far_earlier_ones_stop_it_before_its_first_point()
+    {
+        static string Rows(int meter, int count) =>
+            string.Concat(Enumerable.Range(0, count).Select(second => $"{1_700_000_000 + second},{meter},5\n"));
+
+        var run = await RunAsync("time,meter,kwh\n" + Rows(1, 100_000) + Rows(2, 10_000), "--field kwh");
+
+        Assert.Equal((1, 0), (run.Code, run.Output.Length));
+        Assert.Contains(
+            "line 100002: the row has the time and tags of line 2, and would replace its values (10000 rows would do "
+            + "that): pass --tag", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -141,7 +141,36 @@ public sealed class ImportFileTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(8, "has RDB version 16 (newer than Redis 8.10's 15 or Valkey 9.1's 80), which this release")]
+    [InlineData(16)]
+    [InlineData(17)]
+    [InlineData(81)]
+    public async Task A_newer_version_is_refused_only_at_a_type_or_opcode_that_is_unknown(int version)
+    {
+        foreach (var unknown in new byte[] { 99, 241 })
+        {
+            Save(version, rdb =>
+            {
+                Key(rdb, "small", "1");
+                rdb.Byte(unknown);
+                rdb.String("new"u8);
+            });
+            var (code, said) = await ImportAsync(_scratch, "--skip-unsupported");
+            Assert.Equal((1, ":0"), (code, await _client.CallAsync("DBSIZE")));
+            Assert.Matches($"has RDB version {version} .* unknown type {unknown} .* Nothing was written", said);
+        }
+
+        Save(version, rdb =>
+        {
+            Key(rdb, "small", "1");
+            Key(rdb, "large", new string('x', 2 << 20));
+        });
+
+        Assert.Equal(0, (await ImportAsync(_scratch)).Code);
+        Assert.Equal("$1", await _client.CallAsync("GET", "small"));
+        Assert.Equal($":{2 << 20}", await _client.CallAsync("STRLEN", "large"));
+    }
+
+    [Theory]
     [InlineData(0, "is not an RDB file")]
     [InlineData(-1, "is damaged or incomplete: its checksum is wrong. Nothing was written.")]
     public async Task A_file_that_cannot_be_read_says_why_and_writes_nothing(int changed, string reason)
@@ -223,10 +252,12 @@ public sealed class ImportFileTests : IAsyncLifetime
         _client = await _server.ConnectAsync();
     }
 
-    private void Save(Action<RdbWriter> keys)
+    private void Save(Action<RdbWriter> keys) => Save(RdbVersion.Plain, keys);
+
+    private void Save(int version, Action<RdbWriter> keys)
     {
         using var rdb = new RdbWriter();
-        rdb.Header();
+        rdb.Header(version);
         keys(rdb);
         rdb.End(0);
         File.WriteAllBytes(_scratch, rdb.Written);

@@ -10,6 +10,7 @@ namespace Trefoil.Unit.Cli.Keys;
 public sealed class KvSessionTests : IAsyncDisposable
 {
     private readonly ScriptedNode _a, _b;
+    private readonly List<string> _errors = [];
 
     // The reply to a command, without the last CRLF; null hangs up.
     private Func<string, string?> _answerA = _ => "+OK", _answerB = _ => "+OK";
@@ -51,6 +52,16 @@ public sealed class KvSessionTests : IAsyncDisposable
         await RunAsync("multi", "incr k", "exec");
 
         Assert.Equal("multi; incr k; exec", Seen(_b));
+    }
+
+    [Fact]
+    public async Task A_transaction_whose_watched_key_has_changed_counts_as_failed()
+    {
+        _answerA = line => line == "exec" ? "*-1" : "+OK";
+
+        await RunAsync("watch k", "multi", "incr k", "exec");
+
+        Assert.Equal(["a watched key has changed, so the transaction did not run"], _errors);
     }
 
     [Theory]
@@ -122,7 +133,9 @@ public sealed class KvSessionTests : IAsyncDisposable
         Assert.Null(await link.ConnectAsync(_a.Address, cancellation));
         foreach (var line in lines)
         {
-            var (_, failure) = await session.RunAsync(CommandWords.Split(Encoding.UTF8.GetBytes(line))!, cancellation);
+            var command = CommandWords.Split(Encoding.UTF8.GetBytes(line))!;
+            var (error, failure) = await session.RunAsync(command, cancellation);
+            _errors.AddRange(error is null ? [] : [error]);
             printer.Write(failure is null ? "" : failure.Message + "\n");
         }
 

@@ -88,7 +88,7 @@ public sealed class ContinuousQueryTests
     }
 
     [Fact]
-    public async Task A_refused_point_is_reported_and_holds_up_no_other()
+    public async Task A_run_with_a_refused_point_is_repeated_until_that_is_stored()
     {
         await using var node = new ContinuousNode();
         await node.WriteAsync("counter v=1i -5", "m v=1 0", "m v=2 10");
@@ -99,11 +99,14 @@ public sealed class ContinuousQueryTests
 
         Assert.Equal(1, await node.RunAfterAsync(11));
         Assert.Matches(
-            "^q 2026-01-01T12:10:00Z 0s .* here 1 partial write: field type conflict.* dropped=1$",
+            "^q 2026-01-01T12:00:00Z .* partial write: field type conflict.* dropped=1$",
             node.Ask("SHOW CONTINUOUS QUERIES STATUS"));
-        Assert.Equal(1, await node.RunAfterAsync(10));
+
+        node.Ask("DELETE FROM p.counter");
+        await node.RunAfterAsync(10);
+        Assert.Equal("12:00 2", node.Ask("SELECT * FROM p.counter"));
         Assert.Equal("12:00 1; 12:10 2", node.Ask("SELECT * FROM p.m"));
-        Assert.Equal((1, 1), (node.Runner.Runs, node.Runner.Failures));
+        Assert.Equal(1, node.Runner.Failures);
     }
 
     [Theory]

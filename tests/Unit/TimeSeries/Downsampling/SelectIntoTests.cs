@@ -35,11 +35,12 @@ public sealed class SelectIntoTests
     [InlineData("v INTO \"a\\nb\" FROM m", "names of measurements and fields")]
     [InlineData("count(v) AS v INTO m FROM m", "partial write: field type conflict")]
     [InlineData("sum(v) INTO day.o FROM m", "partial write: points beyond retention policy dropped=1")]
+    [InlineData("v INTO o FROM twice", "two values of v have the time")]
     public async Task What_cannot_be_stored_is_an_error(string select, string error)
     {
         await using var node = new ContinuousNode();
         node.Ask("CREATE RETENTION POLICY day ON d DURATION 1d REPLICATION 1");
-        await node.WriteAsync("m v=1 0");
+        await node.WriteAsync("m v=1 0", "twice,h=a v=1 0", "twice,h=b v=2 0");
 
         Assert.StartsWith("error: " + error, node.Ask("SELECT " + select), StringComparison.Ordinal);
     }

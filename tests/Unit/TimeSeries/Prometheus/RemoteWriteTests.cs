@@ -73,7 +73,7 @@ public sealed class RemoteWriteTests
     }
 
     [Fact]
-    public async Task Requests_that_cannot_be_served_get_a_status_that_is_not_retried()
+    public async Task A_refused_request_is_retried_only_if_it_can_succeed_later()
     {
         await using var store = await ServedStore.StartAsync();
         var one = new WriteRequest { Series = { Series("__name__=m", (1, 1)) } };
@@ -89,8 +89,8 @@ public sealed class RemoteWriteTests
         }
 
         await ExpectAsync("400 database is required", Body(one), "/api/v1/prom/write");
-        await ExpectAsync("404 database not found", Body(one), Target + "x");
-        await ExpectAsync("404 retention policy not found", Body(one), Target + "&rp=x");
+        await ExpectAsync("503 database not found", Body(one), Target + "x");
+        await ExpectAsync("503 retention policy not found", Body(one), Target + "&rp=x");
         await ExpectAsync("415 only remote write 1.0",
             With("Content-Type", "application/x-protobuf;proto=io.prometheus.write.v2.Request"));
         await ExpectAsync("415 Content-Encoding is snappy", With("Content-Encoding", "zstd"));
