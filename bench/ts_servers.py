@@ -182,7 +182,7 @@ class Trefoil(Server):
 def three_nodes(folder: str, program: str, strategy: str = '"BySeries"') -> list[Trefoil]:
     """A static cluster in which each node has a third of the shards."""
     nodes = [Trefoil(f"{folder}/node{number}", program) for number in range(3)]
-    text = f'node_id = "node0"\nshard_count = {SHARDS}\nsharding_strategy = {strategy}\n'
+    text = f'node_id = "node0"\nreplication_factor = 1\nshard_count = {SHARDS}\nsharding_strategy = {strategy}\n'
     for number, node in enumerate(nodes):
         node.command = node.serve + ["--cluster-file", f"{folder}/cluster.toml", "--node-id", f"node{number}"]
         text += f'[[nodes]]\nid = "node{number}"\naddress = "127.0.0.1:{node.port}"\nresp_port = {node.base}\n'

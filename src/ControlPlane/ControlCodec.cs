@@ -115,6 +115,8 @@ public static class ControlCodec
             19 => new ControlMessage.PrimaryMissed(reader.Varint()),
             20 => new ControlMessage.AskSynced(new(reader.Varint(), reader.Varint())),
             21 => new ControlMessage.Synced(new(reader.Varint(), reader.Varint())),
+            22 => new ControlMessage.AskSaved(reader.Varint()),
+            23 => new ControlMessage.Saved(reader.Varint()),
             _ => null,
         };
         return reader.Ended ? message : null;
@@ -166,6 +168,14 @@ public static class ControlCodec
                 writer.Byte(14);
                 WriteRequest(writer, refused.Invitation);
                 writer.Text(refused.Reason);
+                break;
+            case ControlMessage.AskSaved ask:
+                writer.Byte(22);
+                writer.Varint(ask.Version);
+                break;
+            case ControlMessage.Saved saved:
+                writer.Byte(23);
+                writer.Varint(saved.Version);
                 break;
             default:
                 WriteFence(writer, message);

@@ -71,6 +71,12 @@ public abstract record ControlMessage
     /// <summary>It has. An owner that has not gives no answer.</summary>
     internal sealed record Synced(RangeVersion Range) : ControlMessage;
 
+    /// <summary>One of two nodes asks the other to save its topology, which must have this version.</summary>
+    internal sealed record AskSaved(ulong Version) : ControlMessage;
+
+    /// <summary>It has saved this version. A node that is behind gives no answer.</summary>
+    internal sealed record Saved(ulong Version) : ControlMessage;
+
     /// <summary>The invitation failed, and why.</summary>
     public sealed record InviteRefused(RequestId Invitation, string Reason) : ControlMessage;
 }

@@ -36,6 +36,7 @@ public sealed class ControlNode
     private readonly RaftGroup _group;
     private readonly VoterChanges _voters;
     private readonly LeaseGranter _leases;
+    private readonly PairedSettings _paired;
     private readonly Proposals _proposals;
     private readonly ShardElections _elections;
     private readonly ShardMembers _shards;
@@ -67,7 +68,8 @@ public sealed class ControlNode
         _group = new(_local, _members);
         _voters = new(_local, _members, _group);
         _leases = new(_local, _group);
-        _proposals = new(_local, _members, _group, _voters, _leases);
+        _paired = new(_local, _members);
+        _proposals = new(_local, _members, _group, _voters, _leases, _paired);
         _elections = new(_local, _members, _group, _leases, _proposals);
         _shards = new(_local, _group, _elections);
         _offer = new(_local);
@@ -230,6 +232,8 @@ public sealed class ControlNode
             case ControlMessage.LeaseGrant grant: _shards.TakeLease(grant); break;
             case ControlMessage.ShardPosition told: _elections.TakePosition(from.Node, told); break;
             case ControlMessage.PrimaryMissed missed: _elections.TakeMissed(from.Node, missed); break;
+            case ControlMessage.AskSaved ask: _paired.Save(from, ask.Version); break;
+            case ControlMessage.Saved saved: _paired.Confirm(from.Node, saved.Version); break;
             case ControlMessage.AskSynced ask: Array.ForEach(_ranges, kind => kind.Fence.Answer(from.Address, ask.Range)); break;
             case ControlMessage.Synced synced: Array.ForEach(_ranges, kind => kind.Fence.Confirm(from.Node, synced.Range)); break;
         }
@@ -261,6 +265,7 @@ public sealed class ControlNode
         }
 
         _deltas.Push();
+        _paired.Ask();
         if (_publisher.IsBehind)
         {
             _shards.All.ForEach(static member => member.RememberEpoch());

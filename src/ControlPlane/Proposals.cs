@@ -1,10 +1,12 @@
+using Trefoil.Primitives;
 using Trefoil.Sharding;
 
 namespace Trefoil.ControlPlane;
 
 /// <summary>Keeps this node's proposals until it has applied them, and resends them under the same id.</summary>
 internal sealed class Proposals(
-    LocalMember local, MemberDirectory members, RaftGroup group, VoterChanges voters, LeaseGranter leases)
+    LocalMember local, MemberDirectory members, RaftGroup group, VoterChanges voters, LeaseGranter leases,
+    PairedSettings paired)
 {
     private readonly List<Pending> _pending = [];
 
@@ -31,8 +33,7 @@ internal sealed class Proposals(
         }
         else
         {
-            var command = input.Build(local.NextRequest());
-            Start(new Pending(command, local.Now + TimeoutOf(command), input.Token, Then: null));
+            StartFor(input.Token, input.Build(local.NextRequest()));
         }
     }
 
@@ -135,6 +136,18 @@ internal sealed class Proposals(
     private ControlMessage.Propose MessageOf(Pending pending) =>
         new(pending.Command.Request, pending.Bytes, local.Topology.Version);
 
+    private void StartFor(ulong token, TopologyCommand command)
+    {
+        var partner = paired.PartnerFor(command);
+        if (partner is { } other && !members.IsAlive(other))
+        {
+            local.Refuse(token, PairedSettings.PartnerDown);
+            return;
+        }
+
+        Start(new Pending(command, local.Now + TimeoutOf(command), token, Then: null) { Partner = partner });
+    }
+
     private void Start(Pending pending)
     {
         _pending.Add(pending);
@@ -159,7 +172,11 @@ internal sealed class Proposals(
     {
         _pending.Remove(pending);
         pending.Then?.Invoke(result);
-        if (pending.Token is { } token)
+        if (pending is { Token: { } held, Partner: { } partner } && result is CommandResult.Done)
+        {
+            paired.Hold(held, result, partner, pending.Deadline);
+        }
+        else if (pending.Token is { } token)
         {
             local.Answer(token, result);
         }
@@ -168,6 +185,9 @@ internal sealed class Proposals(
     private sealed record Pending(TopologyCommand Command, TimeSpan Deadline, ulong? Token, Action<CommandResult>? Then)
     {
         public byte[] Bytes { get; } = TopologyCommandCodec.Encode(Command);
+
+        /// <summary>The node that must have saved the change before the caller is answered.</summary>
+        public NodeId? Partner { get; init; }
 
         public TimeSpan NextSend { get; set; }
 

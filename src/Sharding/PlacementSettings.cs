@@ -37,6 +37,9 @@ internal static class PlacementSettings
     public static RangeSetting ReplaceAfter { get; } = new(
         "key_replace_after", 1, 1_000_000, 15, "With automatic placement, seconds before a spare replaces a dead key replica.");
 
+    public static RangeSetting KeyMinCopies { get; } = new(
+        "key_min_copies", 1, 2, 2, "Copies that a write needs in a shard with replicas (1 = a primary may go on alone).");
+
     public static bool IsManaged(this Topology topology) => topology.SettingOf(Key) is Auto or Forming or Converting;
 
     /// <summary>A new cluster serves no data model until it is replicated. Assigning the slots opens it.</summary>
@@ -86,7 +89,10 @@ internal static class PlacementSettings
         || topology.Migrations.Any(move => move.State == MigrationState.Running && move.Target == shard.Id)
         || topology.Marks.Any(mark => mark.Holder == shard.Primary);
 
-    /// <summary>The fewest nodes that must hold a write before it is acknowledged.</summary>
+    /// <summary>
+    /// The fewest nodes that must hold any write, even before the copies exist. Only a cluster for which this is two
+    /// orders its schema and repairs itself. Others need two nodes for the data that has got its second copy.
+    /// </summary>
     public static int MinCopies(this Topology topology) => topology.SettingOf(Key) switch
     {
         Forming => 2,
@@ -94,17 +100,35 @@ internal static class PlacementSettings
         _ => 1,
     };
 
-    /// <summary>The minimum for keys of one shard. Asynchronous replication opts out.</summary>
-    public static int MinCopies(this Topology topology, ShardRecord shard) =>
-        topology.MinCopies() is > 1 and var copies
-        && topology.WantedMode != ReplicationMode.Asynchronous && topology.HoldsKeys(shard) ? copies : 1;
+    /// <summary>Whether the operator lets a primary acknowledge keys that no replica has.</summary>
+    public static bool AcceptsOneCopy(this Topology topology) =>
+        topology.WantedMode == ReplicationMode.Asynchronous || KeyMinCopies.In(topology) == 1;
+
+    /// <summary>The minimum for keys of one shard. A first replica is needed from when it has caught up.</summary>
+    public static int MinCopies(this Topology topology, ShardRecord shard)
+    {
+        var hasBeenCopied = topology.KeepsSecondCopies() && (shard.ReplicaSet.Count > 1 || shard.IsShrunk);
+        var needsTwo = hasBeenCopied || topology.MinCopies() > 1;
+        return needsTwo && !topology.AcceptsOneCopy() && topology.HoldsKeys(shard) ? 2 : 1;
+    }
 
     /// <summary>The minimum for claims or points. One replica, or asynchronous replication, opts out.</summary>
     /// <remarks>A removed node cannot reach two, so it acknowledges no request that began before its removal.</remarks>
-    public static int MinCopies(this Topology topology, RangeKind kind) =>
-        topology.IsRemoved() ? 2
-        : topology.MinCopies() is > 1 and var copies && RangeSettings.Of(topology, kind).Replicas != 1
-        && (kind == RangeKind.Assertions || PointSettings.ModeOf(topology) != ReplicationMode.Asynchronous)
-            ? copies
-            : 1;
+    public static int MinCopies(this Topology topology, RangeKind kind)
+    {
+        var acceptsOne = RangeSettings.Of(topology, kind).Replicas == 1
+            || (kind == RangeKind.TimeSeries && PointSettings.ModeOf(topology) == ReplicationMode.Asynchronous);
+        var needsTwo = topology.MinCopies() > 1 || (topology.IsManaged() && topology.HasBeenCopied(kind));
+        return topology.IsRemoved() || (needsTwo && !acceptsOne) ? 2 : 1;
+    }
+
+    /// <summary>Whether every acknowledged write has had a second copy, so that a store may be replaced.</summary>
+    public static bool HadSecondCopies(this Topology topology, RangeKind kind) =>
+        topology.MinCopies() > 1 && topology.MinCopies(kind) > 1;
+
+    /// <summary>Whether the feature level makes data that has two copies go on needing two.</summary>
+    public static bool KeepsSecondCopies(this Topology topology) => FeatureLevel.Of(topology) >= FeatureLevel.Newest;
+
+    private static bool HasBeenCopied(this Topology topology, RangeKind kind) => topology.KeepsSecondCopies()
+        && topology.MapOf(kind) is { Count: > 0 } map && map.Ranges.All(range => range.Serving > 1);
 }

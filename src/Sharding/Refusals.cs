@@ -56,6 +56,9 @@ public static class Refusals
     /// <summary>No answer in time: the change may have been committed, or may still be.</summary>
     public const string OutcomeUnknown = "CLUSTERDOWN No majority of voters confirmed the change in time; it may still take effect";
 
+    /// <summary>What to do when a write lacks its second copy.</summary>
+    internal const string MissingNode = "Start the missing node, or run 'trefoil cluster forget' if it is gone for good";
+
     /// <summary>CLUSTER REPLICATE of oneself.</summary>
     public const string ReplicateSelf = "ERR Can't replicate myself";
 

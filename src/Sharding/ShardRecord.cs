@@ -39,11 +39,14 @@ public sealed record ShardRecord
     /// <summary>How many of the replica set hold what was acknowledged since the last change: what an election has to reckon with.</summary>
     public ReplicationMode Mode { get; init; }
 
+    /// <summary>The set has shrunk to the primary, and the shard still has other members. From feature level 6.</summary>
+    internal bool IsShrunk { get; init; }
+
     /// <summary>Equal content.</summary>
     public bool Equals(ShardRecord? other) =>
         other is not null && (Id, Primary, Epoch, IsElecting, Candidate, IsForced, ConfigVersion, Mode)
             == (other.Id, other.Primary, other.Epoch, other.IsElecting, other.Candidate, other.IsForced, other.ConfigVersion, other.Mode)
-        && ReplicaSet.SequenceEqual(other.ReplicaSet);
+        && IsShrunk == other.IsShrunk && ReplicaSet.SequenceEqual(other.ReplicaSet);
 
     /// <inheritdoc/>
     public override int GetHashCode() => (int)(Epoch ^ ConfigVersion ^ Id.Low);

@@ -5,6 +5,9 @@ namespace Trefoil.Sharding;
 /// <summary>The bytes of shards and replica sets, in topologies and in commands.</summary>
 internal static class ShardRecordCodec
 {
+    /// <summary>Set in a shard's byte of the mode for <see cref="ShardRecord.IsShrunk"/>.</summary>
+    private const byte ShrunkBit = 0x40;
+
     public static void Write(ByteWriter writer, ShardRecord shard)
     {
         writer.Node(shard.Id);
@@ -19,7 +22,7 @@ internal static class ShardRecordCodec
 
         writer.Varint(shard.ConfigVersion);
         WriteReplicaSet(writer, shard.ReplicaSet);
-        writer.Byte((byte)shard.Mode);
+        writer.Byte((byte)((byte)shard.Mode | (shard.IsShrunk ? ShrunkBit : 0)));
     }
 
     public static List<ShardRecord> ReadAll(ref ByteReader reader)
@@ -28,7 +31,7 @@ internal static class ShardRecordCodec
         for (var left = reader.Count(Topology.MaxNodes); left > 0 && !reader.Failed; left--)
         {
             var (id, primary, epoch, isElecting) = (reader.Node(), reader.Node(), reader.Varint(), reader.Bool());
-            shards.Add(new ShardRecord
+            var shard = new ShardRecord
             {
                 Id = id,
                 Primary = primary,
@@ -38,8 +41,9 @@ internal static class ShardRecordCodec
                 IsForced = isElecting && reader.Bool(),
                 ConfigVersion = reader.Varint(),
                 ReplicaSet = ReadReplicaSet(ref reader),
-                Mode = ReadMode(ref reader),
-            });
+            };
+            var mode = reader.Byte();
+            shards.Add(shard with { Mode = ModeOf(mode & ~ShrunkBit, ref reader), IsShrunk = (mode & ShrunkBit) != 0 });
         }
 
         return shards;
@@ -65,9 +69,11 @@ internal static class ShardRecordCodec
         return [.. set];
     }
 
-    public static ReplicationMode ReadMode(ref ByteReader reader)
+    public static ReplicationMode ReadMode(ref ByteReader reader) => ModeOf(reader.Byte(), ref reader);
+
+    private static ReplicationMode ModeOf(int stored, ref ByteReader reader)
     {
-        var mode = (ReplicationMode)reader.Byte();
+        var mode = (ReplicationMode)stored;
         if (mode > ReplicationMode.Synchronous)
         {
             reader.Fail();

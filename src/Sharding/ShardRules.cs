@@ -159,8 +159,12 @@ internal static class ShardRules
         if (shard.Primary != node)
         {
             shard = shard.Candidate == node ? shard with { Candidate = NodeId.None, IsForced = false } : shard;
-            return shard.ReplicaSet.Contains(node) ? With(topology, shard with { ReplicaSet = [shard.Primary] })
+            var left = shard.ReplicaSet.Contains(node) ? With(topology, shard with { ReplicaSet = [shard.Primary] })
                 : shard == topology.ShardOf(node) ? topology : With(topology, shard);
+            var wasLastReplica = topology.MembersOf(shard).Count() == 2;
+            return wasLastReplica && Find(left, shard.Id) is { IsShrunk: true } alone
+                ? Replaced(left, alone with { IsShrunk = false })
+                : left;
         }
 
         var orphans = topology.MembersOf(shard).Where(member => member.Id != node).Select(member => member.Id).ToArray();
@@ -288,9 +292,20 @@ internal static class ShardRules
 
     private static NodeId[] Sorted(IReadOnlyList<NodeId> set) => [.. set.Order()];
 
-    private static Topology With(Topology topology, ShardRecord changed) => topology with
+    private static Topology With(Topology topology, ShardRecord changed)
     {
-        Shards = [.. topology.Shards.Select(shard => shard.Id == changed.Id ? changed with { ConfigVersion = topology.Version + 1 } : shard)],
+        var before = Find(topology, changed.Id)!;
+        var hadReplica = before.IsShrunk || (before.ReplicaSet.Count > 1 && topology.KeepsSecondCopies());
+        return Replaced(topology, changed with
+        {
+            ConfigVersion = topology.Version + 1,
+            IsShrunk = hadReplica && changed.ReplicaSet.Count == 1,
+        });
+    }
+
+    private static Topology Replaced(Topology topology, ShardRecord changed) => topology with
+    {
+        Shards = [.. topology.Shards.Select(shard => shard.Id == changed.Id ? changed : shard)],
     };
 
     private static Topology Changed(Topology topology, NodeRecord node)

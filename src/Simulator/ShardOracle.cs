@@ -114,6 +114,11 @@ internal sealed class ShardOracle(Simulation world)
             required = Math.Max(required, 2); // The promise of a managed cluster.
         }
 
+        if (shard.IsShrunk)
+        {
+            required = Math.Max(required, node.Replica.Topology.MinCopies(shard));
+        }
+
         world.Counts.Add(SimulationCounts.Progress.AcknowledgementsJudged);
         if (holders < required)
         {

@@ -29,6 +29,7 @@ internal static class RedundancyChecks
         (bool Holds, string Cause)[] causes =
         [
             (topology.WantedMode == ReplicationMode.Asynchronous, "Keys are replicated asynchronously"),
+            (PlacementSettings.KeyMinCopies.In(topology) == 1, "key_min_copies is 1"),
             (PointSettings.ModeOf(topology) == ReplicationMode.Asynchronous, "Points are replicated asynchronously"),
             (RangeSettings.Of(topology, RangeKind.Assertions).Replicas == 1, "Claims have one replica"),
             (RangeSettings.Of(topology, RangeKind.TimeSeries).Replicas == 1, "Points have one replica"),

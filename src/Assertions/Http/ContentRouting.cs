@@ -2,6 +2,7 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Store;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Http;
@@ -67,7 +68,9 @@ internal sealed class ContentRouting(AssertionCluster cluster)
 
         if (!writes.All(write => ReplicatedWriter.CanReach(exchange.Map, level, write)))
         {
-            return (new Invalid(ProblemCodes.TooFewCopies, "?ack", $"ack={AckLevels.NameOf(level)} needs more nodes than are reachable: nothing was stored"), null);
+            var lack = $"ack={AckLevels.NameOf(level)} needs more nodes than are reachable: nothing was stored";
+            var isPair = exchange.Map.Peers.Count == 1;
+            return (new Invalid(ProblemCodes.TooFewCopies, "?ack", isPair ? $"{lack}. {Refusals.MissingNode}" : lack), null);
         }
 
         // A node that forwarded the write must hear that it is stored before it gives up on this one.

@@ -50,7 +50,7 @@ internal sealed class ReplicaRound
     public bool Follow(Topology topology, NodeId self)
     {
         var before = _newest;
-        if (self == before.Self && AffectsOnlySlots(before.Topology, topology))
+        if (self == before.Self && AffectsOnlySlots(before.Topology, topology, self))
         {
             return false;
         }
@@ -110,13 +110,14 @@ internal sealed class ReplicaRound
         return true;
     }
 
-    /// <summary>redis-cli moves thousands of slots in a row. In a managed cluster they decide the minimum of copies.</summary>
-    private static bool AffectsOnlySlots(Topology before, Topology after) =>
+    /// <summary>redis-cli moves thousands of slots in a row. Few of them change the minimum of copies.</summary>
+    private static bool AffectsOnlySlots(Topology before, Topology after, NodeId self) =>
         before.ClusterId == after.ClusterId
         && ReferenceEquals(before.Shards, after.Shards)
         && ReferenceEquals(before.Nodes, after.Nodes)
         && ReferenceEquals(before.Settings, after.Settings)
-        && !after.IsManaged();
+        && !after.IsManaged()
+        && (after.ShardOf(self) is not { } shard || before.MinCopies(shard) == after.MinCopies(shard));
 
     private void Show(Place place)
     {

@@ -54,6 +54,9 @@ internal sealed class ClusterView
     /// <summary>The number of primaries that own slots.</summary>
     public int Size { get; private init; }
 
+    /// <summary>The error for every key while this node has lost the only copy of its slots; otherwise null.</summary>
+    internal string? LossError { get; private init; }
+
     /// <summary><c>cluster_state:ok</c>: a majority of shards is reachable (any shard, in a managed cluster). If full
     /// coverage is required, every slot's owner must also be not dead, or about to be replaced by a live in-sync
     /// replica.</summary>
@@ -149,8 +152,10 @@ internal sealed class ClusterView
 
         var covered = !requireFullCoverage || (topology.AssignedSlots == HashSlot.Count && lost == 0);
         var primary = topology.Find(source.Self)?.PrimaryId ?? NodeId.None;
+        var loss = (source as StaticClusterSource)?.RefusalReason;
         return new ClusterView(topology, source.Self)
         {
+            LossError = loss,
             Level = FeatureLevel.Of(topology, source is StaticClusterSource),
             HasMarks = topology.Marks.Count > 0,
             Hidden = HiddenIn(topology, source.Self),
@@ -164,7 +169,7 @@ internal sealed class ClusterView
             SlotsSuspect = suspect,
             SlotsFailed = failed,
             Size = size,
-            IsUp = covered && reachable >= (topology.IsManaged() ? 1 : (size / 2) + 1),
+            IsUp = loss is null && covered && reachable >= (topology.IsManaged() ? 1 : (size / 2) + 1),
         };
     }
 

@@ -13,16 +13,24 @@ public sealed class StaticClusterSource(NodeId self, Topology topology) : IClust
     private static readonly CommandResult Refused = new CommandResult.Refused(Refusal);
 
     private volatile ClusterFile? _file;
+    private volatile string? _loss;
 
     /// <summary>The cluster file, with the shard states that are in force; null for a node inside a program.</summary>
     internal ClusterFile? File { get => _file; set => _file = value; }
 
-    /// <inheritdoc/>
-    public event Action? TopologyChanged
+    /// <summary>Why no key is served: this node has lost the only copy. Null if it has not.</summary>
+    internal string? Loss
     {
-        add { }
-        remove { }
+        get => _loss;
+        set
+        {
+            _loss = value;
+            TopologyChanged?.Invoke();
+        }
     }
+
+    /// <inheritdoc/>
+    public event Action? TopologyChanged;
 
     /// <inheritdoc/>
     public NodeId Self { get; } = self;
@@ -31,10 +39,10 @@ public sealed class StaticClusterSource(NodeId self, Topology topology) : IClust
     public Topology Topology { get; } = topology;
 
     /// <inheritdoc/>
-    public bool AcceptsWrites => true;
+    public bool AcceptsWrites => _loss is null;
 
     /// <inheritdoc/>
-    public string? RefusalReason => null;
+    public string? RefusalReason => _loss is { } loss ? $"CLUSTERDOWN {loss}" : null;
 
     /// <inheritdoc/>
     public ClusterStatistics Statistics => ClusterStatistics.None;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
+using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Dispatch;
 
@@ -11,6 +12,7 @@ internal sealed class ReplicationChecks(ShardMember member)
     public const string MasterDown = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
 
     private const string NoReplicas = "NOREPLICAS Not enough good replicas to write.";
+    private const string NoSecondCopy = $"{NoReplicas} {Refusals.MissingNode}.";
     public const string ReadOnly = "READONLY You can't write against a read only replica.";
 
     /// <summary>True if this replica has lost its primary and may not serve stale data.</summary>
@@ -18,7 +20,8 @@ internal sealed class ReplicationChecks(ShardMember member)
 
     /// <summary>The error for a script's write, or null.</summary>
     public string? WriteRefusal(ClusterView view) => view.IsReplica ? ReadOnly
-        : member.Replication.Status is { LacksCopies: true } || !IsCovered(member.Settings) ? NoReplicas
+        : member.Replication.Status is { LacksCopies: true } ? NoSecondCopy
+        : !IsCovered(member.Settings) ? NoReplicas
         : null;
 
     /// <summary>A script that may write waits for a missing replica before it starts; it cannot wait later.</summary>
@@ -40,7 +43,7 @@ internal sealed class ReplicationChecks(ShardMember member)
             context.Parked = lacksCopies ? member.Replication.AwaitCopies(context.Client.Parking) : null;
             if (context.Parked is null)
             {
-                context.Reply.Error(NoReplicas);
+                context.Reply.Error(lacksCopies && IsCovered(member.Settings) ? NoSecondCopy : NoReplicas);
             }
 
             return true;

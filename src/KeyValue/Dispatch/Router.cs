@@ -260,7 +260,13 @@ internal sealed class Router(ShardMember member, SlotHolds holds)
             return Refused;
         }
 
-        if (!view.IsUp)
+        if (view.LossError is { } loss && view.Owns(slot))
+        {
+            context.Reply.Error(loss);
+            return Refused;
+        }
+
+        if (!view.IsUp && view.LossError is null)
         {
             if (!member.Settings.AllowReadsWhenDown)
             {

@@ -67,6 +67,12 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Time
         }
     }
 
+    /// <summary>Why a node of a static cluster serves no claims: it has lost its only copy. Null if it has not.</summary>
+    public string? LostClaims => (cluster as StaticClusterSource)?.Loss;
+
+    /// <summary>The same for points, which it serves if other owners can refill all its shards.</summary>
+    public string? LostPoints { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>The copies that this node lacks. Until its stores are open, it cannot tell that it has any.</summary>
     public IReadOnlyList<CopyProgress> Copies => Models is { } models
         ? [.. models.SelectMany(model => model.Copies())]

@@ -10,8 +10,8 @@ internal static class RepairRules
 {
     /// <summary>Whether every acknowledged write of the store has had a second copy.</summary>
     public static bool HadSecondCopies(Topology topology, ModelStore store) => store.Kind is { } kind
-        ? topology.MinCopies(kind) > 1
-        : topology.MinCopies() > 1 && topology.WantedMode != ReplicationMode.Asynchronous;
+        ? topology.HadSecondCopies(kind)
+        : topology.MinCopies() > 1 && !topology.AcceptsOneCopy();
 
     /// <summary>Whether all other copies of what the store holds exist, and are on healthy machines.</summary>
     public static bool IsCovered(Topology topology, NodeId self, ModelStore store, IReadOnlySet<NodeId> healthy)

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.ControlPlane;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Lifetime;
 using Trefoil.Sharding;
@@ -58,8 +59,28 @@ internal sealed class StoreRepair(ModelStore store, string dataDir, ILogger log,
             isCurrent = isCurrent || (source.Topology.Find(source.Self) is { } self && await source.ProposeAsync(
                 id => new TopologyCommand.UpdateNode(id, self.Id, source.Endpoints, self.Zone),
                 cancellation) is CommandResult.Done);
+            if (isCurrent && PairToLeave(source) is { } shard)
+            {
+                await source.ProposeAsync(
+                    id => new TopologyCommand.ChangeReplicaSet(id, shard.Id, shard.ConfigVersion, [shard.Primary], shard.Mode),
+                    cancellation);
+            }
         }
 
         return null;
+    }
+
+    /// <summary>A primary never drops its only replica, so that one leaves the set itself while the primary is up.</summary>
+    private ShardRecord? PairToLeave(ConsensusClusterSource source)
+    {
+        var (topology, member) = (source.Topology, store.MemberOn(source.Self));
+        if (store.Kind is not null || topology.ShardOf(member) is not { IsElecting: false } shard)
+        {
+            return null;
+        }
+
+        var isOnlyReplica = shard.Primary != member && topology.MembersOf(shard).Count() == 2;
+        var isHeld = shard.ReplicaSet.Contains(member) && topology.MinCopies(shard) > 1;
+        return isOnlyReplica && isHeld && source.LivenessOf(shard.Primary) == NodeLiveness.Alive ? shard : null;
     }
 }

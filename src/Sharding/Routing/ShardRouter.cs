@@ -42,6 +42,13 @@ public sealed class ShardRouter
     /// <summary>The fewest nodes on which a write is acknowledged, whatever level it asks for.</summary>
     internal int MinCopies { get; init; } = 1;
 
+    /// <summary>The cluster is too small for Raft to order its schema, although <see cref="MinCopies"/> is two.</summary>
+    internal bool IsPair { get; init; }
+
+    /// <summary>Whether a write at the default level needs a second node, whichever shard it is for.</summary>
+    internal bool NeedsSecondNode =>
+        MinCopies > 1 || (Mode != ReplicationMode.Asynchronous && _shards.All(shard => shard.Owners.Count > 1));
+
     /// <summary>The same owners as ranges, one for each shard.</summary>
     internal Ownership Ownership
     {
@@ -113,6 +120,7 @@ public sealed class ShardRouter
             topology.TimeSeries.Ranges.Select(shard => ShardOf(topology, shard, states[shard.Shard])))
         {
             MinCopies = topology.MinCopies(RangeKind.TimeSeries),
+            IsPair = topology.MinCopies(RangeKind.TimeSeries) > topology.MinCopies() && !topology.IsRemoved(),
             Ownership = Ownership.Of(topology, RangeKind.TimeSeries, self, topology.TimeSeries),
         };
     }

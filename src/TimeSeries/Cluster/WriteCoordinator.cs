@@ -143,7 +143,7 @@ public sealed class WriteCoordinator
 
         var types = new NewFields(target, _service.Store.MaxFields);
         var fields = types.Find(request.Batch);
-        var mayMeetOtherTypes = _service.Store.Position is not null && _router().MinCopies == 1;
+        var mayMeetOtherTypes = _service.Store.Position is not null && _router() is { MinCopies: 1 } or { IsPair: true };
         request = request with
         {
             Policy = target.Settings.Name,
@@ -386,7 +386,8 @@ public sealed class WriteCoordinator
     private WriteResult.TooFewCopies TooFewCopies(ReplicationError.QuorumNotReached problem, string reason)
     {
         Interlocked.Increment(ref _tooFew);
-        return new WriteResult.TooFewCopies(problem, reason);
+        var lacksPartner = problem.Needed > 1 && _router() is { IsPair: true } pair && !pair.Nodes.All(node => IsUp(node.Id));
+        return new WriteResult.TooFewCopies(problem, lacksPartner ? $"{reason}. {Refusals.MissingNode}" : reason);
     }
 
     private async Task<PointAnswer> StoreAsync(BatchPart part, Messages.PointWrite write)

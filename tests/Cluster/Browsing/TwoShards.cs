@@ -49,7 +49,7 @@ internal sealed class TwoShards : IAsyncDisposable
             {more}
 
             """;
-        await File.WriteAllTextAsync(map, "node_id = \"n0\"\nshard_count = 1\n"
+        await File.WriteAllTextAsync(map, "node_id = \"n0\"\nreplication_factor = 1\nshard_count = 1\n"
             + Member(0, "shards = [0]\nslots = [\"0-3999\", \"12000-16383\"]")
             + Member(1, "shards = []\nslots = [\"4000-11999\"]"));
         string[] shared = ["--cluster-file", map, "--users-file", users, "--certs-dir", _certs.Node];

@@ -123,7 +123,7 @@ public sealed class ColdStartClockTests : IDisposable
     [Fact]
     public async Task One_of_two_nodes_serves_alone_but_removes_nothing_by_its_own_clock()
     {
-        using var nodes = new SeededNodes("start", 2, seeds: 1);
+        using var nodes = new SeededNodes("start", 2, seeds: 1, "--key-min-copies", "1");
         await StartAsync(nodes[0]);
         await StartAsync(nodes[1]);
         await nodes.AwaitCopiesAsync();

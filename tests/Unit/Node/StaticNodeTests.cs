@@ -24,6 +24,7 @@ public sealed class StaticNodeTests : IDisposable
         var file = Path.Combine(_directory, "cluster.toml");
         await File.WriteAllTextAsync(file, $"""
             node_id = "one"
+            replication_factor = 1
             shard_count = 2
 
             [[nodes]]

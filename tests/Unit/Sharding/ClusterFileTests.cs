@@ -88,7 +88,7 @@ public sealed class ClusterFileTests
     public void Three_nodes_get_the_shares_that_redis_cli_would_give_them()
     {
         var nodes = string.Concat(Enumerable.Range(1, 3).Select(i => $"\n[[nodes]]\nid = \"n{i}\"\naddress = \"h{i}:1\"\nshards = [{i - 1}]\n"));
-        var file = Load("node_id = \"n1\"\nshard_count = 3" + nodes);
+        var file = Load("node_id = \"n1\"\nreplication_factor = 1\nshard_count = 3" + nodes);
 
         Assert.Equal(
             ["0-5460", "5461-10922", "10923-16383"],
@@ -135,6 +135,7 @@ public sealed class ClusterFileTests
             ("a shard out of range", "14, 15]", "14, 15, 16]"),
             ("a negative shard", "14, 15]", "14, 15, -1]"),
             ("more copies than nodes", "factor = 2", "factor = 3"),
+            ("no factor for several nodes", "replication_factor = 2", ""),
             ("a factor of zero", "factor = 2", "factor = 0"),
             ("an id twice", "id = \"node2\"", "id = \"node1\""),
             ("an address twice", "10.0.1.2", "10.0.1.1"),

@@ -104,7 +104,7 @@ internal static class LeaveVerbs
             ?? await ResultAsync(session, "forget", node, $"done: {node.Address} is no longer a member", lost);
     }
 
-    /// <summary>Prints what the cluster loses without a member. Losing slots needs confirmation.</summary>
+    /// <summary>Prints what the cluster loses without a member. Losing data needs confirmation.</summary>
     public static async Task<CliFailure?> ConfirmLossAsync(ClusterSession session, ClusterView view, MemberView node)
     {
         var owners = view.MembersOn(node).Where(member => member.SlotCount > 0).ToList();
@@ -115,13 +115,15 @@ internal static class LeaveVerbs
                 $"{node.Address} owns {Say.Slots(slots)} and has replicas. If it is dead, one of them takes over within seconds. Otherwise run `trefoil cluster failover {heir.Address}`. Nothing was changed.");
         }
 
-        if (RangeVerbs.OnlyOn(view, node) is { } only)
+        var ranges = RangeVerbs.OnlyOn(view, node) is { } only ? $"{only} That data is lost without it." : null;
+        var keys = $"{node.Address} owns {Say.Slots(slots)}: they become unassigned, and data without another copy is lost.";
+        if (ranges is not null && (slots > 0 || session.DryRun || session.Yes))
         {
-            await session.SayAsync($"{only} That data is lost without it.");
+            await session.SayAsync(ranges);
         }
 
-        var danger = $"{node.Address} owns {Say.Slots(slots)}: they become unassigned, and data without another copy is lost.";
-        return slots == 0 || session.DryRun ? null : await session.ConfirmAsync(danger, node.Address.ToString());
+        var danger = slots > 0 ? keys : ranges;
+        return danger is null || session.DryRun ? null : await session.ConfirmAsync(danger, node.Address.ToString());
     }
 
     /// <summary>Removes a member, and waits until no node shows it.</summary>

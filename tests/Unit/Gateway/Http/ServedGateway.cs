@@ -52,7 +52,8 @@ internal sealed record ServedGateway(HttpGateway Gateway, HttpClient Http) : IAs
     private static Topology TopologyOf(int[] ports)
     {
         var nodes = string.Concat(ports.Select((port, i) => $"[[nodes]]\nid = \"n{i}\"\naddress = \"127.0.0.1:{port}\"\napi_port = {port}\nshards = [{i}]\n"));
-        var file = ClusterFile.Read($"node_id = \"n0\"\nshard_count = {ports.Length}\n{nodes}", "test");
+        var file = ClusterFile.Read(
+            $"node_id = \"n0\"\nreplication_factor = 1\nshard_count = {ports.Length}\n{nodes}", "test");
         return Assert.IsType<ClusterFileResult.Loaded>(file).File.Topology;
     }
 }

@@ -75,6 +75,7 @@ public sealed class ShardRouterTests
         var primaries = Enumerable.Range(0, shards).Select(_ => random.Below(nodes)).ToArray();
         string[] strategies = ["\"BySeries\"", "\"ByMeasurement\"", "{ ByTime = { duration_nanos = 60 } }", "{ Composite = { time_duration_nanos = 7 } }"];
         var text = string.Create(CultureInfo.InvariantCulture, $"node_id = \"n{random.Below(nodes)}\"\nshard_count = {shards}\nsharding_strategy = {strategies[random.Below(4)]}\n");
+        text += "replication_factor = 1\n";
         for (var node = 0; node < nodes; node++)
         {
             var own = Enumerable.Range(0, shards).Where(shard => primaries[shard] == node);
