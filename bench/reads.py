@@ -1,5 +1,7 @@
-"""Measures read barriers and new fields beside another release, and how long one silent node delays requests."""
+"""Measures read barriers and new fields beside another release, and how long a silent node or a crash delays reads."""
 import argparse
+import contextlib
+import http.client
 import itertools
 import json
 import re
@@ -11,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote
 
 from servers import settle
-from sizing import LAUNCHED, Node, cluster
+from sizing import BATCH, LAUNCHED, Node, cluster, wait
 
 LOADS = {
     "queries of points": "timeseries --reads 100",
@@ -29,6 +31,8 @@ REQUESTS = {
 }
 FROZEN_SECONDS = 6
 NEW_FIELDS = 5000
+SERIES = 100
+COUNT = "/query?db=crash&q=" + quote("SELECT count(v) FROM m")
 
 
 def run_load(generator: str, nodes: list[Node], load: str, seconds: int) -> tuple[float, float]:
@@ -104,13 +108,63 @@ def freeze_one(program: str) -> None:
             print(f"{name} with one of five nodes frozen: at most {max(each.result() for each in results):.2f} s")
 
 
+def write_points(nodes: list[Node], batches: range) -> None:
+    """Each batch has the next times of all series."""
+    steps = BATCH // SERIES
+    lines = b"\n".join(b"m,s=%d v=%d.5 @%02d" % (series, (series + step) % 97, step)
+                       for step in range(steps) for series in range(SERIES))
+
+    def write(batch: int) -> None:
+        body = lines.replace(b"@", b"%d" % (15_000_000 + batch))
+        nodes[batch % len(nodes)].post("line-protocol", "/write?db=crash&precision=s", body)
+
+    nodes[0].post("line-protocol", "/query?q=CREATE+DATABASE+crash", b"")
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(write, batches))
+
+
+def first_read(node: Node, started: float) -> str:
+    wait("readiness", node.is_ready)
+    ready, refusals = time.monotonic(), 0
+    while (answer := node.call("line-protocol", COUNT))[0] != 200:
+        refusals += 1
+        time.sleep(0.05)
+    count = json.loads(answer[1])["results"][0]["series"][0]["values"][0][1]
+    return (f"ready after {ready - started:.1f} s, counted {count} points {time.monotonic() - ready:.1f} s later, "
+            f"{refusals} refusals")
+
+
+def crash(nodes: list[Node], first_batch: int) -> None:
+    """Kills all nodes under writes, so that their copies differ."""
+    def write_until_killed() -> None:
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            write_points(nodes, range(first_batch, first_batch + 2000))
+
+    with ThreadPoolExecutor(len(nodes)) as pool:
+        writing = pool.submit(write_until_killed)
+        time.sleep(3)
+        for node in nodes:
+            node.process.kill()
+        writing.result()
+        for node in nodes:
+            node.kill()
+            node.start()
+        print(*pool.map(first_read, nodes, itertools.repeat(time.monotonic())), sep="\n")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(prog="./build.sh bench reads", description=__doc__)
     parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
     parser.add_argument("--beside", help="the executable of another release; without it, only delays are measured")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=4, help="of each load")
+    parser.add_argument("--crash", type=int, metavar="POINTS", help="only time reads after a crash of all nodes")
     options = parser.parse_args()
+    if options.crash:
+        with cluster(options.program) as nodes:
+            write_points(nodes, range(options.crash // BATCH))
+            crash(nodes, options.crash // BATCH)
+        return
     if options.beside:
         print("Targets beside release 0.4.0, which has no read barriers: a ratio of at least 0.95 for writes\n"
               "and 0.85 for queries. New fields take at most twice as long, and cause no election.")

@@ -32,6 +32,11 @@ public sealed class ClaimClient : IDisposable
             throw new ArgumentException("User needs a Password", nameof(options));
         }
 
+        if (_options is { Quorum: true, Stale: true })
+        {
+            throw new ArgumentException("Quorum and Stale exclude each other", nameof(options));
+        }
+
         var handler = _options.Handler ?? new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
         _http = new(handler, disposeHandler: _options.Handler is null) { Timeout = Timeout.InfiniteTimeSpan };
         Link = new(_http, urls, TimeProvider.System)
@@ -39,6 +44,7 @@ public sealed class ClaimClient : IDisposable
             AttemptTimeout = _options.Timeout / 3,
             Retries = NodeLink.Within(_options.Timeout, urls.Count),
             NeedsQuorum = _options.Quorum,
+            AllowsStale = _options.Stale,
             Warned = _options.OnWarning ?? (static warning => Console.Error.WriteLine($"Trefoil.Claims: {warning}")),
             Login = _options.Password is not { } password ? null
                 : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{_options.User}:{password}"))),

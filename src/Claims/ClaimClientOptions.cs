@@ -15,7 +15,10 @@ public sealed record ClaimClientOptions
     /// <summary>The copies that a claim needs: local, one, quorum (the default) or all.</summary>
     public string? Ack { get; init; }
 
-    /// <summary>Whether a read fails if no majority of the owners confirms that its answer is complete.</summary>
+    /// <summary>Whether a read that no majority of the owners confirms gives a warning instead of failing.</summary>
+    public bool Stale { get; init; }
+
+    /// <summary>Whether such a read fails even on a node with <c>stale_reads</c>.</summary>
     public bool Quorum { get; init; }
 
     /// <summary>

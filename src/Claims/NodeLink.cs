@@ -26,8 +26,11 @@ internal sealed class NodeLink(HttpClient http, IReadOnlyList<Uri> addresses, Ti
 
     public AuthenticationHeaderValue? Login { get; init; }
 
-    /// <summary>Reads fail instead of giving an answer that may miss acknowledged claims.</summary>
+    /// <inheritdoc cref="ClaimClientOptions.Quorum"/>
     public bool NeedsQuorum { get; set; }
+
+    /// <inheritdoc cref="ClaimClientOptions.Stale"/>
+    public bool AllowsStale { get; set; }
 
     /// <summary>Told the warning of each such answer.</summary>
     public Action<string>? Warned { get; set; }
@@ -91,9 +94,10 @@ internal sealed class NodeLink(HttpClient http, IReadOnlyList<Uri> addresses, Ti
         using var timeout = new CancellationTokenSource(AttemptTimeout, time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         var (root, sent) = (address.AbsoluteUri.TrimEnd('/'), Session.Token);
-        if (NeedsQuorum && body is null)
+        if (body is null && (NeedsQuorum || AllowsStale))
         {
-            target += target.Contains('?', StringComparison.Ordinal) ? "&quorum=true" : "?quorum=true";
+            target += target.Contains('?', StringComparison.Ordinal) ? "&" : "?";
+            target += NeedsQuorum ? "quorum=true" : "stale=true";
         }
 
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, root + target);

@@ -36,8 +36,19 @@ async function errorOf(response: Response): Promise<ApiError> {
   return new ApiError(response.status, title, text("detail") ?? text("error"));
 }
 
-/** Throws an ApiError unless the status is 2xx. `path` has no leading slash. */
-export async function request(path: string, { query, body, method, signal }: Call = {}): Promise<Response> {
+/**
+ * Throws an ApiError unless the status is 2xx. `path` has no leading slash. If a read is refused as unconfirmed, it
+ * asks for the marked answer, which MarkedBanner then announces.
+ */
+export async function request(path: string, call: Call = {}): Promise<Response> {
+  return send(path, call).catch((error: unknown) => {
+    const offersStale = error instanceof ApiError && error.status === 503 && error.message.includes("stale=true");
+    if (!offersStale) throw error;
+    return send(path, { ...call, query: { ...call.query, stale: true } });
+  });
+}
+
+async function send(path: string, { query, body, method, signal }: Call): Promise<Response> {
   const init: RequestInit = { method: method ?? (body === undefined ? "GET" : "POST"), signal, cache: "no-store" };
   if (body instanceof URLSearchParams) {
     init.body = body;

@@ -27,18 +27,21 @@ class ClaimClient:
 
     `key` signs votes, reviews, retractions, and the claims that name its agent or none. `password` may be a token.
     A request is retried for `timeout` seconds. Calls raise ClaimError, or ValueError for a malformed claim.
-    An answer that may miss recent claims comes with a RuntimeWarning. With `quorum`, such a read fails instead.
+    A read that no majority of the owners confirms fails. With `stale` it is answered, with a RuntimeWarning.
+    With `quorum` it fails even on a node with `stale_reads`.
     """
 
     def __init__(self, addresses: Sequence[str], *, key: SigningKey | None = None, user: str = "",
                  password: str | None = None, ack: str | None = None, timeout: float = 30,
-                 ssl_context: ssl.SSLContext | None = None, quorum: bool = False) -> None:
+                 ssl_context: ssl.SSLContext | None = None, quorum: bool = False, stale: bool = False) -> None:
         if user and password is None:
             raise ValueError("user needs a password")
+        if quorum and stale:
+            raise ValueError("quorum and stale exclude each other")
         login = base64.b64encode(f"{user}:{password}".encode()).decode()
         headers = {} if password is None else {"Authorization": f"Basic {login}"}
         self._link, self._key, self._ack = NodeLink(addresses, headers, timeout, ssl_context), key, ack
-        self._link.needs_quorum = quorum
+        self._link.read_rule = "quorum" if quorum else "stale" if stale else ""
         self._set_at, self._accepted_at, self._set_lock = 0, 0, threading.Lock()
 
     def __enter__(self) -> "ClaimClient":

@@ -58,7 +58,7 @@ class NodeLink:
         if not timeout > 0:
             raise ValueError(f"timeout must be a positive number of seconds, not {timeout}")
         self.headers, self.timeout, self.context = headers, timeout, context
-        self.needs_quorum = False
+        self.read_rule = ""
         self.session: str | None = None
         self.current = 0
         self.idle: list[list[HTTPConnection]] = [[] for _ in self.urls]
@@ -132,8 +132,8 @@ class NodeLink:
     def request(self, index: int, connection: HTTPConnection, target: str, body: bytes | None) -> HTTPResponse:
         url, sent = self.urls[index], self.session
         headers = self.headers | ({"X-Trefoil-Min-Hlc": sent} if sent else {})
-        if self.needs_quorum and body is None:
-            target += "&quorum=true" if "?" in target else "?quorum=true"
+        if self.read_rule and body is None:
+            target += ("&" if "?" in target else "?") + f"{self.read_rule}=true"
         connection.request("GET" if body is None else "POST", url.path + target, body, headers)
         response = connection.getresponse()
         if response.status < 500 and (warning := response.getheader("X-Trefoil-Warning")):

@@ -18,7 +18,9 @@ export interface ClientOptions {
   password?: string;
   /** The copies that a claim needs. The default is quorum. */
   ack?: "local" | "one" | "quorum" | "all";
-  /** Makes a read fail if its answer may miss recent claims. By default the process emits a warning. */
+  /** Makes a read that no majority of the owners confirms emit a process warning, instead of failing. */
+  stale?: boolean;
+  /** Makes such a read fail even on a node with `stale_reads`. */
   quorum?: boolean;
   /** For how many milliseconds a request is retried. One attempt may take a third of it. The default is 30 000. */
   timeout?: number;
@@ -104,10 +106,11 @@ export class ClaimClient {
   constructor(addresses: readonly string[], options: ClientOptions = {}) {
     const { user = "", password, timeout = 30_000 } = options;
     if (user && password === undefined) throw new RangeError("user needs a password");
+    if (options.quorum && options.stale) throw new RangeError("quorum and stale exclude each other");
     const login = `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
     this.#link =
       new NodeLink(addresses, password === undefined ? {} : { Authorization: login }, timeout, options.fetch ?? fetch);
-    this.#link.needsQuorum = options.quorum ?? false;
+    this.#link.readRule = options.quorum ? "quorum" : options.stale ? "stale" : "";
     this.#options = options;
   }
 

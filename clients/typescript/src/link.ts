@@ -45,7 +45,7 @@ function urlOf(typed: string): string {
 /** Sends a request to the address that answered last, and after a failure to the next. */
 export class NodeLink {
   session?: string;
-  needsQuorum = false;
+  readRule: "quorum" | "stale" | "" = "";
   #current = 0;
 
   constructor(
@@ -83,9 +83,9 @@ export class NodeLink {
     const [sent, ended, limit] = [this.session, new AbortController(), Math.ceil(this.timeout / 3)];
     const timer = setTimeout(() => ended.abort(new Error(`no response within ${limit} ms`)), limit);
     const send = this.send;
-    const quorum = this.needsQuorum && body === undefined ? `${target.includes("?") ? "&" : "?"}quorum=true` : "";
+    const rule = this.readRule && body === undefined ? `${target.includes("?") ? "&" : "?"}${this.readRule}=true` : "";
     try {
-      const response = await send(root + target + quorum, {
+      const response = await send(root + target + rule, {
         method: body === undefined ? "GET" : "POST",
         headers: { ...this.headers, ...(sent && { "X-Trefoil-Min-Hlc": sent }) },
         body,

@@ -205,7 +205,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
             if (route.Method == method)
             {
                 exchange.Variable = variable;
-                return (route, (route.IsRead ? Parameters.TakeQuorum(exchange) : null) ?? Unknown(exchange, route));
+                return (route, (route.IsRead ? Parameters.TakeRule(exchange) : null) ?? Unknown(exchange, route));
             }
 
             allowed.AddRange(route.Method == "GET" ? ["GET", "HEAD"] : [route.Method]);

@@ -46,7 +46,7 @@ internal sealed class ClaimSearch(AssertionCluster cluster, AssertionService ser
         }
 
         // The act would be refused as one on an unknown claim, which only owners with all acknowledged claims may say.
-        if (await _quorum.FindReadersAsync(exchange, isStrict: true) is { } refusal)
+        if (await _quorum.FindReadersAsync(exchange, rule: null) is { } refusal)
         {
             return (null, refusal);
         }

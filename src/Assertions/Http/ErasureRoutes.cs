@@ -33,7 +33,7 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         // Erasing what can be reached does no harm. The mark says that nodes which are down may have further claims.
         refusal ??= exchange.IsPassedOn
             ? null
-            : await new QuorumReads(cluster).FindReadersAsync(exchange, isStrict: false);
+            : await new QuorumReads(cluster).FindReadersAsync(exchange, ReadRule.Stale);
         (var redacted, refusal) = refusal is null ? await RedactHereAsync(exchange, selection) : (0, refusal);
         if (refusal is not null)
         {

@@ -52,8 +52,8 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>The cluster map as of the request's arrival.</summary>
     public ClusterMap Map { get; set; } = null!;
 
-    /// <summary>The client wants an error instead of an answer that may miss acknowledged claims.</summary>
-    public bool NeedsQuorum { get; set; }
+    /// <summary>Whether the client wants an error, or an answer that may miss acknowledged claims.</summary>
+    public ReadRule Rule { get; set; }
 
     /// <summary>The only subject that the request reads; null if it may read any.</summary>
     public Utf8Text? Subject { get; set; }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
+using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 
@@ -53,7 +54,7 @@ internal sealed record FeedRequest(List<FeedPosition> From, Utf8Text Prefix, lon
             return new(RefusalCodes.BadParameter, "?strict", "an act can arrive before its claim: pass follow=false too");
         }
 
-        if (request.IsOwn && exchange.NeedsQuorum)
+        if (request.IsOwn && exchange.Rule == ReadRule.Quorum)
         {
             return new(
                 RefusalCodes.BadParameter, "?quorum", "since reads only this node: pass position with quorum=true");

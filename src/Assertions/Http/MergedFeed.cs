@@ -45,10 +45,8 @@ internal sealed class MergedFeed(
 
         while (true)
         {
-            // A feed that follows gets what an owner lacks when it arrives. One that ends must have it before.
-            var refusal = request.IsFinite || exchange.NeedsQuorum
-                ? await new QuorumReads(cluster).FindReadersAsync(exchange, isStrict: false, _failed)
-                : null;
+            // A feed that follows gets what an owner lacks when it arrives, so it may use owners that did not pass.
+            var refusal = await new QuorumReads(cluster).FindReadersAsync(exchange, exchange.Rule, _failed);
             if ((refusal ?? Plan(request.IsFinite ? exchange.Map : cluster.Map)) is { } problem)
             {
                 return problem;

@@ -17,13 +17,17 @@ internal static class Parameters
         return text is null or "true" or "on" or "1" or "false" or "off" or "0" ? null : Bad(name, "true or false", text);
     }
 
-    /// <summary>Reads and removes the parameter that all reads have in common.</summary>
-    public static Invalid? TakeQuorum(Exchange exchange)
+    /// <summary>Reads and removes the parameters that all reads have in common.</summary>
+    public static Invalid? TakeRule(Exchange exchange)
     {
-        var invalid = Flag(exchange, IncompleteAnswer.Parameter, out var needsQuorum);
-        exchange.NeedsQuorum = needsQuorum;
-        exchange.Target.Remove(IncompleteAnswer.Parameter);
-        return invalid;
+        var invalidQuorum = Flag(exchange, IncompleteAnswer.Quorum, out var isQuorum);
+        var invalidStale = Flag(exchange, IncompleteAnswer.Stale, out var isStale);
+        exchange.Rule = IncompleteAnswer.RuleOf(isQuorum, isStale);
+        exchange.Target.Remove(IncompleteAnswer.Quorum);
+        exchange.Target.Remove(IncompleteAnswer.Stale);
+        return isQuorum && isStale
+            ? new(RefusalCodes.BadParameter, "?stale", IncompleteAnswer.Contradiction)
+            : invalidQuorum ?? invalidStale;
     }
 
     /// <summary>An instant, as the lenses read theirs; null if it is not given.</summary>

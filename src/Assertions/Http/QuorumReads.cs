@@ -9,11 +9,13 @@ using Trefoil.Sharding.Ranges;
 namespace Trefoil.Assertions.Http;
 
 /// <summary>
-/// Has a read answered by owners with all claims that a quorum has acknowledged, or else marks or refuses it.
+/// Has a read answered by owners with all claims that a quorum has acknowledged, or else refuses or marks it.
 /// </summary>
 internal sealed class QuorumReads(AssertionCluster cluster)
 {
     public static readonly Invalid NoQuorum = new(ProblemCodes.OwnersUnreachable, "", IncompleteAnswer.Refusal);
+
+    private static readonly Invalid NeedsLevel = new(ProblemCodes.FeatureLevel, "?quorum", IncompleteAnswer.NeedsLevel);
 
     /// <summary>
     /// Runs a read, and again with other readers if one fails or a range moves before the answer begins.
@@ -22,7 +24,7 @@ internal sealed class QuorumReads(AssertionCluster cluster)
     {
         for (var turn = 1; ; turn++)
         {
-            var refusal = await FindReadersAsync(exchange, isStrict: false);
+            var refusal = await FindReadersAsync(exchange, exchange.Rule);
             exchange.Retry =
                 exchange.Map.Readers is not null && turn < MergedReads.MaxTurns ? Retry.Allowed : Retry.Never;
             await (refusal is null ? read() : exchange.RefuseAsync(refusal));
@@ -36,7 +38,10 @@ internal sealed class QuorumReads(AssertionCluster cluster)
     /// <summary>
     /// Sets the request's map and its <see cref="ClusterMap.Readers"/>, or marks it. Null unless it is refused.
     /// </summary>
-    public async Task<Invalid?> FindReadersAsync(Exchange exchange, bool isStrict, List<NodeId>? failed = null)
+    /// <param name="exchange">The request.</param>
+    /// <param name="rule">What the client asks for; null if the request can take no marked answer.</param>
+    /// <param name="failed">Nodes that have already failed it.</param>
+    public async Task<Invalid?> FindReadersAsync(Exchange exchange, ReadRule? rule, List<NodeId>? failed = null)
     {
         var map = exchange.Map = cluster.Map;
         if (map.IsAlone)
@@ -46,18 +51,21 @@ internal sealed class QuorumReads(AssertionCluster cluster)
 
         if (cluster.Barriers is not { } barriers || !map.Ownership.HasBarriers)
         {
-            return exchange.NeedsQuorum ? new(ProblemCodes.FeatureLevel, "?quorum", IncompleteAnswer.NeedsLevel) : null;
+            return rule == ReadRule.Quorum ? NeedsLevel : null;
         }
 
-        isStrict |= exchange.NeedsQuorum;
+        var isStrict = rule?.AllowsMark(barriers.AllowsStaleReads) != true;
+        var hasTimedOut = true;
         var scope =
             new ReadScope(ownership => RangesOf(exchange, ownership)) { IsByNode = true, Excluded = failed ?? [] };
         while (exchange.TimeLeft > TimeSpan.Zero)
         {
             var (limit, share) = (isStrict ? BarrierDriver.StrictWait : barriers.DefaultWait, exchange.TimeLeft * 0.6);
-            var search = await barriers.FindReadersAsync(scope, limit < share ? limit : share, exchange.Aborted);
+            var search =
+                await barriers.FindReadersAsync(scope, isStrict, limit < share ? limit : share, exchange.Aborted);
             if (!search.IsComplete)
             {
+                hasTimedOut = search.HasTimedOut;
                 break;
             }
 
@@ -71,7 +79,7 @@ internal sealed class QuorumReads(AssertionCluster cluster)
 
         if (isStrict)
         {
-            return NoQuorum;
+            return NoQuorum with { Reason = IncompleteAnswer.RefusalOf(hasTimedOut, mayBeStale: rule is not null) };
         }
 
         exchange.Context.Response.Headers[IncompleteAnswer.Header] = IncompleteAnswer.Warning;

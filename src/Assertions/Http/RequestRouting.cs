@@ -1,6 +1,8 @@
+using Microsoft.AspNetCore.Http;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
+using Trefoil.Http;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;
@@ -208,11 +210,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
     private async Task WhereWrittenAsync(Exchange exchange, Route route, ClusterPeer writer)
     {
         SessionToken.TryRead(exchange.Context.Request.Headers[Exchange.SessionHeader].ToString(), out var min);
-        // Sent without a forwarding context, so that the node routes it onward if it is not an owner.
-        var answer = writer.IsAlive
-            ? await cluster.AskAsync(writer, OwnerCalls.RequestOf(exchange, passage: null), OwnerCalls.TurnOf(exchange), exchange.Aborted)
-            : null;
-        if (answer is not null)
+        if (writer.IsAlive && await AskWriterAsync(exchange, route, writer) is { } answer)
         {
             await exchange.PassOnAsync(answer);
         }
@@ -224,6 +222,31 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         {
             await exchange.RefuseAsync(NotCaughtUp(min));
         }
+    }
+
+    /// <summary>That node passes the read barrier, so it is told what this one would do if that fails.</summary>
+    private async Task<PeerAnswer?> AskWriterAsync(Exchange exchange, Route route, ClusterPeer writer)
+    {
+        var target = exchange.Target;
+        var canConfirm = exchange.Map.Ownership.HasBarriers || exchange.Rule == ReadRule.Quorum;
+        if (!route.IsRead || !canConfirm)
+        {
+            return await AskAsync(target.Raw);
+        }
+
+        if (!exchange.Rule.AllowsMark(cluster.Barriers?.AllowsStaleReads == true))
+        {
+            return await AskAsync(target.With(IncompleteAnswer.Quorum));
+        }
+
+        // A node of 0.5.0 refuses the parameter, and marks its answer without it.
+        var answer = await AskAsync(target.With(IncompleteAnswer.Stale));
+        return answer is { Status: StatusCodes.Status400BadRequest } ? await AskAsync(target.Raw) : answer;
+
+        // Sent without a forwarding context, so that the node routes it onward if it is not an owner.
+        async Task<PeerAnswer?> AskAsync(string raw) => await cluster.AskAsync(
+            writer, OwnerCalls.RequestOf(exchange, passage: null, target: raw), OwnerCalls.TurnOf(exchange),
+            exchange.Aborted);
     }
 
     private Invalid NotCaughtUp(HybridTime min) => new(

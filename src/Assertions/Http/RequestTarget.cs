@@ -10,16 +10,27 @@ internal sealed class RequestTarget
 {
     private readonly List<(string Name, Utf8Text Value)> _parameters = [];
 
-    /// <summary>All of it, as it came.</summary>
-    public string Raw { get; private init; } = "";
+    /// <summary>All of it as it came, except for parameters that were removed.</summary>
+    public string Raw { get; private set; } = "";
 
     /// <summary>The path as it came, undecoded, without the query.</summary>
     public string Path { get; private init; } = "";
 
     public IReadOnlyList<(string Name, Utf8Text Value)> Parameters => _parameters;
 
-    /// <summary>Hides a parameter that is no part of the question, and so not of its cursor.</summary>
-    public void Remove(string name) => _parameters.RemoveAll(parameter => parameter.Name == name);
+    /// <summary>Hides a parameter that is no part of the question, from its cursor and from other nodes.</summary>
+    public void Remove(string name)
+    {
+        if (_parameters.FindIndex(parameter => parameter.Name == name) is >= 0 and var index)
+        {
+            _parameters.RemoveAt(index);
+            var rest = Raw[(Path.Length + 1)..].Split('&').Where((_, place) => place != index);
+            Raw = _parameters.Count == 0 ? Path : $"{Path}?{string.Join('&', rest)}";
+        }
+    }
+
+    /// <summary><see cref="Raw"/> with a further parameter that is true.</summary>
+    public string With(string flag) => _parameters.Count == 0 ? $"{Path}?{flag}=true" : $"{Raw}&{flag}=true";
 
     /// <summary>Takes a target apart; the refusal if it is malformed or names a parameter twice.</summary>
     public static Invalid? TryRead(string raw, out RequestTarget target)

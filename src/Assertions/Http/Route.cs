@@ -41,7 +41,7 @@ internal sealed record Route(
     /// <summary>A write that does not depend on what is stored.</summary>
     public bool IsBlind { get; init; }
 
-    /// <summary>It returns claims, so it passes a read barrier and takes the parameter <c>quorum</c>.</summary>
+    /// <summary>It returns claims, so it passes a read barrier and takes <c>quorum</c> and <c>stale</c>.</summary>
     public bool IsRead => Method == "GET" && Need is Need.ReadClaims or Need.AdminClaims;
 
     /// <summary>It stores records, so only an active cluster serves it.</summary>

@@ -34,7 +34,7 @@ internal sealed class PrefixScan(AssertionService service, AssertionCluster clus
         var failed = new List<NodeId>();
         for (var turn = 0; turn < MergedReads.MaxTurns; turn++)
         {
-            if (await new QuorumReads(cluster).FindReadersAsync(exchange, isStrict: true, failed) is { } refusal)
+            if (await new QuorumReads(cluster).FindReadersAsync(exchange, rule: null, failed) is { } refusal)
             {
                 return refusal;
             }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Trefoil.Claims;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
+using Trefoil.Http;
 
 namespace Trefoil.Cli.Assert;
 
@@ -44,8 +45,11 @@ internal sealed class AssertClient : IDisposable
     /// <summary>The timeout for one request.</summary>
     public TimeSpan Patience { get => _link.AttemptTimeout; set => _link.AttemptTimeout = value; }
 
-    /// <inheritdoc cref="NodeLink.NeedsQuorum"/>
-    public bool NeedsQuorum { init => _link.NeedsQuorum = value; }
+    public ReadRule Rule
+    {
+        get => IncompleteAnswer.RuleOf(_link.NeedsQuorum, _link.AllowsStale);
+        init => (_link.NeedsQuorum, _link.AllowsStale) = (value == ReadRule.Quorum, value == ReadRule.Stale);
+    }
 
     /// <inheritdoc cref="NodeLink.Warned"/>
     public Action<string>? Warned { get => _link.Warned; init => _link.Warned = value; }

@@ -243,13 +243,14 @@ internal static class AssertCommand
 
     private static Command Make(TimeProvider time, string name, string description, IReadOnlyList<Symbol> own, Work work)
     {
-        var quorum = name is "get" or "query" or "explain" or "contested" or "export" ? MarkedAnswers.Quorum() : null;
-        var command = new Command(name, description).With(quorum is null ? own : [.. own, quorum]);
+        var reads = name is "get" or "query" or "explain" or "contested" or "export" or "watch" or "erase";
+        var marks = reads ? new MarkedAnswers() : null;
+        var command = new Command(name, description).With([.. own, .. marks?.Symbols ?? []]);
         HttpPort.Api.Does(command, time, async (parsed, access, url, cancellation) =>
         {
             using var client = new AssertClient(url, time, access)
             {
-                NeedsQuorum = quorum is not null && parsed.GetValue(quorum),
+                Rule = marks?.RuleOf(parsed) ?? default,
                 Warned = MarkedAnswers.WarnOnce(parsed.InvocationConfiguration.Error),
             };
             return await work(parsed, client, cancellation);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Output;
+using Trefoil.Http;
 
 namespace Trefoil.Cli.Assert;
 
@@ -21,6 +22,11 @@ internal sealed class EraseVerb
         if ((subject, prefix) is not (([_, ..], null) or (null, [_, ..])))
         {
             return CliFailure.Usage("assert erase: pass either --subject or --prefix, with a path that is not empty.");
+        }
+
+        if (client.Rule != ReadRule.Default && !parsed.GetValue(_dryRun))
+        {
+            return CliFailure.Usage("assert erase: --stale and --quorum apply only to --dry-run.");
         }
 
         var target = "/v1/admin/erase" + AssertClient.Query([("subject", subject), ("prefix", prefix)]);

@@ -32,6 +32,11 @@ internal sealed record ClaimTool(
     /// <summary>The warning of the call in whose course a request runs. Calls may run at the same time.</summary>
     private static readonly AsyncLocal<StrongBox<string?>> Warning = new();
 
+    private static readonly AsyncLocal<bool> Stale = new();
+
+    /// <summary>Whether the current call has asked for marked answers, with its argument <c>stale</c>.</summary>
+    public static bool AllowsStale => Stale.Value;
+
     /// <summary>A node has marked an answer that the current call has read. The first warning stays.</summary>
     public static void Warn(string warning) => Warning.Value?.Value ??= warning;
 
@@ -70,6 +75,7 @@ internal sealed record ClaimTool(
         // Models pass null or "" for what they mean to leave out.
         var given = arguments?.Where(each => each.Value.GetRawText() is not ("null" or "\"\"")).ToDictionary() ?? [];
         var warning = Warning.Value = new();
+        Stale.Value = given.GetValueOrDefault("stale").ValueKind == JsonValueKind.True;
         try
         {
             if (Check(given) is { } problem)

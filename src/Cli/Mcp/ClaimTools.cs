@@ -25,6 +25,10 @@ internal sealed class ClaimTools(ClaimClient client)
         ValidAt = ToolTime.Parameter(
             "valid_at", "Only claims that are true at this time; any for all. Default: as_of, or now."),
         AsOf = ToolTime.Parameter("as_of", "Answer from what was recorded by this time, before later changes."),
+        Stale = new("stale", "If the cluster cannot confirm an answer, give it with a warning instead of failing.")
+        {
+            Type = "boolean",
+        },
         Lens = new("lens", "Who wins. skeptic (default): the value with most confidence, and all its rivals. "
             + "consensus: most agents. authority: the best source. recency: the latest. vote: most votes. "
             + "reliability: by how accurate each agent has been. mean, median: for numbers.")
@@ -38,18 +42,18 @@ internal sealed class ClaimTools(ClaimClient client)
     [
         new("search_subjects", ToolEffect.Reads,
             "Find subjects and their predicates. Use it before record_claim, so that one thing keeps one name.",
-            [Prefix, new("contains", "Only subjects that contain this text, in any case."), Limit, Cursor],
+            [Prefix, new("contains", "Only subjects that contain this text, in any case."), Limit, Cursor, Stale],
             SearchAsync),
         new("ask", ToolEffect.Reads,
             "What is believed about a subject now: for each predicate the winning claim, and a conflict from 0 to 1.",
-            [Subject, Predicate, Lens, ValidAt, AsOf, Limit, Cursor],
+            [Subject, Predicate, Lens, ValidAt, AsOf, Limit, Cursor, Stale],
             (given, ended) => BoundedAsync(LimitOf(given), limit => AskAsync(given, limit, ended))),
         new("explain", ToolEffect.Reads,
             "Why a claim wins: the rule that decided, the competing claims with their sources, and those left out.",
-            [Subject, Predicate with { IsRequired = true }, Lens, ValidAt, AsOf], ExplainAsync),
+            [Subject, Predicate with { IsRequired = true }, Lens, ValidAt, AsOf, Stale], ExplainAsync),
         new("list_contested", ToolEffect.Reads,
             "The subjects and predicates that sources disagree about now, the most conflicting first.",
-            [Prefix, Predicate, Limit, Cursor],
+            [Prefix, Predicate, Limit, Cursor, Stale],
             (given, ended) => BoundedAsync(LimitOf(given), limit => ContestedAsync(given, limit, ended))),
         new("record_claim", ToolEffect.Adds,
             "Store a statement with its source, signed as you. It replaces nothing: contradicting claims are all kept. "
@@ -83,8 +87,11 @@ internal sealed class ClaimTools(ClaimClient client)
     private Task<JsonElement> GetAsync(
         string route, JsonElement given, IEnumerable<(string, string?)> more, CancellationToken ended)
     {
-        var query =
-            NodeLink.Query([("subject", given.Text("subject")), ("predicate", given.Text("predicate")), .. more]);
+        var query = NodeLink.Query(
+        [
+            ("subject", given.Text("subject")), ("predicate", given.Text("predicate")), .. more,
+            ("stale", ClaimTool.AllowsStale ? "true" : null),
+        ]);
         return client.CallAsync(route + query, null, ended);
     }
 

@@ -21,6 +21,7 @@ internal sealed record ToolParameter(string Name, string Description)
     public string Expected => Choices is not null ? $"one of {string.Join(", ", Choices)}" : Type switch
     {
         "string" => "a string",
+        "boolean" => "true or false",
         null => "a string, number or boolean",
         _ => $"{(Type == "integer" ? "an" : "a")} {Type} from {Range.Least} to {Range.Most}",
     };
@@ -40,7 +41,7 @@ internal sealed record ToolParameter(string Name, string Description)
         {
             schema["enum"] = new JsonArray([.. Choices.Select(choice => JsonValue.Create(choice))]);
         }
-        else if (Type != "string")
+        else if (Type is "number" or "integer")
         {
             (schema["minimum"], schema["maximum"]) = (Range.Least, Range.Most);
         }
@@ -51,6 +52,7 @@ internal sealed record ToolParameter(string Name, string Description)
     public bool Accepts(JsonElement value) => (Type, value.ValueKind) switch
     {
         ("string", JsonValueKind.String) => Choices?.Contains(value.GetString()) != false,
+        ("boolean", JsonValueKind.True or JsonValueKind.False) => true,
         (null, JsonValueKind.String or JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False) => true,
         ("number" or "integer", JsonValueKind.Number) => value.GetDouble() is var number
             && number >= Range.Least && number <= Range.Most && (Type == "number" || double.IsInteger(number)),

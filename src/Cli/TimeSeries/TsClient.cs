@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
+using Trefoil.Http;
 using Trefoil.Primitives;
 
 namespace Trefoil.Cli.TimeSeries;
@@ -31,8 +32,7 @@ internal sealed class TsClient : IDisposable
     /// <summary>If set, requests are repeated while the node is unavailable, and this is called each time.</summary>
     public Action? OnOutage { get; set; }
 
-    /// <summary>Queries fail instead of giving an answer that may miss acknowledged points.</summary>
-    public bool NeedsQuorum { get; set; }
+    public ReadRule Rule { get; set; }
 
     public void Dispose() => _http.Dispose();
 
@@ -40,8 +40,13 @@ internal sealed class TsClient : IDisposable
     public async Task<(JsonElement Answer, CliFailure? Failure)> QueryAsync(string query, string database, CancellationToken cancellation)
     {
         using var form = new FormUrlEncodedContent([new("q", query), new("db", database)]);
-        var (status, answer, failure) =
-            await SendAsync(NeedsQuorum ? "/query?quorum=true" : "/query", form, cancellation);
+        var target = Rule switch
+        {
+            ReadRule.Quorum => "/query?quorum=true",
+            ReadRule.Stale => "/query?stale=true",
+            _ => "/query",
+        };
+        var (status, answer, failure) = await SendAsync(target, form, cancellation);
         return failure is not null ? (default, failure)
             : status != HttpStatusCode.OK ? (default, CliFailure.Failed(ErrorOf(answer, status)))
             : Read(answer) is { ValueKind: JsonValueKind.Object } json ? (json, null)
@@ -111,8 +116,13 @@ internal sealed class TsClient : IDisposable
 
     private CliFailure Strange => CliFailure.Failed($"{Shown} answered something that is not JSON: is it the line_protocol_port of a trefoil node?");
 
-    private static string ErrorOf(byte[] answer, HttpStatusCode status) =>
-        Read(answer)?.Said("error") is { Length: > 0 } error ? error : $"the node answered with status {(int)status} and no error message";
+    /// <summary>If a later statement of a query is refused, the error is in that statement's result.</summary>
+    private static string ErrorOf(byte[] answer, HttpStatusCode status)
+    {
+        var parts = Read(answer) is { } json ? json.Each("results").Prepend(json) : [];
+        return parts.Select(part => part.Said("error")).FirstOrDefault(error => error.Length > 0)
+            ?? $"the node answered with status {(int)status} and no error message";
+    }
 
     private static JsonElement? Read(byte[] json)
     {

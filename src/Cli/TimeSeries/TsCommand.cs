@@ -44,7 +44,7 @@ internal static class TsCommand
     {
         const string Description = "Write a database's points as line protocol, for `ts write` or `influx -import`.";
         var verb = new ExportVerb(terminal);
-        return Make(time, "export", Description, verb.Symbols, verb.RunAsync);
+        return MakeRead(time, "export", Description, verb.Symbols, verb.RunAsync);
     }
 
     private static Command Query(TimeProvider time)
@@ -52,20 +52,19 @@ internal static class TsCommand
         var query = new Argument<string>("query") { Description = "InfluxQL: \"SELECT mean(v) FROM m GROUP BY time(1m)\"." };
         var database = Database();
         var json = new Option<bool>("--json") { Description = "Print the raw JSON response." };
-        var quorum = MarkedAnswers.Quorum();
-        return Make(time, "query", "Run an InfluxQL query. Prints a table and sparklines for each series.", [query, database, json, quorum], (parsed, client, cancellation) =>
+        return MakeRead(time, "query", "Run an InfluxQL query. Prints a table and sparklines for each series.", [query, database, json], (parsed, client, cancellation) =>
         {
             var (text, streams) = (parsed.GetRequiredValue(query), parsed.InvocationConfiguration);
-            client.NeedsQuorum = parsed.GetValue(quorum);
             return QueryVerb.RunAsync(
                 client, text, parsed.GetRequiredValue(database), parsed.GetValue(json) || parsed.WantsJson(), streams.Output,
                 MarkedAnswers.WarnOnce(streams.Error), cancellation);
         });
     }
 
-    private static Command Databases(TimeProvider time) => Make(time, "databases", "List the databases.", [], async (parsed, client, cancellation) =>
+    private static Command Databases(TimeProvider time) => MakeRead(time, "databases", "List the databases.", [], async (parsed, client, cancellation) =>
     {
         var (answer, failure) = await client.QueryAsync("SHOW DATABASES", "", cancellation);
+        QueryVerb.WarningsOf(answer).ForEach(MarkedAnswers.WarnOnce(parsed.InvocationConfiguration.Error));
         if (failure is null && parsed.WantsJson())
         {
             var names = QueryVerb.SeriesOf(answer).SelectMany(series => series.Each("values")).Select(row => $"{row[0]}");
@@ -91,6 +90,17 @@ internal static class TsCommand
     }
 
     private static Option<string> Database() => new("--db") { Description = "Database name. A write creates it if needed.", HelpName = "NAME", DefaultValueFactory = _ => "trefoil" };
+
+    private static Command MakeRead(
+        TimeProvider time, string name, string description, IReadOnlyList<Symbol> own, Work work)
+    {
+        var marks = new MarkedAnswers();
+        return Make(time, name, description, [.. own, .. marks.Symbols], (parsed, client, cancellation) =>
+        {
+            client.Rule = marks.RuleOf(parsed);
+            return work(parsed, client, cancellation);
+        });
+    }
 
     private static Command Make(TimeProvider time, string name, string description, IReadOnlyList<Symbol> own, Work work)
     {

@@ -43,6 +43,7 @@ internal static class PeerCalls
         return new(map, new BarrierClient(model, NewClient(node), addressOf), random, node.Time)
         {
             DefaultWait = TimeSpan.FromMilliseconds(Math.Max(node.Config.LeaseMs, ClusterLease.DefaultMs)),
+            AllowsStaleReads = node.Config.AllowsStaleReads,
             ReportSynced = ranges => node.Control?.Control.Post(new ControlInput.RangesSynced(model, ranges)) ?? true,
         };
     }

@@ -39,6 +39,9 @@ internal sealed class ReaderSearch(ReadScope scope, TimeSpan began, TimeSpan wit
     /// <summary>Every range has a reader. Otherwise the answer must be marked or refused.</summary>
     public bool IsComplete { get; private set; }
 
+    /// <summary>The time ran out. An incomplete search that ends sooner has found too few owners that answer.</summary>
+    public bool HasTimedOut { get; private set; }
+
     /// <summary>This node is the reader of every range, and no other was needed.</summary>
     public bool IsLocal { get; private set; }
 
@@ -84,7 +87,8 @@ internal sealed class ReaderSearch(ReadScope scope, TimeSpan began, TimeSpan wit
         }
 
         _pending.AddRange(requests);
-        IsDone = timeLeft <= TimeSpan.Zero || !open.Exists(IsAwaited);
+        HasTimedOut = timeLeft <= TimeSpan.Zero;
+        IsDone = HasTimedOut || !open.Exists(IsAwaited);
         IsComplete = IsDone && (open.Count == 0 || Lacking(Outcome.PassedReturning).Count == 0);
         return requests;
     }

@@ -10,6 +10,10 @@ internal sealed class BarrierDriver : IDisposable
     /// <summary>How long a read that must not be marked waits for its owners to catch up.</summary>
     public static readonly TimeSpan StrictWait = TimeSpan.FromSeconds(10);
 
+    /// <summary>For so long after its start, a node expects that its peers are starting too.</summary>
+    private static readonly TimeSpan StartingTime = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan SilenceCheck = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MapCheck = TimeSpan.FromMilliseconds(5);
 
@@ -17,6 +21,7 @@ internal sealed class BarrierDriver : IDisposable
     private readonly BarrierClient _peers;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
+    private readonly TimeSpan _startedAt;
     private readonly List<BarrierEffect> _effects = []; // under the gate, like those below
     private IReadOnlyList<RangeVersion>? _unreported;
     private TimeSpan _armedFor = TimeSpan.MaxValue;
@@ -27,6 +32,7 @@ internal sealed class BarrierDriver : IDisposable
         _map = map;
         _peers = peers;
         _time = time;
+        _startedAt = Now;
         Round = new(random);
         _timer = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -38,6 +44,9 @@ internal sealed class BarrierDriver : IDisposable
 
     /// <summary>How long a read waits before its answer is marked. A peer counts as silent a little sooner.</summary>
     public required TimeSpan DefaultWait { get; init; }
+
+    /// <summary>The setting <c>stale_reads</c>.</summary>
+    public bool AllowsStaleReads { get; init; }
 
     /// <summary>See <see cref="BarrierEffect.Synced"/>. It must not block. After false it is called again.</summary>
     public required Func<IReadOnlyList<RangeVersion>, bool> ReportSynced { get; init; }
@@ -58,6 +67,9 @@ internal sealed class BarrierDriver : IDisposable
     public bool IsEnabled => Run(static round => round.IsEnabled);
 
     private TimeSpan Now => _time.GetElapsedTime(0);
+
+    /// <summary>This node has just started, and has not compared its ranges with a majority yet.</summary>
+    private bool IsStarting => Now - _startedAt < StartingTime && !Run(round => round.Map.Owned.All(round.IsSynced));
 
     /// <summary>The map has changed, or the repair round has moved a cursor.</summary>
     public void Wake() => Run(static _ => true);
@@ -110,10 +122,50 @@ internal sealed class BarrierDriver : IDisposable
         return verdict;
     }
 
-    /// <summary>
-    /// Runs a <see cref="ReaderSearch"/> to its end. It never resumes on the caller's thread, which may block.
-    /// </summary>
-    public async Task<ReaderSearch> FindReadersAsync(ReadScope scope, TimeSpan within, CancellationToken ended)
+    /// <summary>Finds the readers of a read. It never resumes on the caller's thread, which may block.</summary>
+    /// <remarks>A read that is not strict takes a marked answer, so it does not wait for peers that start.</remarks>
+    public Task<ReaderSearch> FindReadersAsync(
+        ReadScope scope, bool isStrict, TimeSpan within, CancellationToken ended) => isStrict
+        ? RepeatWhileStartingAsync(left => SearchAsync(scope, left, ended), search => search.IsComplete, within)
+        : SearchAsync(scope, within, ended);
+
+    /// <summary>Repeats an attempt that needs a majority, because after a crash of all the peers come up in turn.</summary>
+    public async Task<T> RepeatWhileStartingAsync<T>(
+        Func<TimeSpan, Task<T>> attempt, Predicate<T> hasSucceeded, TimeSpan within)
+    {
+        var deadline = Now + within;
+        while (true)
+        {
+            var wasStarting = IsStarting;
+            var result = await attempt(deadline - Now).ConfigureAwait(false);
+            if (hasSucceeded(result) || !wasStarting || deadline - Now < ShortestAttempt)
+            {
+                return result;
+            }
+
+            await Task.Delay(SilenceCheck, _time).ConfigureAwait(false);
+        }
+    }
+
+    public Task<BarrierResult> PassHereAsync(BarrierRequest request) => Run(round =>
+    {
+        var released = new TaskCompletionSource<BarrierResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        round.Begin(request, released);
+        return released.Task;
+    });
+
+    public void Dispose()
+    {
+        lock (Gate)
+        {
+            _isStopped = true;
+        }
+
+        _timer.Dispose();
+        _peers.Dispose();
+    }
+
+    private async Task<ReaderSearch> SearchAsync(ReadScope scope, TimeSpan within, CancellationToken ended)
     {
         var search = new ReaderSearch(scope, Now, within);
         List<(BarrierRequest Request, Task<BarrierResult> Result)> asked = [];
@@ -141,24 +193,6 @@ internal sealed class BarrierDriver : IDisposable
         }
 
         return search;
-    }
-
-    public Task<BarrierResult> PassHereAsync(BarrierRequest request) => Run(round =>
-    {
-        var released = new TaskCompletionSource<BarrierResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        round.Begin(request, released);
-        return released.Task;
-    });
-
-    public void Dispose()
-    {
-        lock (Gate)
-        {
-            _isStopped = true;
-        }
-
-        _timer.Dispose();
-        _peers.Dispose();
     }
 
     private Task<BarrierResult> PassThereAsync(BarrierRequest request) => Task.Run(() => _peers.PassAsync(request));

@@ -1,3 +1,4 @@
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Rpc.Barriers;
@@ -88,11 +89,11 @@ public sealed class Gatherer : IDisposable
     /// <summary>
     /// Call it before a statement opens the store. Null if the statement needs no barrier, or can have none.
     /// </summary>
-    /// <param name="isStrict">See <see cref="StatementReaders"/>.</param>
+    /// <param name="rule">What the client asks for; null if the statement can take no marked answer.</param>
     /// <param name="readsPoints">The statement is sure to read points. Otherwise it passes barriers when it
     /// does.</param>
     /// <param name="stop">Ends the statement, which notices that by itself.</param>
-    internal async ValueTask<StatementReaders?> ReadersAsync(bool isStrict, bool readsPoints, CancellationToken stop)
+    internal async ValueTask<StatementReaders?> ReadersAsync(ReadRule? rule, bool readsPoints, CancellationToken stop)
     {
         var map = _router().Ownership;
         if (!map.IsShared || Barriers?.IsEnabled != true)
@@ -100,7 +101,8 @@ public sealed class Gatherer : IDisposable
             return null;
         }
 
-        var readers = new StatementReaders(Barriers, isStrict, stop);
+        var isStrict = rule?.AllowsMark(Barriers.AllowsStaleReads) != true;
+        var readers = new StatementReaders(Barriers, isStrict, stop) { MayBeStale = rule is not null };
         if (readsPoints && map.ServesAll)
         {
             await readers.FindForAllAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

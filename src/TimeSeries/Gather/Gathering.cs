@@ -29,9 +29,10 @@ internal sealed class Gathering(OwnerChoice owners, Func<NodeId, Messages.Questi
     /// <summary>Asks about some shards.</summary>
     public void Ask(Messages.Question question, IEnumerable<int> shards)
     {
-        var isAsked = shards.ToLookup(shard => !IsOptional || owners.IsLikelyReadable(shard));
-        HasSkipped |= isAsked.Contains(false);
-        foreach (var (node, own) in owners.Choose(isAsked[true]))
+        var wanted = shards.ToList();
+        var asked = IsOptional ? owners.LikelyReadable(wanted) : wanted;
+        HasSkipped |= asked.Count < wanted.Count;
+        foreach (var (node, own) in owners.Choose(asked))
         {
             var part = question.Clone();
             part.Shards.Clear();

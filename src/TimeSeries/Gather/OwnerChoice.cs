@@ -13,9 +13,13 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unr
     private readonly SortedDictionary<NodeId, string> _failures = [];
     private readonly SortedSet<NodeId> _behind = [];
 
-    /// <summary>The shard is not offline, and has an owner that has not failed lately.</summary>
-    public bool IsLikelyReadable(int id) => router().Shards[id] is { TakesReads: true } shard
-        && shard.Owners.Any(owner => !_failures.ContainsKey(owner) && !unreachable.Has(owner));
+    /// <summary>The shards that are not offline, have an owner that has not failed lately, and are confirmed.</summary>
+    public List<int> LikelyReadable(List<int> shards)
+    {
+        var reachable = shards.FindAll(id => router().Shards[id] is { TakesReads: true } shard
+            && shard.Owners.Any(owner => !_failures.ContainsKey(owner) && !unreachable.Has(owner)));
+        return [.. reachable.Except(Readers?.Lacking(reachable, _failures.Keys) ?? [])];
+    }
 
     /// <inheritdoc cref="Gatherer.PrefersSelf"/>
     public bool PrefersSelf { get; init; }

@@ -16,6 +16,10 @@ internal sealed class StatementReaders(BarrierDriver barriers, bool isStrict, Ca
 
     private readonly Dictionary<int, List<NodeId>> _readers = []; // empty where the search has failed
     private ReaderSearch? _ofAllShards;
+    private bool _hasTimedOut;
+
+    /// <summary>The statement only reads, so a refusal can offer the marked answer.</summary>
+    public bool MayBeStale { get; init; }
 
     /// <summary>A shard was read from an owner that may lack acknowledged points.</summary>
     public bool IsMarked { get; private set; }
@@ -27,11 +31,28 @@ internal sealed class StatementReaders(BarrierDriver barriers, bool isStrict, Ca
 
     /// <summary>For a node that serves all shards, whose own store then usually answers the whole statement.</summary>
     public async Task FindForAllAsync() =>
-        _ofAllShards = await barriers.FindReadersAsync(AllShards, Wait, stop).ConfigureAwait(false);
+        _ofAllShards = await barriers.FindReadersAsync(AllShards, isStrict, Wait, stop).ConfigureAwait(false);
 
     /// <summary>Blocks until these shards have readers that have not failed, or none can be found.</summary>
     /// <exception cref="QueryFailure">The statement is strict, and a shard has none.</exception>
     public void Find(List<int> shards, IReadOnlyCollection<NodeId> failed)
+    {
+        if (Lacking(shards, failed) is not [var shard, ..])
+        {
+            return;
+        }
+
+        if (isStrict)
+        {
+            var refusal = IncompleteAnswer.RefusalOf(_hasTimedOut, MayBeStale);
+            throw new QueryFailure($"shard {shard} is unavailable, {refusal}") { IsUnconfirmed = true };
+        }
+
+        IsMarked = true;
+    }
+
+    /// <summary>Searches as <see cref="Find"/> does, and returns the shards that have no reader.</summary>
+    public List<int> Lacking(List<int> shards, IReadOnlyCollection<NodeId> failed)
     {
         if (_readers.Count == 0 && _ofAllShards is not null)
         {
@@ -41,13 +62,10 @@ internal sealed class StatementReaders(BarrierDriver barriers, bool isStrict, Ca
         if (shards.FindAll(NeedsSearch) is [_, ..] open)
         {
             var scope = new ReadScope(map => open.ConvertAll(shard => map.Ranges[shard])) { Excluded = failed };
-            Take(barriers.FindReadersAsync(scope, Wait, stop).GetAwaiter().GetResult());
+            Take(barriers.FindReadersAsync(scope, isStrict, Wait, stop).GetAwaiter().GetResult());
         }
 
-        if (shards.Exists(shard => _readers[shard].Count == 0))
-        {
-            IsMarked = isStrict ? throw new QueryFailure(IncompleteAnswer.Refusal) : true;
-        }
+        return shards.FindAll(shard => _readers[shard].Count == 0);
 
         bool NeedsSearch(int shard) =>
             !_readers.TryGetValue(shard, out var nodes) || (nodes.Count > 0 && nodes.TrueForAll(failed.Contains));
@@ -65,6 +83,7 @@ internal sealed class StatementReaders(BarrierDriver barriers, bool isStrict, Ca
     private void Take(ReaderSearch search)
     {
         _ofAllShards = null;
+        _hasTimedOut = search.HasTimedOut;
         foreach (var range in search.Ranges)
         {
             _readers[range.Shard] = [.. search.ReadersOf(range)];

@@ -24,8 +24,11 @@ internal sealed class BucketRoute(Buckets buckets, HttpContext context)
     public async Task<Refusal?> AnswerAsync() => (context.Request.Path.Value, context.Request.Method) switch
     {
         (Path, "GET") =>
-            KnownParameters.Check(Parameters, [.. Filters, "after", "offset", "limit"]) ?? await ListAsync(),
+            KnownParameters.Check(Parameters, [.. Filters, "after", "offset", "limit", .. ReadConsistency.Parameters])
+            ?? await buckets.ConfirmAsync() ?? await ListAsync(),
         (Path, _) => KnownParameters.Check(Parameters) ?? await CreateAsync(),
+        (_, "GET") => KnownParameters.Check(Parameters, ReadConsistency.Parameters)
+            ?? await buckets.ConfirmAsync() ?? await OneAsync(Named(IdInPath())),
         _ => KnownParameters.Check(Parameters) ?? await OneAsync(Named(IdInPath())),
     };
 

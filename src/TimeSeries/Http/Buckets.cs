@@ -28,6 +28,19 @@ internal sealed class Buckets(
     public Refusal? CheckRead(WriteTarget bucket) =>
         StatementRights.Check(identity, [new Statement.ShowPolicies(bucket.Database)], bucket.Database);
 
+    /// <summary>Brings the schema up to date for a GET. If that fails, it refuses the read or marks the answer.</summary>
+    public async Task<Refusal?> ConfirmAsync()
+    {
+        if (ReadConsistency.Read(new(context.Request.Query, null), out var rule) is { } invalid)
+        {
+            return invalid;
+        }
+
+        var (warning, refusal) = await service.Queries.ConfirmSchemaAsync(rule);
+        context.Response.Headers[IncompleteAnswer.Header] = warning;
+        return refusal is null ? null : new(StatusCodes.Status503ServiceUnavailable, refusal.Message);
+    }
+
     /// <summary>Asks the other nodes before it gives null.</summary>
     public async Task<Policy?> FindAsync(WriteTarget bucket) =>
         await service.Queries.Lookup.AwaitAsync(bucket.Database, bucket.RetentionPolicy)

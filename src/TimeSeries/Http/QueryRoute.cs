@@ -167,10 +167,10 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         HttpContext context, RequestIdentity identity, QueryParameters parameters, CancellationToken stop)
     {
         var (statements, text, refusal) = parameters.Json is { } json ? Read(json) : Read(parameters);
-        refusal ??= ReadConsistency.Check(parameters[IncompleteAnswer.Parameter], parameters["local"]);
-        if (refusal is not null)
+        var contradiction = ReadConsistency.Read(parameters, out var rule);
+        if ((refusal ?? contradiction) is { } invalid)
         {
-            return refusal;
+            return invalid;
         }
 
         var epoch = parameters["epoch"] is { Length: > 0 } name ? TimePrecisions.Find(name) : null;
@@ -195,15 +195,21 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
             ChunkRows = !isChunked ? 0 : int.TryParse(parameters["chunk_size"], out var rows) && rows > 0 ? rows : ChunkRows,
             IsStreamed = format != AnswerFormat.MessagePack,
             IsLocal = parameters["local"] == "true",
-            NeedsQuorum = parameters[IncompleteAnswer.Parameter] == "true",
+            Rule = rule,
             Text = StatementRights.Shown(statements, text),
             ShowsDatabase = database =>
                 identity.User.MayOnDatabase(Rights.Read, database)
                     || identity.User.MayOnDatabase(Rights.Write, database),
             Users = new UserStatements(identity.Access, service.Store).RunAsync,
         };
+        return await WriteAsync(context, statements, request, format, epoch, parameters["pretty"] == "true", stop);
+    }
 
-        var response = context.Response;
+    private async Task<Refusal?> WriteAsync(
+        HttpContext context, IReadOnlyList<Statement> statements, QueryRequest request, AnswerFormat format,
+        TimePrecision? epoch, bool isPretty, CancellationToken stop)
+    {
+        var (response, isChunked, isFirst) = (context.Response, request.ChunkRows > 0, true);
         using var gzip = AnswerFormats.AcceptsGzip(context.Request) ? new GzipPipe(response.BodyWriter) : null;
         (response.ContentType, response.Headers.ContentEncoding) = (format.ContentType(), gzip is null ? null : "gzip");
         response.Headers.Append("Vary", "Accept, Accept-Encoding");
@@ -212,11 +218,17 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
         {
             AnswerFormat.Csv => new CsvResultWriter(to, epoch, isChunked),
             AnswerFormat.MessagePack => new MessagePackResultWriter(to, epoch, isChunked, statements.Count),
-            _ => new ResultWriter(to, epoch, isChunked, isPretty: parameters["pretty"] == "true"),
+            _ => new ResultWriter(to, epoch, isChunked, isPretty),
         };
         using var owned = writer as IDisposable;
         await foreach (var result in service.Queries.RunAsync(statements, request, stop))
         {
+            if (isFirst && result.IsUnconfirmed)
+            {
+                return new(StatusCodes.Status503ServiceUnavailable, result.Error!);
+            }
+
+            isFirst = false;
             await writer.WriteAsync(ReadConsistency.Mark(response, result, format), stop);
         }
 

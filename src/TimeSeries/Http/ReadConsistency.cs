@@ -4,22 +4,38 @@ using Trefoil.TimeSeries.Query;
 
 namespace Trefoil.TimeSeries.Http;
 
-/// <summary>The parameter that asks for a complete answer, and the header that marks one that may not be.</summary>
+/// <summary>The parameters that decide about an unconfirmed answer, and the header that marks one.</summary>
 internal static class ReadConsistency
 {
-    /// <summary>Checks the values of the parameters <c>quorum</c> and <c>local</c>.</summary>
-    public static Refusal? Check(string quorum, string local) => (quorum, local) switch
+    public static readonly string[] Parameters = [IncompleteAnswer.Quorum, IncompleteAnswer.Stale];
+
+    /// <summary>Reads the parameters <c>quorum</c> and <c>stale</c>, and checks them against <c>local</c>.</summary>
+    public static Refusal? Read(QueryParameters parameters, out ReadRule rule)
     {
-        ("true", "true") => new(StatusCodes.Status400BadRequest, "quorum=true and local=true exclude each other"),
-        ("" or "true" or "false", _) => null,
-        _ => new(StatusCodes.Status400BadRequest, $"invalid quorum \"{quorum}\": it is true or false"),
-    };
+        var isQuorum = parameters[IncompleteAnswer.Quorum] == "true";
+        var isStale = parameters[IncompleteAnswer.Stale] == "true";
+        rule = IncompleteAnswer.RuleOf(isQuorum, isStale);
+        var problem = Array.Find(Parameters, name => parameters[name] is not ("" or "true" or "false")) switch
+        {
+            { } name => $"invalid {name} \"{parameters[name]}\": it is true or false",
+            _ when isQuorum && isStale => IncompleteAnswer.Contradiction,
+            _ when isQuorum && parameters["local"] == "true" => "quorum=true and local=true exclude each other",
+            _ => null,
+        };
+        return problem is null ? null : new(StatusCodes.Status400BadRequest, problem);
+    }
 
     /// <summary>
-    /// Sets the header for a marked result. CSV has no other place for it, so there it may be too late.
+    /// Sets the status for a refused result, or the header for a marked one. CSV has no other place for a mark, so
+    /// there it may be too late.
     /// </summary>
     public static QueryResult Mark(HttpResponse response, QueryResult result, AnswerFormat format)
     {
+        if (result.IsUnconfirmed && !response.HasStarted)
+        {
+            response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        }
+
         if (result.Warning is null || response.Headers.ContainsKey(IncompleteAnswer.Header))
         {
             return result;

@@ -20,7 +20,7 @@ internal static class RemoteReadRoute
             return new(StatusCodes.Status400BadRequest, "database is required");
         }
 
-        if (ReadConsistency.Check($"{parameters[IncompleteAnswer.Parameter]}", $"{parameters["local"]}") is { } invalid)
+        if (ReadConsistency.Read(new(parameters, null), out var rule) is { } invalid)
         {
             return invalid;
         }
@@ -55,7 +55,7 @@ internal static class RemoteReadRoute
         {
             Database = database,
             IsLocal = parameters["local"] == "true",
-            NeedsQuorum = parameters[IncompleteAnswer.Parameter] == "true",
+            Rule = rule,
             Text = "remote read " + string.Join("; ", selections),
         };
         if (!await engine.Lookup.AwaitAsync(database, policyName) && !request.IsLocal)
@@ -68,8 +68,10 @@ internal static class RemoteReadRoute
             return missing;
         }
 
-        // Not 503, after which a gateway would run a killed query again. Thrown, so that the pipeline breaks off
-        // an answer that has begun.
-        throw new BadHttpRequestException(failure, StatusCodes.Status422UnprocessableEntity);
+        // After a 503 a gateway would run a killed query again. Thrown, so that the pipeline breaks off an answer
+        // that has begun.
+        throw new BadHttpRequestException(
+            failure.Message,
+            failure.IsUnconfirmed ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status422UnprocessableEntity);
     }
 }

@@ -1,3 +1,4 @@
+using Trefoil.Http;
 using Trefoil.TimeSeries.InfluxQl;
 
 namespace Trefoil.TimeSeries.Query;
@@ -21,8 +22,8 @@ public sealed record QueryRequest
     /// <summary>Only the points of this node's store are looked at, also where others have the rest.</summary>
     public bool IsLocal { get; init; }
 
-    /// <summary>A statement fails rather than give an answer that may miss acknowledged points.</summary>
-    internal bool NeedsQuorum { get; init; }
+    /// <summary>Whether a statement fails rather than give an answer that may miss acknowledged points.</summary>
+    internal ReadRule Rule { get; init; }
 
     /// <summary>The text, for SHOW QUERIES.</summary>
     public string Text { get; init; } = "";

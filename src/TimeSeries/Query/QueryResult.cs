@@ -12,6 +12,9 @@ public sealed record QueryResult(
 {
     /// <summary>What the client should know, such as why the answer may miss acknowledged points.</summary>
     internal string? Warning { get; init; }
+
+    /// <summary>It failed because no majority confirmed a read, so another node or a later attempt may succeed.</summary>
+    internal bool IsUnconfirmed { get; init; }
 }
 
 /// <summary>Rows that have a name and tags in common.</summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Trefoil.Http;
+using Trefoil.Rpc.Barriers;
 using Trefoil.TimeSeries.Downsampling;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.InfluxQl;
@@ -74,7 +75,10 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             if (!knowsNames && !request.IsLocal)
             {
                 failed = true;
-                yield return new QueryResult(id, [], SchemaLookup.Unconfirmed);
+                yield return new QueryResult(id, [], SchemaLookup.Unconfirmed)
+                {
+                    IsUnconfirmed = ReadsPoints(statements[id]) || statements[id] is Statement.ShowPolicies,
+                };
                 continue;
             }
 
@@ -93,7 +97,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
 
     /// <summary>Reads points without InfluxQL, listed and limited like a statement. Returns an error or null.</summary>
     /// <remarks>The last argument of <paramref name="read"/> gives the warning on what was read so far.</remarks>
-    internal async Task<string?> ReadAsync(
+    internal async Task<QueryFailure?> ReadAsync(
         QueryRequest request, Func<IPoints, Budget, Func<string?>, Task> read, CancellationToken cancel)
     {
         using var running = Running.Add(request, limits.Timeout, cancel);
@@ -107,13 +111,35 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         }
         catch (QueryFailure failure)
         {
-            return failure.Message;
+            return failure;
         }
         catch (OperationCanceledException) when (running.Reason is { } reason)
         {
-            return reason;
+            return new(reason);
         }
     }
+
+    /// <summary>Brings an ordered schema up to date for a read. Returns the warning if it may still be outdated.</summary>
+    internal async Task<(string? Warning, QueryFailure? Refusal)> ConfirmSchemaAsync(ReadRule rule)
+    {
+        var barriers = cluster?.Barriers;
+        var isStrict = !rule.AllowsMark(barriers?.AllowsStaleReads == true);
+        var confirmation = isStrict && barriers is not null
+            ? barriers.RepeatWhileStartingAsync(_ => AskAsync(), isCurrent => isCurrent, BarrierDriver.StrictWait)
+            : AskAsync();
+        if (await confirmation.ConfigureAwait(false))
+        {
+            return default;
+        }
+
+        var refusal = IncompleteAnswer.RefusalOf(hasTimedOut: false, mayBeStale: true);
+        return isStrict ? (null, new(refusal) { IsUnconfirmed = true }) : (IncompleteAnswer.Warning, null);
+
+        Task<bool> AskAsync() => Confirm(isStrict) ?? Task.FromResult(true);
+    }
+
+    private static bool ReadsPoints(Statement? statement) =>
+        statement is null or Statement.Select or Statement.ShowSchema or Statement.Explain;
 
     /// <summary>Fetches the peers' schema if DELETE or SHOW names a policy that this node lacks.</summary>
     private Task<bool> AwaitPoliciesAsync(Statement statement, QueryRequest request)
@@ -157,7 +183,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             }
             catch (QueryFailure failure)
             {
-                result = new QueryResult(0, [], failure.Message);
+                result = failure.ToResult();
             }
             catch (OperationCanceledException) when (running.Reason is { } reason)
             {
@@ -234,7 +260,17 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 return await users(command, running.Token).ConfigureAwait(false);
             }
 
-            var isProvisional = !await ConfirmSchemaAsync(statement, run).ConfigureAwait(false)
+            if (!run.Request.IsLocal
+                && statement is Statement.ShowDatabases or Statement.ShowPolicies or Statement.ShowContinuous)
+            {
+                (run.Remark, var refusal) = await ConfirmSchemaAsync(run.Request.Rule).ConfigureAwait(false);
+                if (refusal is not null)
+                {
+                    return refusal.ToResult();
+                }
+            }
+
+            var isProvisional = !await ConfirmForChangeAsync(statement).ConfigureAwait(false)
                 && await LacksMajorityAsync(statement).ConfigureAwait(false)
                 && statement is not Statement.WritePolicy { IsNew: false };
             var (result, wanted) = Other(statement, run);
@@ -243,7 +279,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         }
         catch (QueryFailure failure)
         {
-            return new QueryResult(0, [], failure.Message);
+            return failure.ToResult();
         }
         catch (OperationCanceledException) when (running.Reason is { } reason)
         {
@@ -251,23 +287,19 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         }
     }
 
-    /// <summary>Brings an ordered schema up to date for a statement that reads it. False if there is none.</summary>
-    private async Task<bool> ConfirmSchemaAsync(Statement statement, Run run)
+    /// <summary>Brings an ordered schema up to date for a change that depends on it. False if there is none.</summary>
+    private async Task<bool> ConfirmForChangeAsync(Statement statement)
     {
         var isChange = statement is Statement.CreateDatabase or Statement.WritePolicy or Statement.DropPolicy
             or Statement.CreateContinuous;
-        var isList = !run.Request.IsLocal
-            && statement is Statement.ShowDatabases or Statement.ShowPolicies or Statement.ShowContinuous;
-        var isStrict = isChange || run.Request.NeedsQuorum;
-        if (!(isChange || isList) || Confirm(isStrict) is not { } confirmation)
+        if (!isChange || Confirm(true) is not { } confirmation)
         {
             return false;
         }
 
-        run.MayLackSchema = !await confirmation.ConfigureAwait(false);
-        return run.MayLackSchema && isStrict
-            ? throw new QueryFailure(isChange ? SchemaCoordinator.NoMajority.Error : IncompleteAnswer.Refusal)
-            : true;
+        return await confirmation.ConfigureAwait(false)
+            ? true
+            : throw new QueryFailure(SchemaCoordinator.NoMajority.Error);
     }
 
     /// <summary>CREATE and ALTER depend on the current schema, and this node may have missed changes to it.</summary>
@@ -345,15 +377,14 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     private ValueTask<StatementReaders?> ReadersAsync(
         Statement? statement, QueryRequest request, CancellationToken stop)
     {
-        var isStrict = request.NeedsQuorum || statement is Statement.Select { Target: not null } or Statement.Delete;
-        var readsPoints = statement is null or Statement.Select or Statement.ShowSchema or Statement.Explain;
-        return request.IsLocal || cluster is null ? default : cluster.ReadersAsync(isStrict, readsPoints, stop);
+        ReadRule? rule = statement is Statement.Select { Target: not null } or Statement.Delete ? null : request.Rule;
+        return request.IsLocal || cluster is null ? default : cluster.ReadersAsync(rule, ReadsPoints(statement), stop);
     }
 
     private IPoints PointsOf(StoreReader reader, Run run)
     {
         var (request, budget, readers) = run;
-        if (request.NeedsQuorum && readers is null && cluster is { LacksBarriers: true })
+        if (request.Rule == ReadRule.Quorum && readers is null && cluster is { LacksBarriers: true })
         {
             throw new QueryFailure(IncompleteAnswer.NeedsLevel);
         }
@@ -367,14 +398,11 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     /// <summary>One statement's request, limits and readers.</summary>
     private sealed record Run(QueryRequest Request, Budget Budget, StatementReaders? Readers)
     {
-        public bool MayLackSchema { get; set; }
-
         /// <summary>Null if this node's store has the whole answer.</summary>
         public IPoints? Points { get; set; }
 
         public string? Remark { get; set; }
 
-        public string? Warning =>
-            MayLackSchema || Readers is { IsMarked: true } ? IncompleteAnswer.Warning : Points?.Warning ?? Remark;
+        public string? Warning => Readers is { IsMarked: true } ? IncompleteAnswer.Warning : Points?.Warning ?? Remark;
     }
 }

@@ -34,7 +34,7 @@ public sealed class ErasureTests
 
         await Eventually.Equals(
             "the dry run", "would erase 401 claims of 201 subjects\n",
-            async () => (await EraseAsync(up[1], "--dry-run")).Output, FiveMinutes);
+            async () => (await EraseAsync(up[1], "--dry-run", "--stale")).Output, FiveMinutes);
         var erasure = await EraseAsync(up[1]);
         var output = erasure.Output;
 

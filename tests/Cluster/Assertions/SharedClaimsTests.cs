@@ -15,7 +15,9 @@ public sealed class SharedClaimsTests
     [Trait(Soak.Trait, "yes")]
     public async Task Any_node_takes_and_answers_everything_and_one_of_three_may_be_killed()
     {
-        await using var cluster = await ClaimCluster.UpAsync(3, "--set", "assertion_shards=2");
+        // The soak also reads ranges of which one of two owners is dead, and those answers are marked.
+        await using var cluster = await ClaimCluster.UpAsync(
+            3, "--set", "assertion_shards=2", "--set", $"stale_reads={(Soak.IsOn ? "true" : "false")}");
         foreach (var owners in Soak.IsOn ? [3, 2] : (int[])[3])
         {
             await cluster.KeepOnAsync(owners);

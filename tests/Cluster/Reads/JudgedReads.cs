@@ -28,7 +28,7 @@ internal sealed class JudgedReads : IAsyncDisposable
     private volatile bool _isStopped;
     private int _last;
     private int _judged;
-    private int _marked;
+    private int _refused;
     private int _failed;
 
     private JudgedReads(MachineClient[] clients)
@@ -51,8 +51,8 @@ internal sealed class JudgedReads : IAsyncDisposable
     {
         _isStopped = true;
         await _running;
-        var summary = $"{_judged} reads of claims and points were judged, {_marked} were marked, {_failed} failed";
-        Assert.True(_judged > Math.Max(100, _marked / 2), summary);
+        var summary = $"{_judged} reads of claims and points were judged, {_refused} were refused, {_failed} failed";
+        Assert.True(_judged > Math.Max(100, _refused / 2), summary);
         foreach (var model in _models)
         {
             Assert.NotEmpty(model.Acknowledged);
@@ -94,7 +94,7 @@ internal sealed class JudgedReads : IAsyncDisposable
     /// <summary>Reads around the last acknowledged write, or sometimes around one of a few seconds ago.</summary>
     private async Task ReadNewestAsync(MachineClient client, Model model)
     {
-        var turn = _judged + _marked + _failed;
+        var turn = _judged + _refused + _failed;
         var age = turn % 3 == 0 ? turn % (2 * Block) : 0;
         await ReadAsync(client, model, model.Acknowledged.ElementAtOrDefault(age) / Block);
     }
@@ -103,9 +103,10 @@ internal sealed class JudgedReads : IAsyncDisposable
     {
         var owed = model.Acknowledged.Where(number => number / Block == block).ToList();
         var reply = await model.Read(client, block);
-        Interlocked.Increment(ref reply.IsComplete ? ref _judged : ref reply.IsMarked ? ref _marked : ref _failed);
+        var isRefused = reply.Body.Contains(CutOffClients.Refusal, StringComparison.Ordinal);
+        Interlocked.Increment(ref reply.IsComplete ? ref _judged : ref isRefused ? ref _refused : ref _failed);
         var missed = owed.FindAll(number => !reply.Body.Contains($"n{number}\"", StringComparison.Ordinal));
-        if (reply.IsComplete && missed.Count > 0)
+        if ((reply.IsComplete || reply.IsMarked) && missed.Count > 0)
         {
             _misses.Enqueue($"{client.Api} answered without the {model.Name} {string.Join(' ', missed)}");
         }

@@ -14,7 +14,7 @@ internal sealed record Reply(int Status, string Body, bool IsMarked)
 /// <summary>A client of claims and points on the same machine as its node, which it reaches in any partition.</summary>
 internal sealed class MachineClient(NetworkCluster cluster, int node) : IDisposable
 {
-    private readonly HttpClient _http = new(new SocketsHttpHandler
+    public HttpMessageHandler Handler { get; } = new SocketsHttpHandler
     {
         UseProxy = false,
         ConnectCallback = async (to, cancellation) =>
@@ -31,11 +31,13 @@ internal sealed class MachineClient(NetworkCluster cluster, int node) : IDisposa
                 throw;
             }
         },
-    });
+    };
 
     public string Api => $"http://{NetworkLab.AddressOf(node)}:18180";
 
     public string Influx => $"http://{NetworkLab.AddressOf(node)}:8086";
+
+    private HttpClient Http => field ??= new(Handler);
 
     /// <summary>
     /// A client for each node, once all of them read the empty database <c>d</c> and the claims unmarked.
@@ -79,6 +81,9 @@ internal sealed class MachineClient(NetworkCluster cluster, int node) : IDisposa
     public Task<ToolResult> RunAsync(params string[] command) =>
         Tool.RunAsync("ip", ["netns", "exec", cluster.Lab.NameOf(node), .. command]);
 
+    public ChildProcess Start(params string[] command) =>
+        ChildProcess.Start("ip", ["netns", "exec", cluster.Lab.NameOf(node), .. command]);
+
     /// <summary>A POST of the body, or a GET without one.</summary>
     public async Task<Reply> SendAsync(string url, string? body)
     {
@@ -86,7 +91,7 @@ internal sealed class MachineClient(NetworkCluster cluster, int node) : IDisposa
         request.Content = body is null ? null : new StringContent(body);
         try
         {
-            using var response = await _http.SendAsync(request);
+            using var response = await Http.SendAsync(request);
             var text = await response.Content.ReadAsStringAsync();
             return new((int)response.StatusCode, text, response.Headers.Contains("X-Trefoil-Warning"));
         }
@@ -98,5 +103,5 @@ internal sealed class MachineClient(NetworkCluster cluster, int node) : IDisposa
         }
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose() => Http.Dispose();
 }

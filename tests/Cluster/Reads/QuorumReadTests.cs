@@ -1,6 +1,7 @@
 using Trefoil.Cluster.Failover.Network;
 using Trefoil.Cluster.Harness;
 using Xunit;
+using static Trefoil.Cluster.Reads.CutOffClients;
 using static Trefoil.Cluster.Reads.MachineClient;
 
 namespace Trefoil.Cluster.Reads;
@@ -12,9 +13,6 @@ namespace Trefoil.Cluster.Reads;
 [Collection(FaultLane.Name)]
 public sealed class QuorumReadTests
 {
-    private const string Warning = "may miss recent writes", Refusal = "no majority of the owners has confirmed that";
-    private const string Last = "SELECT last(v) FROM level";
-
     private static readonly string[] ClaimReads =
     [
         "/v1/query?subject=level/1", "/v1/query?prefix=level", "/v1/skeptic?prefix=level", "/v1/contested?prefix=level",
@@ -23,7 +21,7 @@ public sealed class QuorumReadTests
     ];
 
     [Fact]
-    public async Task A_read_sees_every_acknowledged_write_or_says_that_it_may_not()
+    public async Task A_read_sees_every_acknowledged_write_or_fails_unless_it_asks_for_a_marked_answer()
     {
         await using var cluster = await NetworkCluster.ManagedUpAsync();
         var nodes = await ForAllAsync(cluster);
@@ -62,7 +60,7 @@ public sealed class QuorumReadTests
         }
 
         var count = await slow.QueryAsync("SELECT count(v) FROM old");
-        Assert.Contains(count.IsMarked ? Warning : "200000", count.Body);
+        Assert.Contains(count.Status == 503 ? Option : "200000", count.Body);
         var copy = await slow.QueryAsync(Copy);
         Assert.Contains(copy.IsComplete ? "200000" : "\"error\"", copy.Body);
 
@@ -74,13 +72,13 @@ public sealed class QuorumReadTests
 
     private static async Task CutOffAsync(NetworkCluster cluster, MachineClient healthy, MachineClient cutOff)
     {
-        Assert.True(await cutOff.WriteAsync("level v=60 1") && await cutOff.ClaimAsync("level/1"));
+        Assert.True(await cutOff.WriteAsync("level value=60 1000000000") && await cutOff.ClaimAsync("level/1"));
         await cluster.Lab.CutAsync([3], [1, 2]);
-        Assert.True(await healthy.WriteAsync("level v=120 2") && await healthy.ClaimAsync("level/2"));
+        Assert.True(await healthy.WriteAsync("level value=120 1000000000") && await healthy.ClaimAsync("level/2"));
         Assert.Contains("120", (await AwaitCompleteAsync(() => healthy.QueryAsync(Last, "&quorum=true"))).Body);
 
-        await AssertMarkedAsync(cutOff);
-        await AssertToolsWarnAsync(cutOff);
+        await Task.WhenAll(AssertPointsRefusedAsync(cutOff), AssertClaimsRefusedAsync(cutOff));
+        await new CutOffClients(cutOff).AssertAllAsync();
         await Eventually.See(
             "the check", "the lag of both models",
             () => Tool.RunAsync(
@@ -94,50 +92,38 @@ public sealed class QuorumReadTests
         Assert.Contains("level/2", (await AwaitCompleteAsync(() => cutOff.GetAsync("/v1/query?prefix=level"))).Body);
     }
 
-    private static async Task AssertMarkedAsync(MachineClient node)
+    private static async Task AssertPointsRefusedAsync(MachineClient node)
     {
-        var points = await node.QueryAsync(Last);
+        var points = await node.QueryAsync(Last, "&stale=true");
         Assert.True(points.IsMarked);
-        Assert.Contains("""[[1,60]]}],"messages":[{"level":"warning","text":""", points.Body);
+        Assert.Contains(""",60]]}],"messages":[{"level":"warning","text":""", points.Body);
         Assert.True((await node.QueryAsync(Last, "&local=true")).IsComplete);
-        Assert.Contains(Refusal, (await node.QueryAsync(Last, "&quorum=true")).Body);
-        Assert.Contains(Refusal, (await node.QueryAsync("SELECT * INTO copy FROM level")).Body);
+        Assert.Contains(Refusal, (await node.QueryAsync("SELECT * INTO copy FROM level", "&stale=true")).Body);
+        Assert.Equal(400, (await node.QueryAsync(Last, "&stale=true&quorum=true")).Status);
+        Assert.True((await node.SendAsync($"{node.Influx}/api/v2/buckets?stale=true", body: null)).IsMarked);
+        var refusals = await Task.WhenAll(
+            node.QueryAsync(Last), node.QueryAsync(Last, "&quorum=true"), node.QueryAsync(Last, "&chunked=true"),
+            node.QueryAsync($"SHOW USERS; {Last}"), node.QueryAsync("SHOW SERIES"), node.QueryAsync("SHOW DATABASES"),
+            node.SendAsync($"{node.Influx}/api/v2/buckets", body: null));
+        Assert.All(refusals, AssertRefused);
+    }
+
+    private static async Task AssertClaimsRefusedAsync(MachineClient node)
+    {
         await Task.WhenAll(ClaimReads.Select(async target =>
         {
-            var marked = await node.GetAsync(target);
+            var marked = await node.GetAsync(target + "&stale=true");
             Assert.Equal((target, 200, true), (target, marked.Status, marked.IsMarked));
             Assert.Contains(target.Contains("feed") ? "level/1" : Warning, marked.Body);
-            Assert.Contains(Refusal, (await node.GetAsync(target + "&quorum=true")).Body);
+            AssertRefused(await node.GetAsync(target));
+            AssertRefused(await node.GetAsync(target + "&quorum=true"));
+            Assert.Equal(400, (await node.GetAsync(target + "&quorum=true&stale=true")).Status);
         }));
+        AssertRefused(await node.GetAsync("/v1/feed"));
         var unknown = $$"""{"id":"{{new string('a', 64)}}"}""";
         Assert.Contains(Refusal, (await node.SendAsync($"{node.Api}/v1/admin/retract", unknown)).Body);
     }
 
-    private static async Task AssertToolsWarnAsync(MachineClient node)
-    {
-        var shell =
-            await node.RunAsync("influx", "-host", new Uri(node.Influx).Host, "-database", "d", "-execute", Last);
-        Assert.Contains(Warning, shell.Ok().Output);
-        foreach (var (type, mark) in new[] { ("application/csv", "X-Trefoil-Warning"), ("application/x-msgpack", "messages") })
-        {
-            var url = $"{node.Influx}/query?db=d&q={Uri.EscapeDataString(Last)}";
-            Assert.Contains(
-                mark, (await node.RunAsync("curl", "-si", "--noproxy", "*", "-H", $"Accept: {type}", url)).Ok().Output);
-        }
-
-        string[][] verbs =
-        [
-            ["ts", "query", Last, "--db", "d", "--url", node.Influx],
-            ["assert", "query", "--prefix", "level", "--url", node.Api],
-            ["assert", "export", "--url", node.Api],
-        ];
-        foreach (var verb in verbs)
-        {
-            var warned = await node.RunAsync([Tool.Trefoil, .. verb]);
-            var refused = await node.RunAsync([Tool.Trefoil, .. verb, "--quorum"]);
-            Assert.Equal((0, 1), (warned.ExitCode, refused.ExitCode));
-            Assert.Contains(Warning, warned.Error);
-            Assert.Contains(Refusal, refused.Error);
-        }
-    }
+    private static void AssertRefused(Reply reply) =>
+        Assert.True(reply.Status == 503 && reply.Body.Contains(Refusal) && reply.Body.Contains(Option), $"{reply}");
 }

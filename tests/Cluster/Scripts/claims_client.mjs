@@ -66,6 +66,10 @@ await assert.rejects(list(client.query({ prefix: "js-equal", lens: "reliability"
 const crowded = async () => Response.json({ answers: [{ ...equal, winner: null, tooManyClaims: true }] });
 await assert.rejects(list(new ClaimClient(urls, { fetch: crowded }).query()), { code: "too_many_claims" });
 
+const echo = async (url) => Response.json({ answers: [{ ...equal, winner: null, predicate: url.split("&").at(-1) }] });
+assert.equal((await new ClaimClient(urls, { fetch: echo, stale: true }).ask("a", "p")).predicate, "stale=true");
+assert.throws(() => new ClaimClient(urls, { stale: true, quorum: true }), /exclude each other/);
+
 const latest = async () => Response.json({ answers: [{ ...equal, winner: null, latestOnly: true }] });
 assert(Number.isNaN((await new ClaimClient(urls, { fetch: latest }).ask("a", "p")).conflict));
 assert((await client.putAll([{ ...equal, value: 45, confidence: 1, setAt: 2 }]))[0].replaced);

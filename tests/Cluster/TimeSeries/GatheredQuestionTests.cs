@@ -35,6 +35,7 @@ public sealed class GatheredQuestionTests(PointNode whole) : IClassFixture<Point
         var deletion = $"DELETE FROM cpu WHERE host = 'b' AND time > {RandomQueries.StartNs} + 20m AND time < {RandomQueries.StartNs} + 50m; DELETE FROM mem WHERE host =~ /a|d/";
         Assert.Equal(await whole.Client.QueryAsync(deletion, "k"), await cluster.Clients[2].QueryAsync(deletion, "k"));
         await cluster.Nodes[1].KillAsync();
+        cluster.Clients.ForEach(client => client.AllowsStale = true); // One of two owners is no majority.
         await CompareAsync(cluster, questions, Soak.Times(20, 1000), node: i => i % 2 * 2);
     }
 

@@ -16,6 +16,9 @@ internal sealed class InfluxClient(int port) : IDisposable
 
     public HttpClient Http => _http;
 
+    /// <summary>Further queries ask for marked answers.</summary>
+    public bool AllowsStale { get; set; }
+
     /// <summary>Sends this header with every further request.</summary>
     public void AddHeader(string name, string value) => _http.DefaultRequestHeaders.Add(name, value);
 
@@ -47,7 +50,7 @@ internal sealed class InfluxClient(int port) : IDisposable
 
     /// <summary>Asks in InfluxQL, times as nanoseconds; the whole answer.</summary>
     public async Task<string> QueryAsync(string query, string database = "", string more = "&epoch=ns") =>
-        (await SendAsync("POST", $"/query?db={Uri.EscapeDataString(database)}{more}", "q=" + Uri.EscapeDataString(query), "application/x-www-form-urlencoded")).Body;
+        (await SendAsync("POST", $"/query?db={Uri.EscapeDataString(database)}{more}", FormOf(query), "application/x-www-form-urlencoded")).Body;
 
     /// <summary>The rows of the only series of an answer; none if it has none.</summary>
     /// <param name="query">InfluxQL.</param>
@@ -56,7 +59,7 @@ internal sealed class InfluxClient(int port) : IDisposable
     public async Task<IReadOnlyList<JsonElement>> RowsAsync(string query, string database, bool local = false)
     {
         using var answer = JsonDocument.Parse(await QueryAsync(query, database, $"&epoch=ns&local={(local ? "true" : "")}"));
-        var result = answer.RootElement.GetProperty("results")[0];
+        var result = answer.RootElement.TryGetProperty("results", out var results) ? results[0] : answer.RootElement;
         Assert.False(result.TryGetProperty("error", out var error), $"{query}: {error}");
         return result.TryGetProperty("series", out var series) ? [.. series[0].GetProperty("values").EnumerateArray().Select(row => row.Clone())] : [];
     }
@@ -73,4 +76,6 @@ internal sealed class InfluxClient(int port) : IDisposable
         using var answer = await _http.SendAsync(request);
         return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
     }
+
+    private string FormOf(string query) => $"q={Uri.EscapeDataString(query)}{(AllowsStale ? "&stale=true" : "")}";
 }

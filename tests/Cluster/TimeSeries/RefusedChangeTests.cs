@@ -69,7 +69,8 @@ public sealed class RefusedChangeTests
         await AwaitCompleteAsync(() => healthy.QueryAsync(
             "DROP DATABASE gone; DELETE FROM room WHERE time > 40; CREATE USER ann WITH PASSWORD 'secret'"));
         await ManyDeletions.MakeAsync((target, body) => PostAsync(healthy, target, body));
-        var meanwhile = await Task.WhenAll(cutOff.QueryAsync("SHOW DATABASES"), cutOff.QueryAsync("DROP USER ann"));
+        var meanwhile = await Task.WhenAll(
+            cutOff.QueryAsync("SHOW DATABASES", "&stale=true"), cutOff.QueryAsync("DROP USER ann"));
         var unknown = await Task.WhenAll(
             PostAsync(cutOff, "/write?db=filler1", "m v=1 1"),
             PostAsync(cutOff, "/query?db=filler1&q=SELECT+v+FROM+m", ""),

@@ -39,7 +39,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public async Task Where_all_owners_must_acknowledge_a_dead_one_makes_writes_fail_with_how_many_there_are_while_reads_go_on()
+    public async Task Where_all_owners_must_acknowledge_a_dead_one_makes_writes_fail_with_how_many_there_are_while_stale_reads_go_on()
     {
         using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 2, "Synchronous");
         await cluster.Clients[1].MustWriteAsync("k", "load,writer=0 n=1i 1");
@@ -52,6 +52,8 @@ public sealed class ReplicationTests
         cluster.Clients[0].AddHeader("X-Trefoil-Retry-On", "503");
         Assert.Equal(504, (await cluster.Clients[0].WriteAsync("k", "load,writer=0 n=2i 2")).Status);
         Assert.Equal(204, (await cluster.Clients[0].WriteAsync("k", "load,writer=0 n=3i 3", "&consistency=one")).Status);
+        Assert.Contains("pass stale=true", await cluster.Clients[0].QueryAsync("SELECT n FROM load", "k"), StringComparison.Ordinal);
+        cluster.Clients[0].AllowsStale = true;
         Assert.Equal(3, (await cluster.Clients[0].RowsAsync("SELECT n FROM load", "k")).Count);
 
         await cluster.Nodes[1].StartAsync();
@@ -75,9 +77,11 @@ public sealed class ReplicationTests
         await cluster.Clients[0].MustWriteAsync("k", "load,writer=0 n=2i 2"); // the other owner is away
 
         // Some shards have no living owner now. Only a query that needs them fails.
+        cluster.Clients[0].AllowsStale = true;
         Assert.Equal(2, (await cluster.Clients[0].RowsAsync("SELECT n FROM load", "k")).Count);
         Assert.Contains($"shard {others.First()} is unavailable", await cluster.Clients[0].QueryAsync("SELECT n FROM /load/", "k"), StringComparison.Ordinal);
 
+        cluster.Clients[0].AllowsStale = false;
         cluster.Edit("\"ByMeasurement\"", "\"BySeries\"");
         var (code, said) = await cluster.Nodes[1].StartRefusedAsync();
         Assert.Equal(1, code);

@@ -38,7 +38,7 @@ public sealed class HttpReferenceTests
         {
             $"`{route.Method} {route.Pattern}`",
             RightOf(route.Need),
-            Code(route.IsRead ? [.. route.Parameters, "quorum"] : route.Parameters),
+            Code(route.IsRead ? [.. route.Parameters, "stale", "quorum"] : route.Parameters),
             paths.GetProperty(route.Pattern).GetProperty(route.Method.ToLowerInvariant()).GetProperty("summary").GetString()!,
         });
         var influx = TimeSeriesApi.Routes.Select(route =>

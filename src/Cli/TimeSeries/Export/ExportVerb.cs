@@ -6,6 +6,7 @@ using Trefoil.Cli.Output;
 using Trefoil.Cli.Progress;
 using Trefoil.Cli.TimeSeries.Import;
 using Trefoil.Cli.TimeSeries.Moving;
+using Trefoil.Http;
 using Trefoil.Security;
 using Trefoil.TimeSeries.InfluxQl;
 
@@ -57,6 +58,7 @@ internal sealed class ExportVerb(Terminal terminal)
         using var node = new QueryStream(client.Url, client.Access, ServerRole.Node, client.Time, cancellation)
         {
             Warn = report.Warn,
+            AllowsStale = client.Rule == ReadRule.Stale,
         };
         var export = new DatabaseExport(node, choice, report);
         if (await display.RunAsync(() => WriteAsync(export, path)) is { } failure)

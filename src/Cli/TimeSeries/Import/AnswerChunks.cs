@@ -15,6 +15,9 @@ internal sealed class AnswerChunks(string server)
 
     private const int MaxChunk = 256 << 20;
 
+    /// <summary>Told of a chunk that may miss acknowledged points. If null, such a chunk fails the read.</summary>
+    public Action? Marked { get; init; }
+
     /// <summary>Passes on each series, which is valid until <paramref name="take"/> ends.</summary>
     public async Task ReadAsync(Stream body, Func<JsonElement, Task> take, CancellationToken cancellation)
     {
@@ -67,7 +70,8 @@ internal sealed class AnswerChunks(string server)
 
         if (result.Each("messages").Any(message => message.Said("text") == IncompleteAnswer.Warning))
         {
-            throw new IOException(IncompleteAnswer.Refusal);
+            var marked = Marked ?? throw new IOException(IncompleteAnswer.Refusal);
+            marked();
         }
 
         var last = result;

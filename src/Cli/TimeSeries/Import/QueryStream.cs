@@ -4,6 +4,7 @@ using Trefoil.Cli.Connections;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Output;
 using Trefoil.Cli.TimeSeries.Moving;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.TimeSeries.InfluxQl;
 
@@ -17,13 +18,16 @@ internal sealed class QueryStream(
         RetrySchedule.Every(TimeSpan.FromSeconds(2)) with { MaxAttempts = 60 };
 
     private readonly HttpClient _http = access.Http(url, AnswerChunks.Patience);
-    private readonly AnswerChunks _chunks = new(role.Name);
+    private bool _hasWarnedOfMark;
 
     /// <summary>Only a server that has answered is waited for, so that a wrong address fails at once.</summary>
     public bool HasAnswered { get; set; }
 
     /// <summary>Gets a warning before each wait.</summary>
     public required Action<string> Warn { get; init; }
+
+    /// <summary>Asks for marked answers, and warns of them. Otherwise one counts as an outage.</summary>
+    public bool AllowsStale { get; init; }
 
     /// <summary>As its last answer gave it.</summary>
     public string Version { get; private set; } = "unknown";
@@ -59,7 +63,9 @@ internal sealed class QueryStream(
     public async Task StreamAsync(
         string query, string database, int chunkRows, Action restart, Func<JsonElement, Task> take)
     {
-        var target = $"{url.AbsolutePath.TrimEnd('/')}/query?epoch=ns&chunked=true&chunk_size={chunkRows}";
+        var target = $"{url.AbsolutePath.TrimEnd('/')}/query?epoch=ns&chunked=true&chunk_size={chunkRows}"
+            + (AllowsStale ? "&stale=true" : "");
+        var chunks = new AnswerChunks(role.Name) { Marked = AllowsStale ? WarnOfMark : null };
         for (var attempt = 1; ; attempt++)
         {
             try
@@ -71,7 +77,7 @@ internal sealed class QueryStream(
                 await CheckAsync(response);
                 HasAnswered = true;
                 Version = response.Headers.TryGetValues("X-Influxdb-Version", out var all) ? all.First() : Version;
-                await _chunks.ReadAsync(await response.Content.ReadAsStreamAsync(cancellation), take, cancellation);
+                await chunks.ReadAsync(await response.Content.ReadAsStreamAsync(cancellation), take, cancellation);
                 return;
             }
             catch (Exception error) when (error is HttpRequestException or (IOException and not QueryRefusal))
@@ -89,6 +95,15 @@ internal sealed class QueryStream(
             {
                 throw Unreachable("it did not answer in time");
             }
+        }
+    }
+
+    private void WarnOfMark()
+    {
+        if (!_hasWarnedOfMark)
+        {
+            _hasWarnedOfMark = true;
+            Warn(IncompleteAnswer.Warning);
         }
     }
 

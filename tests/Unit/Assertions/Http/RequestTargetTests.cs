@@ -28,6 +28,18 @@ public class RequestTargetTests
     public void A_malformed_target_is_refused_by_code(string raw, string code) => Assert.Equal(code, RequestTarget.TryRead(raw, out _)!.Code);
 
     [Theory]
+    [InlineData("/v1/query?stale=true", "/v1/query", "/v1/query?quorum=true")]
+    [InlineData("/v1/query?a=%26+&st%61le=1&b", "/v1/query?a=%26+&b", "/v1/query?a=%26+&b&quorum=true")]
+    public void A_removed_parameter_is_not_forwarded(string raw, string forwarded, string withFlag)
+    {
+        Assert.Null(RequestTarget.TryRead(raw, out var target));
+
+        target.Remove("stale");
+
+        Assert.Equal((forwarded, withFlag), (target.Raw, target.With("quorum")));
+    }
+
+    [Theory]
     [InlineData("/v1/a", "/v1/a", "")]
     [InlineData("/v1/a/{id}", "/v1/a/7", "7")]
     [InlineData("/v1/a/{id}/proof", "/v1/a/7/proof", "7")]
