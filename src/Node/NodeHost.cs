@@ -250,7 +250,8 @@ public sealed class NodeHost : IAsyncDisposable
         var conditions = new PeerConditions(node, PeerCalls.NewClient(node));
         node.Stops.Push(Shutdown.Step(conditions.Calls.Dispose));
         var (api, failure) = await ApiPort.ListenAsync(node, cancellation);
-        if ((failure ??= await StartCoreAsync(node, conditions, cancellation)) is not null)
+        failure ??= await StartCoreAsync(node, conditions, cancellation);
+        if ((failure ??= await LossWatch.StartAsync(node, conditions.Calls, cancellation)) is not null)
         {
             return failure;
         }

@@ -48,6 +48,12 @@ internal sealed class ClusterFileReader(string path, string? self)
             Complain(root, "replication_factor", $"replication_factor {factor} is more than the {nodes.Count} nodes: lower it or add nodes");
         }
 
+        if (nodes.Count > 1 && root.Find("replication_factor") is null)
+        {
+            Complain(root, "nodes", "replication_factor is missing: state how many nodes keep each shard of points. "
+                + "With 1, the loss of a node loses its points");
+        }
+
         var own = Self(root, nodes);
         if (_errors.Count > 0)
         {

@@ -138,7 +138,8 @@ internal static class FeatureLevel
     /// <summary>One connection that carries many relayed clients.</summary>
     public const int SharedLinks = 5;
 
-    /// <summary>The upgrade to this level gives the replication settings that nobody chose their safe defaults.</summary>
+    /// <summary>Data that has two copies goes on needing two, and static nodes remember each other's directories.</summary>
+    /// <remarks>The upgrade to it also gives the replication settings that nobody chose their safe defaults.</remarks>
     public const int SafeDefaults = 6;
 
     /// <summary>The highest level that this build supports.</summary>

@@ -127,7 +127,7 @@ internal static class PlacementSettings
         topology.MinCopies() > 1 && topology.MinCopies(kind) > 1;
 
     /// <summary>Whether the feature level makes data that has two copies go on needing two.</summary>
-    public static bool KeepsSecondCopies(this Topology topology) => FeatureLevel.Of(topology) >= FeatureLevel.Newest;
+    public static bool KeepsSecondCopies(this Topology topology) => FeatureLevel.Of(topology) >= FeatureLevel.SafeDefaults;
 
     private static bool HasBeenCopied(this Topology topology, RangeKind kind) => topology.KeepsSecondCopies()
         && topology.MapOf(kind) is { Count: > 0 } map && map.Ranges.All(range => range.Serving > 1);

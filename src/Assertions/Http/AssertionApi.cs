@@ -67,6 +67,9 @@ public sealed class AssertionApi : IDisposable, IHttpApi
     /// <summary>The node runs without assertions: only the operational routes are served.</summary>
     internal bool IsOff { get; set; }
 
+    /// <summary>Assertions are off, but the data directory has a store of them, which an erasure cannot reach.</summary>
+    internal bool HasClosedStore { get; set; }
+
     /// <summary>Starts serving once recovery has finished.</summary>
     public void Open(AssertionService service, AssertionCluster cluster)
     {
@@ -120,7 +123,7 @@ public sealed class AssertionApi : IDisposable, IHttpApi
         if (service is null && route is { IsAlwaysOpen: false })
         {
             refusal = IsOff
-                ? new(ProblemCodes.AssertionsOff, "", "use another node, or start this one with assertions = true")
+                ? new(ProblemCodes.AssertionsOff, "", HasClosedStore ? ProblemCodes.OffRemedy : ProblemCodes.OffWithoutStore)
                 : new(ProblemCodes.Starting, "", "the node is recovering its claims; /readyz shows when it is done");
         }
 

@@ -57,7 +57,7 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
             json.WriteNumber(
                 "rangeBounds", exchange.Map.Ranges.Ranges.Count(range => selection.Includes(range.Start.Span)));
             WriteNodes(json, exchange.Map, answers);
-            WriteSkipped(json, exchange.Map);
+            WriteSkipped(json, answers);
         });
     }
 
@@ -76,27 +76,31 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
     }
 
     /// <summary>Without ranges, as in a static cluster, each node has claims of its own.</summary>
-    private static IEnumerable<ClusterPeer> PeersOf(ClusterMap map) =>
-        map.Peers.Where(peer => peer.KeepsAssertions && map.Ranges.ShardCount > 0);
+    private static bool SharesClaims(ClusterMap map, ClusterPeer peer) =>
+        peer.KeepsAssertions && map.Ranges.ShardCount > 0;
 
+    /// <summary>All members, because one with assertions off may have stored some before.</summary>
     private static IEnumerable<ClusterPeer> PeersToAsk(Exchange exchange) =>
-        exchange.IsPassedOn ? [] : PeersOf(exchange.Map);
+        exchange.IsPassedOn ? [] : exchange.Map.Peers;
 
     /// <summary>Names the members that may have such claims on disk, but that this node cannot make erase
     /// them.</summary>
-    private static void WriteSkipped(Utf8JsonWriter json, ClusterMap map)
+    private static void WriteSkipped(Utf8JsonWriter json, IEnumerable<Reply> answers)
     {
         json.WriteStartArray("skipped");
-        foreach (var peer in map.Peers.Except(PeersOf(map)))
+        foreach (var reply in answers.Where(reply => reply is { IsOff: true, HasNoStore: false }))
         {
             json.WriteStartObject();
-            json.WriteString("address", peer.Api.ToString());
-            json.WriteString("reason", map.Ranges.ShardCount == 0 ? "separate" : "assertions_off");
+            json.WriteString("address", reply.Peer.Api.ToString());
+            json.WriteString("reason", ProblemCodes.AssertionsOff);
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
     }
+
+    private static long Sum(IEnumerable<JsonElement> counts, string name) =>
+        counts.Sum(part => part.GetProperty(name).GetInt64());
 
     private static Invalid? CheckOwners(Exchange exchange, KeySelection selection) =>
         exchange.IsPassedOn || exchange.Map.IsAlone || Speakers.Choose(exchange.Map, selection.Path.Span, []) is not null
@@ -121,14 +125,34 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         }
         else if (exchange.Only is not null || exchange.IsPassedOn || exchange.Map.IsAlone)
         {
-            var (claims, subjects) = CountHere(exchange, selection);
-            await AnswerCountsAsync(exchange, claims, subjects);
+            await CountSeparateAsync(exchange, selection);
         }
         else if (await _merged.GatherAsync(exchange, Preview, selection.Path, exchange.Target) is { } parts)
         {
-            long Sum(string name) => parts.Sum(part => JsonElement.Parse(part.Body.Span).GetProperty(name).GetInt64());
-            await AnswerCountsAsync(exchange, Sum("claims"), Sum("subjects"));
+            var counts = parts.Select(part => JsonElement.Parse(part.Body.Span)).ToList();
+            await AnswerCountsAsync(exchange, Sum(counts, "claims"), Sum(counts, "subjects"));
         }
+    }
+
+    /// <summary>Counts here, and on the members that keep claims of their own.</summary>
+    private async Task CountSeparateAsync(Exchange exchange, KeySelection selection)
+    {
+        var separate = PeersToAsk(exchange).Where(_ => exchange.Map.Ranges.ShardCount == 0);
+        var replies = await Task.WhenAll(separate.Select(peer => AskAsync(exchange, peer)));
+        if (Array.Find(replies, reply => reply is { Answer: null, HasNoStore: false }) is { } uncounted)
+        {
+            if (exchange.Rule != ReadRule.Stale)
+            {
+                await exchange.RefuseAsync(OwnerCalls.Unreachable($"the claims of {uncounted.Peer.Api}"));
+                return;
+            }
+
+            exchange.Context.Response.Headers[IncompleteAnswer.Header] = IncompleteAnswer.Warning;
+        }
+
+        var (claims, subjects) = CountHere(exchange, selection);
+        var counts = replies.Select(reply => reply.Answer).OfType<JsonElement>().ToList();
+        await AnswerCountsAsync(exchange, claims + Sum(counts, "claims"), subjects + Sum(counts, "subjects"));
     }
 
     private (long Claims, long Subjects) CountHere(Exchange exchange, KeySelection selection)
@@ -182,7 +206,8 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
 
         // A peer that misses these finds its own copies in its turn.
         var tags = cluster.JournalForAll();
-        await Task.WhenAll(PeersOf(exchange.Map).Where(peer => peer.IsAlive).Select(peer => cluster.Records.StoreAsync(
+        var sharing = exchange.Map.Peers.Where(peer => peer.IsAlive && SharesClaims(exchange.Map, peer));
+        await Task.WhenAll(sharing.Select(peer => cluster.Records.StoreAsync(
             peer.Rpc, redactions, tags, hintFor: default, exchange.TimeLeft / 2, CancellationToken.None)));
         return (ids.Count, null);
     }
@@ -231,7 +256,7 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         json.WriteNumber("redactions", service.Counts.Redactions);
         json.WriteNumber("purged", service.Purger!.Purged);
         json.WriteEndObject();
-        foreach (var (peer, answer, refusal) in answers)
+        foreach (var (peer, answer, refusal) in answers.Where(reply => !reply.IsOff))
         {
             if (answer is { } given)
             {
@@ -242,7 +267,8 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
             json.WriteStartObject();
             json.WriteString("node", peer.Id.ToString());
             json.WriteString("address", peer.Api.ToString());
-            json.WriteString("state", peer.IsAlive ? "silent" : "down");
+            var mayAnswerLater = refusal is not null || (peer.IsAlive && SharesClaims(map, peer));
+            json.WriteString("state", mayAnswerLater ? "silent" : "down");
             if (refusal is not null)
             {
                 json.WriteString("refusal", refusal);
@@ -254,5 +280,10 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         json.WriteEndArray();
     }
 
-    private sealed record Reply(ClusterPeer Peer, JsonElement? Answer = null, string? Refusal = null);
+    private sealed record Reply(ClusterPeer Peer, JsonElement? Answer = null, string? Refusal = null)
+    {
+        public bool IsOff => Refusal?.EndsWith(ProblemCodes.OffRemedy, StringComparison.Ordinal) == true;
+
+        public bool HasNoStore => Refusal?.EndsWith(ProblemCodes.OffWithoutStore, StringComparison.Ordinal) == true;
+    }
 }

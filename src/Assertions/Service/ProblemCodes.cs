@@ -12,6 +12,10 @@ public static class ProblemCodes
     public const string Busy = "busy";
     public const string Starting = "starting";
     internal const string AssertionsOff = "assertions_off";
+
+    /// <summary>The details of <see cref="AssertionsOff"/>.</summary>
+    internal const string OffRemedy = "use another node, or start this one with assertions = true",
+        OffWithoutStore = $"this node has stored no claims: {OffRemedy}";
     public const string Stopping = "stopping";
     public const string BadSessionToken = "bad_session_token";
     public const string NotCaughtUp = "not_caught_up";

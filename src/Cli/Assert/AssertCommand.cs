@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Trefoil.Assertions.Model;
 using Trefoil.Cli.Connections;
 using Trefoil.Cli.Output;
@@ -153,7 +154,7 @@ internal static class AssertCommand
     private static Command Reading(TimeProvider time, string name, string description, Read read)
     {
         var lens = new LensOptions();
-        return Paged(time, name, description, lens.All, lens.Parameters, 1000, read);
+        return Paged(time, name, description, lens.All, lens.Parameters, most: null, read);
     }
 
     private static Command Contested(TimeProvider time)
@@ -171,17 +172,21 @@ internal static class AssertCommand
 
     private static Command Paged(
         TimeProvider time, string name, string description, IEnumerable<Option> own,
-        Func<ParseResult, IReadOnlyList<(string Name, string? Value)>> parameters, int most, Read read)
+        Func<ParseResult, IReadOnlyList<(string Name, string? Value)>> parameters, int? most, Read read)
     {
         var json = Json("Print one JSON result per line.");
-        var limit = new Option<int>("--limit") { Description = "Maximum number of results.", HelpName = "N", DefaultValueFactory = _ => most };
+        var limit = new Option<int?>("--limit")
+        {
+            Description = $"Maximum number of results. Default: {most?.ToString(CultureInfo.InvariantCulture) ?? "all"}.",
+            HelpName = "N",
+        };
         AtLeastOne(limit);
         return Make(time, name, description, [.. own, limit, json], async (parsed, client, cancellation) =>
         {
             var (output, isJson) = (parsed.InvocationConfiguration.Output, parsed.WantsJson());
             using var lines = new StringWriter { NewLine = "\n" };
             var failure = await read(
-                client, parameters(parsed), parsed.GetValue(limit), isJson || parsed.GetValue(json),
+                client, parameters(parsed), parsed.GetValue(limit) ?? most ?? int.MaxValue, isJson || parsed.GetValue(json),
                 isJson ? lines : output, cancellation);
             if (isJson && failure is null)
             {
@@ -208,14 +213,10 @@ internal static class AssertCommand
 
     private static Command Export(TimeProvider time)
     {
-        var prefix = new Option<string?>("--prefix") { Description = "Only subjects under this path, such as drug.", HelpName = "PATH" };
-        var retracted = new Option<bool>("--retracted") { Description = "Include retracted claims. Importing them elsewhere makes them active again." };
-        const string About = "Export all claims as JSON lines, the earliest first, with their signatures. "
-            + "Votes and reviews are not exported.";
-        return Make(time, "export", About, [prefix, retracted], (parsed, client, cancellation) =>
-            ExportVerb.RunAsync(
-                client, parsed.GetValue(prefix), parsed.GetValue(retracted), parsed.WantsTable(),
-                parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, cancellation));
+        var verb = new ExportVerb();
+        const string About =
+            "Export all claims as JSON lines, the earliest first, with their signatures, times, votes and reviews.";
+        return Make(time, "export", About, verb.Symbols, verb.RunAsync);
     }
 
     private static Command Watch(TimeProvider time)

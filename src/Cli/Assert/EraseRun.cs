@@ -29,7 +29,7 @@ internal sealed class EraseRun(AssertClient client, TextWriter progress)
     /// <summary>The addresses of the nodes that may still hold the content.</summary>
     public List<string> Down { get; } = [];
 
-    /// <summary>The members that were not asked, each with its address and the reason.</summary>
+    /// <summary>The members that cannot erase, each with its address and the reason.</summary>
     public List<JsonElement> Skipped { get; } = [];
 
     public async Task<CliFailure?> RunAsync(string target, CancellationToken cancellation)

@@ -47,8 +47,9 @@ internal sealed class EraseVerb
         }
 
         await output.WriteLineAsync(parsed.WantsJson() ? Json(run) : string.Join('\n', Lines(run)));
-        return run.Down.Count == 0 ? null : CliFailure.Failed(
-            $"the erasure is not complete: {Count($"{run.Down.Count}", "node")} may still have the content. "
+        var unreached = run.Down.Count + run.Skipped.Count;
+        return unreached == 0 ? null : CliFailure.Failed(
+            $"the erasure is not complete: {Count($"{unreached}", "node")} may still have the content. "
             + "Start each, or remove it from the cluster and wipe its disk, and run this again.");
     }
 
@@ -65,10 +66,8 @@ internal sealed class EraseVerb
 
         foreach (var node in run.Skipped)
         {
-            var remedy = node.Said("reason") == "separate"
-                ? "it shares no claims with this node. Run this there too."
-                : "it has assertions off. If it ever had them on, turn them on and run this again.";
-            yield return $"{Screen.Safe(node.Said("address"))} was skipped: {remedy}";
+            yield return $"{Screen.Safe(node.Said("address"))} was skipped: it has assertions off, and may have stored "
+                + "some. Turn them on, and run this again.";
         }
 
         if (run.RangeBounds > 0)

@@ -23,7 +23,6 @@ internal sealed class ExportVerb
     };
 
     public Symbol[] Symbols => [_prefix, _claimsOnly, _retracted];
-    public static Task<CliFailure?> RunAsync(AssertClient c, string? p, bool w, bool t, TextWriter o, TextWriter e, CancellationToken k) => throw new InvalidOperationException();
 
     public async Task<CliFailure?> RunAsync(ParseResult parsed, AssertClient client, CancellationToken cancellation)
     {
@@ -33,6 +32,7 @@ internal sealed class ExportVerb
             : parsed.GetValue(_retracted) ? ExportContent.ClaimsAndRetracted
             : ExportContent.Claims;
         using var order = new ExportOrder(directory, content);
+        OutputFile.KeepStdoutPrivate();
         IEnumerable<string> claims = [];
         var failure = await FeedVerbs.ReadAllAsync(
             client, prefix, record => Sort(directory, () => order.Add(record)), cancellation);

@@ -60,6 +60,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         if (failure is null)
         {
             // Only a node that can serve assertions is given ranges.
+            port.Api.HasClosedStore = Directory.Exists(Path.Combine(_config.DataDir, Log));
             port.Api.IsOff = ordered is null;
             node.Control?.Control.Post(new ControlInput.KeepsRanges(RangeKind.Assertions, ordered is not null));
         }
@@ -112,7 +113,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _records = new SyncClient(_calls);
         _cluster = new AssertionCluster(_service, new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records), time)
         {
-            NotJoined = () => node.Status.Refusal,
+            NotJoined = () => node.Status.Refusal ?? node.Status.LostClaims,
             ClockDoubt = () => node.Status.Clock.WriteRefusal(RangeKind.Assertions),
             Disk = node.Status.Requests,
             LacksRoom = node.Status.Room.LacksRoom,

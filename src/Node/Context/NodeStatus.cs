@@ -162,6 +162,7 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Time
         string?[] reasons =
         [
             Disk.Stall,
+            LostClaims,
             .. Damage.Reasons,
             _restart.Task.IsCompleted ? $"this node must restart, because {_restart.Task.Result}" : null,
             CertificateProblem(),

@@ -144,10 +144,6 @@ internal static partial class NodeLog
     public static partial void ContinuousQueryRan(
         ILogger log, string name, string database, long written, long ms, long lagSeconds);
 
-    [LoggerMessage(163, LogLevel.Warning, "time series: continuous query {Name} on {Database} goes on without "
-        + "the points that were refused: {Error}")]
-    public static partial void ContinuousPointsRefused(ILogger log, string name, string database, string error);
-
     [LoggerMessage(161, LogLevel.Warning, "time series: continuous query {Name} on {Database} failed, "
         + "and is {LagSeconds} s behind; retrying: {Error}")]
     public static partial void ContinuousQueryFailed(

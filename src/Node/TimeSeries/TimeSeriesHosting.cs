@@ -150,7 +150,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             NodeLog.PointRequestFaulted(_log, request, fault);
         })
         {
-            NotJoined = () => node.Status.Refusal ?? node.Status.Clock.PointRefusal(),
+            NotJoined = () => node.Status.Refusal ?? node.Status.LostPoints ?? node.Status.Clock.PointRefusal(),
             Disk = node.Status.Requests,
             Unready = () => node.Status.Unready(this),
             Guard = node.Guard,
@@ -221,7 +221,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         if (agreed is null)
         {
             node.Deletions = () => _outdated.Progress;
-            node.PointRefusal = _outdated.Refusal;
+            node.PointRefusal = caller => node.Status.LostPoints ?? _outdated.Refusal(caller);
             if (Share(syncing, shards, clock, out refusal) is not { } coordinator)
             {
                 return StartFailure.Failed(refusal);

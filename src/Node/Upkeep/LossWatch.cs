@@ -36,7 +36,7 @@ internal sealed class LossWatch(NodeContext node, KnownDirectories directories, 
     public static async Task<StartFailure?> StartAsync(NodeContext node, RpcClient calls, CancellationToken cancellation)
     {
         if (node.StaticShards?.Router is not { } map
-            || FeatureLevel.Of(node.Cluster.Topology, isStatic: true) < FeatureLevel.Newest)
+            || FeatureLevel.Of(node.Cluster.Topology, isStatic: true) < FeatureLevel.SafeDefaults)
         {
             return null;
         }

@@ -46,8 +46,8 @@ public sealed class ShardRouter
     internal bool IsPair { get; init; }
 
     /// <summary>Whether a write at the default level needs a second node, whichever shard it is for.</summary>
-    internal bool NeedsSecondNode =>
-        MinCopies > 1 || (Mode != ReplicationMode.Asynchronous && _shards.All(shard => shard.Owners.Count > 1));
+    internal bool NeedsSecondNode => MinCopies > 1
+        || (Mode != ReplicationMode.Asynchronous && Nodes.Count > 1 && _shards.All(shard => shard.Owners.Count > 1));
 
     /// <summary>The same owners as ranges, one for each shard.</summary>
     internal Ownership Ownership

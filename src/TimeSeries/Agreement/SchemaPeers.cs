@@ -102,10 +102,12 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
     }
 
     /// <summary>True once a second node has stored the records, or if the cluster requires no second copy.</summary>
-    internal async Task<bool> ConfirmAsync(IReadOnlyList<SchemaRecord> said)
+    /// <remarks>New fields come with a write, which may have asked for fewer copies than the default.</remarks>
+    internal async Task<bool> ConfirmAsync(IReadOnlyList<SchemaRecord> said, bool isForWrite = false)
     {
         var map = router();
-        if (map.MinCopies == 1)
+        var needsSecondCopy = isForWrite ? map.MinCopies > 1 : map.NeedsSecondNode;
+        if (!needsSecondCopy)
         {
             return true;
         }

@@ -105,7 +105,7 @@ public sealed class TimeSeriesService : IDisposable
             return await Schema.ChangeAsync(change);
         }
 
-        if (_peers is not null && !await _peers.ConfirmAsync([]))
+        if (_peers is not null && !await _peers.ConfirmAsync([], isForWrite: change is StoreChange.KeepFields))
         {
             return SchemaCoordinator.NoMajority;
         }

@@ -73,15 +73,23 @@ public sealed class ErasureTests
     }
 
     [Fact]
-    public async Task A_member_with_assertions_off_is_named()
+    public async Task A_member_with_assertions_off_fails_the_erasure_only_if_it_has_stored_some()
     {
         using var nodes = new SeededNodes("start", 4, 3);
         nodes[3].Variables["TREFOIL_ASSERTIONS"] = "false";
         await SeededNodes.StartAsync(nodes.All);
 
         await Eventually.See(
-            "the erasure", "a skipped member", async () => (await EraseAsync(nodes[0])).Output,
-            output => output.Contains($"left 3 nodes\n{new Uri(nodes[3].Api).Authority} was skipped: it has assertions off"), FiveMinutes);
+            "the erasure", "success", () => EraseAsync(nodes[0]),
+            result => result.ExitCode == 0 && result.Output.EndsWith("left 3 nodes\n"), FiveMinutes);
+        await nodes[3].StopAsync();
+        Directory.CreateDirectory(Path.Combine(nodes[3].Data, "wal", "assertions"));
+        await SeededNodes.StartAsync(nodes[3]);
+
+        var skipped = $"left 3 nodes\n{new Uri(nodes[3].Api).Authority} was skipped: it has assertions off";
+        await Eventually.See(
+            "the erasure", "a skipped member", () => EraseAsync(nodes[0]),
+            result => result.ExitCode == 1 && result.Output.Contains(skipped), FiveMinutes);
     }
 
     private static ClaimClient ClientOf(SeededNode node) => new([node.Api], new() { Key = SigningKey.Generate(), Timeout = FiveMinutes });

@@ -20,6 +20,13 @@ public sealed class ReleasedDataTests
 
     public static TheoryData<string> WithStandby => [.. Release.Recordings("data").Where(Release.IsFromLevel5)];
 
+    [Fact]
+    public void The_last_release_is_recorded_in_every_kind_of_cluster()
+    {
+        string[] kinds = ["data", "shards", "lone", "static"];
+        Assert.Empty(kinds.Select(kind => $"{kind}-{Release.All[^1].Version}").Except(Release.Recordings(kinds)));
+    }
+
     [Theory]
     [MemberData(nameof(Managed))]
     public async Task A_cluster_that_was_killed_comes_back_at_its_level_and_can_be_upgraded(string recording)

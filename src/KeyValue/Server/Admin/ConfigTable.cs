@@ -71,6 +71,7 @@ internal static class ConfigTable
             },
             "") with { Conflict = ShardsConflict },
         Range(PlacementSettings.ReplaceAfter),
+        Range(PlacementSettings.KeyMinCopies),
         ClusterWide(FeatureLevel.Key, "Feature level. Level 1 lets nodes of release 0.1.0 join; `trefoil cluster upgrade` raises it.",
             Whole(FeatureLevel.First, FeatureLevel.Newest), Format(FeatureLevel.Newest),
             topology => Format(FeatureLevel.Of(topology))),
