@@ -52,8 +52,11 @@ public sealed record ClaimQuery
     /// <summary>Only what was known at this time.</summary>
     public long? AsOf { get; init; }
 
-    /// <summary>Only claims that hold at this time.</summary>
+    /// <summary>Only claims that hold at this time. The default is <see cref="AsOf"/>, or now.</summary>
     public long? ValidAt { get; init; }
+
+    /// <summary>Whether claims of all periods count, if <see cref="ValidAt"/> is null.</summary>
+    public bool AnyValidity { get; init; }
 
     /// <summary>The lowest source class that counts.</summary>
     public string? MinTier { get; init; }
@@ -70,8 +73,7 @@ public sealed record ClaimQuery
     /// <summary>Whether each answer's JSON says which rule decided.</summary>
     public bool Explain { get; init; }
 
-    /// <summary>Whether texts are equal that differ only in Unicode form, case or white space, and numbers only in
-    /// type.</summary>
+    /// <summary>Whether texts are equal that differ only in Unicode form, case or white space.</summary>
     public bool Normalize { get; init; }
 
     /// <summary>Whether claims that their authors have replaced count too.</summary>
@@ -80,7 +82,8 @@ public sealed record ClaimQuery
     internal (string, string?)[] Parameters =>
     [
         ("subject", Subject), ("prefix", Prefix ?? (Subject is null ? "" : null)), ("predicate", Predicate),
-        ("lens", Lens), ("asOf", Text(AsOf)), ("validAt", Text(ValidAt)), ("minTier", MinTier),
+        ("lens", Lens), ("asOf", Text(AsOf)), ("validAt", Text(ValidAt) ?? (AnyValidity ? "any" : null)),
+        ("minTier", MinTier),
         ("lifecycle", Lifecycle is null ? null : string.Join(',', Lifecycle)), ("decay", Decay ? "on" : null),
         ("trust", Trust is { Count: > 0 }
             ? string.Join(',', Trust.Select(each => $"{each.Key}:{Text((decimal)each.Value)}"))

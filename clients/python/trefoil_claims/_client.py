@@ -10,7 +10,7 @@ import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import replace
-from typing import Any
+from typing import Any, Literal
 from urllib.parse import quote, urlencode
 
 from ._claim import STATES, Claim, Json, SigningKey, millionths, name, sign_act, to_json
@@ -116,7 +116,7 @@ class ClaimClient:
         return next(self.query(subject=subject, predicate=predicate, lens=lens), None)
 
     def query(self, *, subject: str | None = None, prefix: str | None = None, predicate: str | None = None,
-              lens: str | None = None, as_of: int | None = None, valid_at: int | None = None,
+              lens: str | None = None, as_of: int | None = None, valid_at: int | Literal["any"] | None = None,
               min_tier: str | None = None, lifecycle: Sequence[str] | None = None, decay: bool = False,
               trust: Mapping[str, float] | None = None, explain: bool = False, normalize: bool = False,
               history: bool = False) -> Iterator[Answer]:

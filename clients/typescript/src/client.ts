@@ -35,7 +35,8 @@ export interface Query {
   predicate?: string;
   lens?: Lens;
   asOf?: number;
-  validAt?: number;
+  /** The default is `asOf`, or now. With "any", claims of all periods count. */
+  validAt?: number | "any";
   minTier?: SourceClass;
   lifecycle?: State[];
   decay?: boolean;

@@ -141,7 +141,7 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         var replies = await Task.WhenAll(separate.Select(peer => AskAsync(exchange, peer)));
         if (Array.Find(replies, reply => reply is { Answer: null, HasNoStore: false }) is { } uncounted)
         {
-            if (exchange.Rule != ReadRule.Stale)
+            if (!exchange.Rule.AllowsMark(cluster.Barriers?.AllowsStaleReads == true))
             {
                 await exchange.RefuseAsync(OwnerCalls.Unreachable($"the claims of {uncounted.Peer.Api}"));
                 return;

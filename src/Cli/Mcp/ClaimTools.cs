@@ -96,7 +96,7 @@ internal sealed class ClaimTools(ClaimClient client)
     }
 
     /// <summary>The time at which claims must hold, in Unix milliseconds; null for any.</summary>
-    private long? ValidAtOf(JsonElement given) => given.Text("valid_at") == "any" ? null
+    private long? ValidAtOf(JsonElement given) => given.Text("valid_at") == LensQuery.AnyTime ? null
         : ToolTime.Read(given, "valid_at")
             ?? ToolTime.Read(given, "as_of") ?? client.Link.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -104,7 +104,11 @@ internal sealed class ClaimTools(ClaimClient client)
     private async Task<JsonElement> ResolveAsync(
         JsonElement given, string? lens, long? validAt, (string, string?)[] more, CancellationToken ended)
     {
-        more = [.. more, ("lens", lens ?? "skeptic"), ("validAt", TextOf(validAt)), ("asOf", TextOf(ToolTime.Read(given, "as_of")))];
+        more =
+        [
+            .. more, ("lens", lens ?? "skeptic"), ("validAt", TextOf(validAt) ?? LensQuery.AnyTime),
+            ("asOf", TextOf(ToolTime.Read(given, "as_of"))),
+        ];
         JsonElement page;
         try
         {
@@ -175,7 +179,7 @@ internal sealed class ClaimTools(ClaimClient client)
     private async Task<bool> IsListedAsync(JsonElement answer, CancellationToken ended) =>
         (await GetAsync("/v1/query", answer, [("lens", "skeptic")], ended)).Each("answers").Any(IsContested);
 
-    /// <summary>The node's list ignores validity and spelling, so each entry is resolved again.</summary>
+    /// <summary>The node's list ignores spelling, so each entry is resolved again.</summary>
     private Task<AnswerScan> ListedAsync(JsonElement given, int limit, string? latent, CancellationToken ended)
     {
         (string, string?)[] list = [("prefix", given.Text("prefix")), ("latent", latent)];
@@ -210,8 +214,9 @@ internal sealed class ClaimTools(ClaimClient client)
     private async Task<JsonObject> SearchAsync(JsonElement given, int limit, CancellationToken ended)
     {
         var text = given.Said("contains");
+        (string, string?)[] atAnyTime = [("prefix", given.Said("prefix")), ("validAt", LensQuery.AnyTime)];
         var (found, cursor, _) = await AnswerScan.RunAsync(
-            paging => GetAsync("/v1/query", given, [("prefix", given.Said("prefix")), .. paging], ended),
+            paging => GetAsync("/v1/query", given, [.. atAnyTime, .. paging], ended),
             answer => Task.FromResult<JsonElement?>(answer.Said("candidates") != "0"
                 && answer.Said("subject").Contains(text, StringComparison.OrdinalIgnoreCase) ? answer : null),
             limit, text.Length == 0 ? limit : AnswerScan.LargestPage, given.Text("cursor"));

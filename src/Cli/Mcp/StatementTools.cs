@@ -111,7 +111,7 @@ internal sealed class StatementTools(ClaimClient client)
         try
         {
             var query = new ClaimQuery { Subject = claim.Subject, Predicate = claim.Predicate, Lens = lens };
-            return await client.QueryAsync(query, ended).FirstOrDefaultAsync(ended);
+            return await client.QueryAsync(query with { AnyValidity = true }, ended).FirstOrDefaultAsync(ended);
         }
         catch (ClaimException error) when (error.Code is "forbidden" or "too_many_claims")
         {

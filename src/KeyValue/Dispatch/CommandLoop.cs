@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
@@ -400,17 +401,19 @@ internal sealed class CommandLoop(
             return LoopState.Closing;
         }
 
-        if (client.Streaming is not null || endsSilence)
+        return client.Streaming is not null || endsSilence ? LoopState.Full : StateOf(output.Length);
+    }
+
+    /// <summary>Whether the loop goes on with so many bytes of replies unsent.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private LoopState StateOf(int unsent)
+    {
+        if (_pressure == OutputPressure.Exceeded && unsent > ReplyPacing.PauseBytes)
         {
             return LoopState.Full;
         }
 
-        if (_pressure == OutputPressure.Exceeded && output.Length > ReplyPacing.PauseBytes)
-        {
-            return LoopState.Full;
-        }
-
-        return output.Length > PauseBytes ? Overfull(output.Length) : LoopState.Hungry;
+        return unsent > PauseBytes ? Overfull(unsent) : LoopState.Hungry;
     }
 
     /// <summary>False if the command must wait for room in the output budget, as if it had not been sent.</summary>

@@ -47,6 +47,18 @@ public sealed class StatementTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_claim_about_the_past_is_stored_once_and_found_by_search_and_for_any_time()
+    {
+        await SayAsync("record_claim", "Past", "2015-01-01", "2018-01-01");
+        await SayAsync("record_claim", "Past", "2015-01-01", "2018-01-01");
+
+        Assert.Equal(1, _cluster.ServiceOf(1).Counts.Claims);
+        Assert.DoesNotContain("Past", await CallAsync("ask", new { subject = "ann" }));
+        Assert.Contains("Past", await CallAsync("ask", new { subject = "ann", valid_at = "any" }));
+        Assert.Contains("employer", await CallAsync("search_subjects", new { contains = "ann" }));
+    }
+
+    [Fact]
     public async Task A_repeated_set_claim_stores_nothing_unless_its_agent_has_said_something_else_since()
     {
         var first = await SayAsync("set_claim", "A");

@@ -149,9 +149,13 @@ public sealed class LimitSettingsTests : IDisposable
     [Slow]
     public async Task Hints_of_writes_that_an_owner_has_are_dropped_at_their_age()
     {
-        var (node, _) = TwoNodes(copies: 2, "max_hint_age=600");
+        var (node, absent) = TwoNodes(copies: 2, "max_hint_age=600");
         await using var host = await _nodes.StartAsync(node);
-        await CreateDatabaseAsync(node);
+        await using (await _nodes.StartAsync(absent))
+        {
+            await CreateDatabaseAsync(node);
+        }
+
         Assert.Equal((204, ""), await WriteAsync(node, "one", time: 1));
         await Eventually.True("a hint is kept", HasHintsAsync, EmbeddedNodes.Deadline);
 

@@ -28,6 +28,7 @@ public sealed class SettingsTableTests : IDisposable
         ["timeseries_replication_mode"] = "synchronous",
         ["timeseries_strategy"] = "ByMeasurement",
         ["placement"] = "auto",
+        ["key_min_copies"] = "1",
         ["feature_level"] = "2",
         ["shards"] = "1",
         ["max_clients"] = "77",

@@ -89,12 +89,20 @@ internal sealed partial class SourceFields(QueryStream source, MeasurementPath p
             {
                 fields.Add(other);
             }
-            else if (fields.Contains(other with { Kind = ValueKind.Float }))
+            else if (other with { Kind = ValueKind.Float } is var floats && fields.Contains(floats)
+                && await MayBeRoundedAsync(floats.Selector))
             {
-                report.Warn($"{path}: where its shards overlap, the source gives {other.Selector} as floats, which "
-                    + "rounds values beyond 2^53. An export has them exactly");
+                report.Problem($"{path}: where its shards overlap, the source gives {other.Selector} as floats, which "
+                    + "rounds its values beyond 2^53. Load an export with `trefoil ts write`");
             }
         }
+    }
+
+    private async Task<bool> MayBeRoundedAsync(string field)
+    {
+        const long Exact = 1L << 53;
+        var query = $"SELECT {field} FROM {path.Quoted} WHERE {field} >= {Exact} OR {field} <= -{Exact} LIMIT 1";
+        return await source.RowsAsync(query, path.Database) is [_, ..];
     }
 
     private async Task<List<FieldKey>> KeysAsync() =>

@@ -72,7 +72,6 @@ internal static class ConfigEffects
     public static void SetNodeTimeout(KeyValueServer server, string value) =>
         server.Member.Published.Set(NodeSettings.NodeTimeout, value);
 
-    /// <summary>Without a WAL nothing becomes durable, so no write would be acknowledged.</summary>
     /// <summary>A static cluster runs no replication, which elsewhere syncs durable writes whatever the policy.</summary>
     public static void SetSyncPolicy(KeyValueServer server, string value)
     {
@@ -80,6 +79,7 @@ internal static class ConfigEffects
         server.Storage?.Log.Policy = mustSync ? SyncPolicy.Always : SyncPolicies.Parse(value)!.Value;
     }
 
+    /// <summary>Without a WAL nothing becomes durable, so no write would be acknowledged.</summary>
     public static string? AckConflict(KeyValueServer server, string value) =>
         value == "durable" && server.Storage is not { Log.IsWritten: true }
             ? "copies cannot be durable while appendonly is no"

@@ -1,3 +1,4 @@
+using Trefoil.Sharding;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.Unit.Testing;
 using Trefoil.Unit.TimeSeries.Cluster;
@@ -110,9 +111,10 @@ public sealed class MissedSchemaTests
         Assert.Equal("database not found: none", await second);
     }
 
+    /// <summary>Only in asynchronous mode does one of two nodes acknowledge a change alone.</summary>
     private static async Task<PointCluster> MissAsync(string statement)
     {
-        var cluster = await PointCluster.StartAsync(nodes: 2, copies: 2);
+        var cluster = await PointCluster.StartAsync(nodes: 2, copies: 2, ReplicationMode.Asynchronous);
         await MissAsync(cluster, statement);
         return cluster;
     }

@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 using Trefoil.Unit.Testing;
 using Trefoil.Unit.TimeSeries.Cluster;
 using Xunit;
@@ -29,11 +30,22 @@ public sealed class StaleCreateTests
         Assert.Equal("month 720h, default month", await cluster.SchemaAsync(2, "d"));
     }
 
+    [Theory]
+    [InlineData("CREATE DATABASE d")]
+    [InlineData("DROP MEASUREMENT m")]
+    public async Task In_quorum_mode_a_lone_node_changes_nothing(string statement)
+    {
+        await using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 2);
+        await cluster.StopListeningAsync(1);
+
+        Assert.Contains("nothing was changed", await cluster.RunAsync(0, statement), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task What_a_lone_node_creates_overrides_nothing_that_was_there_before()
     {
         var random = new Prng(1);
-        await using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 2);
+        await using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 2, ReplicationMode.Asynchronous);
         string[] databases = [.. Enumerable.Range(0, 20).Select(number => $"d{number}")];
         foreach (var database in databases.Where(_ => random.Chance(0.3)))
         {
@@ -63,7 +75,7 @@ public sealed class StaleCreateTests
     [Fact]
     public async Task A_lone_node_changes_no_default_that_the_others_have_chosen()
     {
-        await using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3);
+        await using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3, ReplicationMode.Asynchronous);
         await RunAsync(cluster, 0, "CREATE DATABASE known WITH DURATION 720h NAME month");
         await cluster.StopListeningAsync(2);
         await RunAsync(cluster, 0, "CREATE DATABASE d WITH DURATION 720h NAME month");
@@ -82,7 +94,7 @@ public sealed class StaleCreateTests
     [Fact]
     public async Task An_earlier_drop_that_a_lone_node_had_missed_spares_what_it_created()
     {
-        await using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 2);
+        await using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 2, ReplicationMode.Asynchronous);
         await SplitAsync(cluster);
         await RunAsync(cluster, 0, "DROP DATABASE d");
         await RunAsync(cluster, 1, "CREATE DATABASE d");
