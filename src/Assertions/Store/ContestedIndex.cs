@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;

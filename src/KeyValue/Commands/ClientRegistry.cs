@@ -69,6 +69,15 @@ public sealed class ClientRegistry
         }
     }
 
+    /// <summary>Closes clients whose replies have waited too long for a copy. No error can deny a write that has run.</summary>
+    internal void CloseHeld(TimeSpan limit)
+    {
+        foreach (var client in All.Where(client => client.HeldFor > limit))
+        {
+            client.Abort();
+        }
+    }
+
     /// <summary>Closes clients that have been idle, or have not read their replies, for too long.</summary>
     internal void Tick(ServerSettings settings, bool hasSubscribers, long nowMs)
     {

@@ -23,6 +23,10 @@ public sealed partial class Connection
 
     internal Parking Parking { get; } = new();
 
+    /// <summary>How long its oldest held reply has waited for a record. Callable from any thread.</summary>
+    internal TimeSpan HeldFor =>
+        Volatile.Read(ref _wait.Since) is not 0 and var since ? _member.Time.GetElapsedTime(since) : TimeSpan.Zero;
+
     /// <summary>Holds the reply until record <paramref name="lsn"/> (0 for none) is released. <paramref name="term"/>
     /// is the <see cref="ServingGate.Term"/> in which the command ran, or 0 if it needs no lease.</summary>
     internal void DependsOn(ulong lsn, int term)

@@ -329,6 +329,11 @@ public sealed class KeyValueServer : IDisposable
             Clients.Tick(Settings, PubSub.Any, now);
         }
 
+        if (Replication.Status is { LacksCopies: true })
+        {
+            Clients.CloseHeld(ParkedCommands.MaxWait);
+        }
+
         Guard.Sweep();
         Primary.Tick();
         _authority.Tick();

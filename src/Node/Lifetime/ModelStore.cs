@@ -2,6 +2,7 @@ using System.Globalization;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
+using Trefoil.Storage;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Blocks;
 
@@ -65,10 +66,13 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
     }
 
     /// <summary>Makes a directory for files that are set aside.</summary>
-    public static string NewAside(string dataDir, string prefix, DateTimeOffset now, string suffix = "") =>
-        Directory.CreateDirectory(Path.Combine(
-            dataDir, AsideFolder,
-            string.Create(CultureInfo.InvariantCulture, $"{prefix}-{now:yyyyMMdd-HHmmss}{suffix}"))).FullName;
+    public static string NewAside(string dataDir, string prefix, DateTimeOffset now, string suffix = "")
+    {
+        var parent = Path.Combine(dataDir, AsideFolder);
+        var name = string.Create(CultureInfo.InvariantCulture, $"{prefix}-{now:yyyyMMdd-HHmmss}{suffix}");
+        OwnerOnly.Create(parent);
+        return Directory.CreateDirectory(Path.Combine(parent, name)).FullName;
+    }
 
     /// <summary>Whether a path below the data directory is one of this store's.</summary>
     public bool Owns(string path) => path.StartsWith($"{Root}wal/{Folder}/", StringComparison.Ordinal)

@@ -54,6 +54,7 @@ public sealed unsafe class RocksStore : IOrderedStore
 
         try
         {
+            OwnerOnly.Create(Path.GetFullPath(Path.Combine(directory, "..")));
             OwnerOnly.Create(directory);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

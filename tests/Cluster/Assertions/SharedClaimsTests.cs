@@ -17,7 +17,8 @@ public sealed class SharedClaimsTests
     {
         // The soak also reads ranges of which one of two owners is dead, and those answers are marked.
         await using var cluster = await ClaimCluster.UpAsync(
-            3, "--set", "assertion_shards=2", "--set", $"stale_reads={(Soak.IsOn ? "true" : "false")}");
+            3, "--set", "assertion_shards=2", "--set", "require_signatures=false",
+            "--set", $"stale_reads={(Soak.IsOn ? "true" : "false")}");
         foreach (var owners in Soak.IsOn ? [3, 2] : (int[])[3])
         {
             await cluster.KeepOnAsync(owners);

@@ -40,6 +40,7 @@ internal sealed class ReleasedData : IDisposable
         {
             Directory.CreateDirectory(Path.GetDirectoryName(node.Data)!);
             Directory.Move(PathOf($"{name}-{index + 1}"), node.Data);
+            File.WriteAllBytes(Path.Combine(node.Data, "LOCK"), []); // A recording omits it, as it names a process.
         }
     }
 
@@ -48,9 +49,22 @@ internal sealed class ReleasedData : IDisposable
         await AwaitKeysAsync(node);
         await AwaitClaimsAsync(node);
         await AwaitPointsAsync(node);
+        if (Kind != "static") // Its users are configuration, and in no backup.
+        {
+            await AssertUsersAsync(node);
+        }
     }
 
-    /// <summary>Also checks the users.</summary>
+    public static async Task AssertUsersAsync(SeededNode node)
+    {
+        foreach (var age in Ages)
+        {
+            await using var connection = await node.ConnectAsync();
+            Assert.Equal("OK", (await connection.SendAsync("AUTH", age, "secret-of-the-fixture")).Text);
+            Assert.StartsWith("NOPERM", (await connection.SendAsync("GET", "other")).Text, StringComparison.Ordinal);
+        }
+    }
+
     public async Task AwaitKeysAsync(SeededNode node)
     {
         foreach (var age in Ages)
@@ -60,15 +74,12 @@ internal sealed class ReleasedData : IDisposable
                 await Eventually.Equals(command, reply, () => node.CallAsync(command.Split(' ')), Deadline);
             }
 
-            await using var connection = await node.ConnectAsync();
             if (IsStandalone)
             {
+                await using var connection = await node.ConnectAsync();
                 Assert.Equal("OK", (await connection.SendAsync("SELECT", "3")).Text);
                 Assert.Equal("three", (await connection.SendAsync("GET", $"{age}:elsewhere")).Text);
             }
-
-            Assert.Equal("OK", (await connection.SendAsync("AUTH", age, "secret-of-the-fixture")).Text);
-            Assert.StartsWith("NOPERM", (await connection.SendAsync("GET", "other")).Text, StringComparison.Ordinal);
         }
 
         Assert.Equal(14 + (Level >= 4 ? 2 : 0) + (HasMovedKeys ? 2 : 0), await CountKeysAsync(node));

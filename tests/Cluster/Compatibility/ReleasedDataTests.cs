@@ -80,6 +80,7 @@ public sealed class ReleasedDataTests
         await StartAsync(nodes.All);
 
         await Task.WhenAll(nodes.All.Select(data.AwaitKeysAsync).Concat(nodes.All.Select(data.AwaitPointsAsync)));
+        await Task.WhenAll(nodes.All.Select(ReleasedData.AssertUsersAsync));
         await data.AwaitClaimsAsync(nodes[0]); // Each node of a static cluster has its own claims.
         await AssertIntactAsync(nodes, data);
     }

@@ -219,6 +219,10 @@ public sealed class LiveImportTests
         replica.Client.Call("REPLICAOF", "127.0.0.1", $"{primary.Port}");
         primary.Client.Call("SET", "a", "zero");
         Assert.Equal("1", KeyClient.Show(primary.Client.Call("WAIT", "1", "20000")));
+        await Eventually.Equals(
+            "the replica's link", "up",
+            () => Task.FromResult(InfoFields.Read(ImportSource.Call(replica.Port, "INFO"))["master_link_status"]),
+            Deadline);
         return replica;
     }
 

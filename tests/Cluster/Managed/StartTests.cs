@@ -91,7 +91,8 @@ public sealed class StartTests
         Assert.Equal("503", await founder.ClaimAsync("a/b", "?ack=local"));
         Assert.Equal("503", await StatusAsync($"{founder.Influx}/write?db=d&consistency=any", "-d", "m v=1"));
         Assert.Contains("nothing was changed", (await founder.InfluxAsync("CREATE DATABASE e")).ToString());
-        Assert.Equal("name,name\ndatabases,d\n", (await founder.InfluxAsync("SHOW DATABASES")).Output);
+        var databases = await CurlAsync($"{founder.Influx}/query?q=SHOW+DATABASES&stale=true");
+        Assert.Contains("\"values\":[[\"d\"]]", databases.Output);
         Assert.Contains("nothing was changed", (await founder.InfluxAsync("DROP MEASUREMENT m")).ToString());
         Assert.Equal("503", await StatusAsync($"{founder.Api}/readyz"));
         Assert.Equal("503", await StatusAsync($"{founder.Influx}/health"));

@@ -7,6 +7,7 @@ using static Trefoil.Cluster.Managed.SeededNodes;
 namespace Trefoil.Cluster.Managed;
 
 /// <summary>A cluster of two acknowledges only what both nodes have.</summary>
+[Interop]
 public sealed class TwoNodeTests
 {
     private const string Remedy = "trefoil cluster forget";
@@ -26,6 +27,7 @@ public sealed class TwoNodeTests
         Assert.Equal("OK", await voter.CallAsync("ACL", "SETUSER", "ann", "on", ">secret"));
         await other.StopAsync();
 
+        await AwaitRefusalAsync(voter);
         Assert.Matches($"^NOREPLICAS.*{Remedy}", await voter.RedisAsync("SET", "n", "lost"));
         Assert.Contains(Remedy, await voter.CallAsync("ACL", "DELUSER", "ann"));
         Assert.Contains(Remedy, await voter.CallAsync("CONFIG", "SET", "maxmemory", "1gb"));
@@ -63,12 +65,12 @@ public sealed class TwoNodeTests
 
         await StartAsync(nodes[2]);
         await nodes.AwaitCopiesAsync();
-        await nodes[2].StopAsync();
+        await nodes[2].SignalAsync("-STOP");
+        await AwaitRefusalAsync(first);
+        nodes[2].Dispose();
         await first.StopAsync();
         first.Start();
-        await Eventually.See(
-            "a write", "the remedy", () => first.CallAsync("SET", "n", "1"),
-            reply => reply.Contains(Remedy, StringComparison.Ordinal), Deadline);
+        await AwaitRefusalAsync(first);
         (await first.ClusterAsync("forget", nodes[2].Address)).Ok();
         await AwaitWritesAsync(first);
     }
@@ -90,9 +92,19 @@ public sealed class TwoNodeTests
         return written;
     }
 
-    private static Task AwaitWritesAsync(SeededNode node) => Eventually.Equals("writes of all models", "OK 201 204", async () =>
+    /// <summary>A write that runs before the node notices the loss neither succeeds nor waits forever.</summary>
+    private static Task<string> AwaitRefusalAsync(SeededNode node) => Eventually.See("a write", Remedy, async () =>
     {
+        var reply = await node.CallAsync("SET", "unconfirmed", "1");
+        Assert.NotEqual("OK", reply);
+        return reply;
+    }, reply => reply.Contains(Remedy, StringComparison.Ordinal), Deadline);
+
+    private static Task AwaitWritesAsync(SeededNode node) => Eventually.Equals("all models", "OK 201 204", async () =>
+    {
+        var key = await node.CallAsync("SET", "later", "1");
+        var claim = await node.ClaimAsync($"c/{TimeProvider.System.GetTimestamp()}");
         var point = await PostAsync($"{node.Influx}/write?db=d", "later v=1");
-        return $"{await node.CallAsync("SET", "later", "1")} {await node.ClaimAsync($"c/{Guid.NewGuid()}")} {point.Status}";
+        return $"{key} {claim} {point.Status}";
     }, Deadline);
 }

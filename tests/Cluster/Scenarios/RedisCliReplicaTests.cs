@@ -124,6 +124,7 @@ public sealed class RedisCliReplicaTests
         var moved = $"MOVED {await cluster.CallAsync(1, "cluster", "keyslot", key)} {At(cluster, primary)}";
         Assert.Equal([moved, "OK", "2", moved], said.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
+        Assert.Equal("OK", await cluster.CallAsync(primary, "config", "set", "key-min-copies", "1"));
         Assert.Equal("OK", await cluster.CallAsync(primary, "config", "set", "min-replicas-to-write", "1"));
         Assert.Equal("OK", await cluster.CallAsync(primary, "set", key, "4"));
         await cluster.KillAsync(replicas[0]);

@@ -11,6 +11,7 @@ using Xunit;
 namespace Trefoil.Cluster.Security;
 
 /// <summary>Three nodes and a gateway that start without a password, until CONFIG SET gives them one.</summary>
+[Interop]
 [UnsupportedOSPlatform("windows")]
 public sealed class OpenNodeTests(OpenNodeTests.OpenCluster cluster) : IClassFixture<OpenNodeTests.OpenCluster>
 {

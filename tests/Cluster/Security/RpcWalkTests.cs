@@ -69,6 +69,7 @@ public sealed class RpcWalkTests
         await SeededNodes.StartAsync(nodes.All);
         using var client = Channel($"http://{nodes[0].Rpc}", new() { UseProxy = false });
         var (paths, key) = (await PathsAsync(client), SHA256.HashData(Encoding.UTF8.GetBytes(Password)));
+        Assert.True(paths.Remove("/trefoil.conditions.v1.Conditions/Introduce")); // Only static clusters serve it.
 
         await WalkCommonAsync(client, paths);
         await WalkAsync(client, paths.Where(IsTrefoils), path => Proof(key, path), OK, OK, OK);
