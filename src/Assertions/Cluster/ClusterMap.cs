@@ -79,6 +79,10 @@ public sealed class ClusterMap
     /// <summary>The fewest copies on which a write is acknowledged, whatever level it asks for.</summary>
     internal int MinCopies { get; }
 
+    /// <summary>A write needs two copies, and no other node that stores claims is up.</summary>
+    internal bool LacksSecondCopy =>
+        MinCopies > 1 && !Peers.Any(peer => peer is { IsAlive: true, KeepsAssertions: true });
+
     internal Ownership Ownership { get; }
 
     /// <summary>

@@ -44,7 +44,7 @@ public sealed class ReplicatedWriter
     {
         ArgumentNullException.ThrowIfNull(map);
         ArgumentNullException.ThrowIfNull(write);
-        if (map.MinCopies > 1 && !map.Peers.Any(peer => peer is { IsAlive: true, KeepsAssertions: true }))
+        if (map.LacksSecondCopy)
         {
             return false;
         }

@@ -5,6 +5,7 @@ using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Http;
+using Trefoil.Sharding;
 
 namespace Trefoil.Assertions.Http;
 
@@ -19,6 +20,11 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
 
     private static readonly Invalid Unowned = OwnerCalls.Unreachable("an owner of some of the ranges");
 
+    private static readonly Invalid NoSecondCopy = new(
+        ProblemCodes.TooFewCopies, "", $"an erasure needs a second node: nothing was erased. {Refusals.MissingNode}");
+
+    private static readonly Invalid Unconfirmed = OwnerCalls.Unreachable("a second node to store the erasure");
+
     private readonly MergedReads _merged = new(cluster);
 
     public Route Preview =>
@@ -29,6 +35,8 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
     public async Task EraseAsync(Exchange exchange)
     {
         var refusal = Select(exchange, out var selection) ?? CheckOwners(exchange, selection);
+        var needsPeer = !exchange.IsPassedOn && exchange.Map.MinCopies > 1;
+        refusal ??= needsPeer && exchange.Map.LacksSecondCopy ? NoSecondCopy : null;
 
         // Erasing what can be reached does no harm. The mark says that nodes which are down may have further claims.
         refusal ??= exchange.IsPassedOn
@@ -50,6 +58,12 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         }
 
         exchange.Identity.AuditAdmin($"{redacted} claims"); // The subject itself must not reach a log.
+        if (needsPeer && answers.Count > 0 && answers.TrueForAll(reply => reply.Answer is null))
+        {
+            await exchange.RefuseAsync(Unconfirmed);
+            return;
+        }
+
         await exchange.AnswerAsync(200, json =>
         {
             json.WriteNumber("redacted", redacted);

@@ -86,6 +86,7 @@ internal sealed class PrimaryWatch(
         _ when Paths.CutOffPrimary is { Endpoints: var at } =>
             $"this node cannot reach the primary at {new HostPort(at.Host, at.RespPort)}",
         _ when Paths.DiskHangs() => "this node's disk hangs",
+        _ when member.Replication.Status is { LacksCopies: true } => $"it lacks a second copy. {Refusals.MissingNode}",
         _ => "a failover has not finished",
     };
 

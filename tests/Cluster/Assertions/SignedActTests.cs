@@ -118,8 +118,9 @@ public sealed class SignedActTests : IDisposable
         await SeededNodes.StartAsync(elsewhere.All);
         var moved =
             await Tool.RunWithInputAsync(exported, Tool.Trefoil, "assert", "import", "-", "--url", elsewhere[0].Api);
-        Assert.Equal("3 stored, 0 known already, 0 refused\n", moved.Ok().Output);
+        Assert.Equal("4 stored, 0 known already, 0 refused\n", moved.Ok().Output);
         using var reader = new Trefoil.Claims.ClaimClient([elsewhere[0].Api]);
+        Assert.True((await reader.GetAsync(id, TestContext.Current.CancellationToken))!.Retracted);
         Assert.True((await reader.GetAsync(theirs, TestContext.Current.CancellationToken))!.Claim.Verify());
 
         await File.WriteAllTextAsync(key, "no key", TestContext.Current.CancellationToken);

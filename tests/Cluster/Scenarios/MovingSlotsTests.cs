@@ -89,6 +89,7 @@ public sealed class MovingSlotsTests
         }
 
         Assert.NotEqual(before, await SlotsAsync(cluster, 2));
+        await Eventually.True("every counter exists", () => writer.Writes >= 200, TimeSpan.FromSeconds(30));
         await writer.StopAsync();
         await data.CompareAsync();
         await EveryKeyIsThereOnceAsync(cluster, data.Keys + 200, nodes: 3);

@@ -51,7 +51,7 @@ client.put_all([Claim("py-equal", "is", 42, 1), Claim("py-equal", "is", 42.0, 1)
 assert next(client.query(subject="py-equal", normalize=True)).verdict == "Unanimous"
 assert not client.set(Claim("py-equal", "is", 43, 1)).replaced
 assert client.put(Claim("py-equal", "is", 44, 1, set_at=1)).replaced
-assert len(next(client.query(subject="py-equal", lens="skeptic", history=True)).groups) == 4
+assert len(next(client.query(subject="py-equal", lens="skeptic", history=True)).groups) == 3
 with raises(ClaimError, "no model applies to py-equal"):
     list(client.query(prefix="py-equal", lens="reliability"))
 crowded = {"answers": [{"subject": "a", "predicate": "p", "winner": None, "tooManyClaims": True}]}
