@@ -83,6 +83,10 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
     public static readonly FindingKind NoReplica = new(
         Severity.Warning, "no-replica", "A primary has no replica.", "Add a node.");
 
+    public static readonly FindingKind OneReplica = new(
+        Severity.Warning, "one-replica", "A shard has two copies and needs both, so the loss of either stops its writes.",
+        "Add a replica, or [let a primary go on alone](consistency.md#writes-of-keys).");
+
     public static readonly FindingKind SingleCopy = new(
         Severity.Warning, "single-copy",
         "By the cluster's settings, a write is acknowledged when one node has it, and can be lost with that node.",

@@ -90,6 +90,17 @@ internal static class RedundancyChecks
                     : "`trefoil cluster add host:port --replica-of NODE` adds one."));
         }
 
+        var pairs = view is { IsManaged: false, Topology: { } topology }
+            ? topology.Shards.Count(shard => topology.MinCopies(shard) > 1 && topology.MembersOf(shard).Count() == 2)
+            : 0;
+        if (pairs > 0)
+        {
+            yield return new Finding(
+                FindingKind.OneReplica,
+                $"{Say.Some(pairs, "shard has", "shards have")} only one replica, and no write succeeds without both copies.",
+                "`trefoil cluster add host:port --replica-of NODE` adds another.");
+        }
+
         foreach (var replica in view.Members.Where(member => !member.IsPrimary && !member.Line.IsDead && !view.Counts(member) && !view.IsSpare(member)))
         {
             yield return new Finding(

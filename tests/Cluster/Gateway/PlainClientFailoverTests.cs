@@ -15,8 +15,7 @@ public sealed class PlainClientFailoverTests
     [Fact]
     public async Task A_primary_that_is_killed_costs_no_read_and_no_write_that_had_not_left()
     {
-        // Asynchronous replicas may lack what was just acknowledged, and then the reads would miss it.
-        await using var cluster = await LocalCluster.UpAsync(4, "--replicas", "1", "--set", "replication_mode=quorum");
+        await using var cluster = await LocalCluster.UpAsync(4, "--replicas", "1", "--set", "key_min_copies=1");
         using var gateway = await GatewayProcess.StartAsync(cluster);
         using var stop = new CancellationTokenSource();
         var clients = Enumerable.Range(0, Clients).Select(number => UseAsync(gateway.Port, number, stop.Token)).ToList();

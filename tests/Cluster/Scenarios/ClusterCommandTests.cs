@@ -62,7 +62,7 @@ public sealed class ClusterCommandTests
     [Trait(Soak.Trait, Soak.Only)]
     public async Task A_reshard_outlives_the_primary_it_takes_from_and_a_failover_is_asked_for()
     {
-        await using var cluster = await LocalCluster.UpAsync(4, "--alone");
+        await using var cluster = await LocalCluster.UpAsync(4, "--alone", "--set", "key_min_copies=1");
         (await ClusterCommandAsync(cluster, "create", [.. cluster.Indexes.Select(node => At(cluster, node)), "--replicas", "1"])).Ok();
         await using var client = new ClusterClient([new HostPort("127.0.0.1", cluster.Resp(2))], new ClusterClientOptions(), TimeProvider.System);
         var data = new EveryType(client, 2_000);
@@ -84,9 +84,9 @@ public sealed class ClusterCommandTests
 
         await cluster.RestartAsync(1);
         await Eventually.See(
-            "the old primary has caught up", "all is well",
+            "the old primary has caught up", "only the warning of one copy",
             async () => (await ClusterCommandAsync(cluster, "check")).Output,
-            seen => seen.EndsWith("all is well.\n", StringComparison.Ordinal), Deadline);
+            seen => Regex.IsMatch(seen, @"(?s)single-copy.* 0 errors, 1 warning\.\n$"), Deadline);
         (await ClusterCommandAsync(cluster, "failover", At(cluster, 1))).Ok();
         Assert.Equal("master", (await cluster.CallAsync(1, "role")).Split('\n')[0]);
         await data.CompareAsync();

@@ -124,6 +124,8 @@ public sealed class RedisCliReplicaTests
         var moved = $"MOVED {await cluster.CallAsync(1, "cluster", "keyslot", key)} {At(cluster, primary)}";
         Assert.Equal([moved, "OK", "2", moved], said.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
+        var check = await Tool.TrefoilAsync("cluster", "check", "--node", At(cluster, primary));
+        Assert.Contains("one-replica: 2 shards have only one replica", check.Output, StringComparison.Ordinal);
         Assert.Equal("OK", await cluster.CallAsync(primary, "config", "set", "key-min-copies", "1"));
         Assert.Equal("OK", await cluster.CallAsync(primary, "config", "set", "min-replicas-to-write", "1"));
         Assert.Equal("OK", await cluster.CallAsync(primary, "set", key, "4"));

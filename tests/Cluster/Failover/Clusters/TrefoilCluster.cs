@@ -6,6 +6,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Cluster.Failover.Clusters;
 
 /// <summary>Six nodes of <c>trefoil local up</c>, three of them replicas, at default settings but for the mode.</summary>
+/// <remarks>A shard of two may go on with one copy, or it would take no writes after a failover.</remarks>
 internal sealed class TrefoilCluster : IFailoverCluster
 {
     private TrefoilCluster(LocalCluster local, string mode) => (Local, Name) = (local, $"Trefoil, {mode}");
@@ -19,7 +20,8 @@ internal sealed class TrefoilCluster : IFailoverCluster
     public static async Task<TrefoilCluster> UpAsync(string mode, int nodes = 6, int replicas = 1, params string[] more)
     {
         string[] chosen = mode == "quorum" ? [] : ["--set", $"replication_mode={mode}"]; // Quorum must be the default.
-        var local = await LocalCluster.UpAsync(nodes, ["--replicas", $"{replicas}", .. chosen, .. more]);
+        string[] copies = replicas == 1 ? ["--set", "key_min_copies=1"] : [];
+        var local = await LocalCluster.UpAsync(nodes, ["--replicas", $"{replicas}", .. chosen, .. copies, .. more]);
         return new TrefoilCluster(local, mode);
     }
 

@@ -166,6 +166,11 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
                 info => info.Contains($"cluster_known_nodes:{_plan.Nodes}\r", StringComparison.Ordinal) && info.Contains("cluster_state:ok", StringComparison.Ordinal), DefaultDeadline);
         }
 
+        if (_plan.Replicas == 1) // Otherwise a shard would take no writes after a failover.
+        {
+            Ok(this.Say(1, "CONFIG", "SET", "key-min-copies", "1"));
+        }
+
         if (mode is not (null or "quorum")) // Quorum must be the default.
         {
             Ok(this.Say(1, "CONFIG", "SET", "replication-mode", mode));
