@@ -36,7 +36,7 @@ public sealed class RpcClient : IDisposable
 
     private readonly CallProof _proof;
     private readonly TimeProvider _time;
-    private readonly ConcurrentDictionary<HostPort, CallInvoker> _channels = [];
+    private readonly ConcurrentDictionary<(HostPort Peer, bool HasLongResponses), CallInvoker> _channels = [];
     private readonly ConcurrentDictionary<object, IMethod> _methods = []; // a channel caches by instance
     private readonly PeerSecurity? _tls; // null if calls are plaintext
     private readonly HttpClient _http;
@@ -132,7 +132,7 @@ public sealed class RpcClient : IDisposable
             method, static (_, known) => Describe<TResponse>(known.Service, known.Name), method);
         try
         {
-            using var call = ChannelTo(peer).AsyncServerStreamingCall(
+            using var call = ChannelTo(peer, method.HasLongResponses).AsyncServerStreamingCall(
                 bound, host: null, new CallOptions(headers, cancellationToken: ended.Token), message);
             while (await call.ResponseStream.MoveNext(ended.Token))
             {
@@ -172,7 +172,8 @@ public sealed class RpcClient : IDisposable
         var bound = (Method<RequestBytes, TResponse>)_methods.GetOrAdd(
             method, static (_, known) =>
                 Describe<TResponse>(known.Service, known.Name, MethodType.DuplexStreaming), method);
-        return new(ChannelTo(peer).AsyncDuplexStreamingCall(bound, host: null, new CallOptions(headers)), _time);
+        var channel = ChannelTo(peer, method.HasLongResponses);
+        return new(channel.AsyncDuplexStreamingCall(bound, host: null, new CallOptions(headers)), _time);
     }
 
     private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ended)
@@ -236,18 +237,20 @@ public sealed class RpcClient : IDisposable
         return headers;
     }
 
-    private CallInvoker ChannelTo(HostPort peer) => _channels.TryGetValue(peer, out var known) ? known : Open(peer);
+    private CallInvoker ChannelTo(HostPort peer, bool hasLongResponses) =>
+        _channels.TryGetValue((peer, hasLongResponses), out var known) ? known : Open(peer, hasLongResponses);
 
-    private CallInvoker Open(HostPort peer)
+    private CallInvoker Open(HostPort peer, bool hasLongResponses)
     {
         if (_channels.Count >= MaxChannels)
         {
             _channels.Clear();
         }
 
-        return _channels[peer] = GrpcChannel.ForAddress(
+        int? limit = hasLongResponses ? null : GrpcFrame.MaxMessageBytes;
+        return _channels[(peer, hasLongResponses)] = GrpcChannel.ForAddress(
             $"{(_tls is null ? "http" : "https")}://{peer}",
-            new() { HttpClient = _http, MaxReceiveMessageSize = GrpcFrame.MaxMessageBytes, CompressionProviders = [] })
+            new() { HttpClient = _http, MaxReceiveMessageSize = limit, CompressionProviders = [] })
             .CreateCallInvoker();
     }
 

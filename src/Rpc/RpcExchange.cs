@@ -98,10 +98,10 @@ internal sealed class RpcExchange(
     }
 
     /// <summary>Writes a response. One that exceeds the size limit is a fault of its handler.</summary>
-    public void Serialize(IMessage message, SerializationContext output)
+    public void Serialize(IMessage message, SerializationContext output, bool mayBeLong)
     {
         var length = message.CalculateSize();
-        if (length > GrpcFrame.MaxMessageBytes)
+        if (length > GrpcFrame.MaxMessageBytes && !mayBeLong)
         {
             throw Fault(new InvalidOperationException(
                 $"A response of {length} bytes exceeds the limit of {GrpcFrame.MaxMessageBytes}."));

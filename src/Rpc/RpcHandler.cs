@@ -99,7 +99,8 @@ public sealed class RpcHandler
                 (_, _) => throw new NotSupportedException(),
                 input => RpcExchange.Current.Parse(method.Name, input.PayloadAsReadOnlySequence(), method.ParseInPlace));
             var responses = new Marshaller<TResponse>(
-                (message, output) => RpcExchange.Current.Serialize(message, output), _ => throw new NotSupportedException());
+                (message, output) => RpcExchange.Current.Serialize(message, output, method.HasLongResponses),
+                _ => throw new NotSupportedException());
             return add(ServerServiceDefinition.CreateBuilder(), new(type, method.Service, method.Name, requests, responses)).Build();
         });
     }

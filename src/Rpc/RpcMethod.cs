@@ -23,6 +23,9 @@ public sealed record RpcMethod<TRequest, TResponse>(string Service, string Name,
     /// <summary>Parses a request in a pooled buffer, to which it may refer until its handler ends. Not for dialogues.</summary>
     internal Func<ArraySegment<byte>, TRequest>? ParseInPlace { get; init; }
 
+    /// <summary>A response may exceed the usual limit, because one stored value in it can.</summary>
+    internal bool HasLongResponses { get; init; }
+
     /// <summary>The path of the HTTP/2 request.</summary>
     public string Path { get; } = $"/{Service}/{Name}";
 }

@@ -17,8 +17,8 @@ internal sealed record BatchPart(OwnerGroup Owners, PointBatch Batch, List<int>?
 /// <summary>Divides a write by who keeps its points, into parts that fit a message. Nothing is looked at or copied where all nodes keep everything and it fits.</summary>
 internal sealed class BatchSplitter(OwnerGroups groups)
 {
-    /// <summary>Of a part, about, and of one point: with what else is in a message it stays below what gRPC takes.</summary>
-    public const int MaxBytes = 2 << 20;
+    /// <summary>Of a part, about: with what else is in a message it stays below what gRPC takes.</summary>
+    public const int MaxBytes = PointBatch.MaxFieldBytes;
 
     private readonly List<(int KeyAt, int KeyLength, ulong Measurement, ulong Id)> _series = [];
     private readonly List<(int At, int Length)> _shapes = [];
@@ -49,13 +49,14 @@ internal sealed class BatchSplitter(OwnerGroups groups)
 
             var (keyAt, keyLength, measurement, id) = _series[reader.Series];
             var shape = _shapes[reader.Shape];
-            var size = PointBatch.HeadSize + keyLength + shape.Length + reader.Values.Length + reader.Texts.Length;
-            if (size > MaxBytes)
+            var fieldBytes = shape.Length + reader.Values.Length + reader.Texts.Length;
+            if (PointBatch.LengthProblemOf(fieldBytes) is { } problem)
             {
-                Refusals.Add(new PointRefusal(i, RefusalKind.TooLong, $"point too long: {size} bytes, and the limit between nodes is {MaxBytes}"));
+                Refusals.Add(new PointRefusal(i, RefusalKind.TooLong, problem));
                 continue;
             }
 
+            var size = PointBatch.HeadSize + keyLength + fieldBytes;
             var part = PartFor(groups.IndexOf(groups.Router.Placement.ShardOf(measurement, id, reader.Time)), size);
             part.Batch.Copy(reader.At(keyAt, keyLength), reader.At(shape.At, shape.Length), reader);
             part.Places!.Add(i);

@@ -178,7 +178,7 @@ internal sealed class PointLoader
             }
         }
 
-        return null;
+        return Batch.LengthProblem;
     }
 }
 

@@ -19,6 +19,9 @@ public sealed class PointBatch
 
     internal const int HeadSize = 16;
 
+    /// <summary>The most bytes in the names and values of one new point, so that it fits a message between nodes.</summary>
+    internal const int MaxFieldBytes = 2 << 20;
+
     /// <summary>The first time that a point may have, in nanoseconds since 1970: those below stand for "from the beginning" elsewhere.</summary>
     internal const long EarliestNs = long.MinValue + 2;
 
@@ -58,6 +61,13 @@ public sealed class PointBatch
 
     /// <summary>The same, for as long as no point is added and the batch is not cleared.</summary>
     internal ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, _length);
+
+    /// <summary>Why the point under way may not be ended; null if it is short enough.</summary>
+    internal string? LengthProblem => LengthProblemOf(_fieldBytes + (sizeof(ulong) * _count) + _textBytes);
+
+    internal static string? LengthProblemOf(int fieldBytes) => fieldBytes <= MaxFieldBytes
+        ? null
+        : $"point too long: its fields take {fieldBytes} bytes, and the limit is {MaxFieldBytes}";
 
     /// <summary>What a write counts as in a queue: however few its points, it holds a batch with its buffers.</summary>
     internal static int QueuedSize(int bytes) => Math.Max(bytes, EmptyBytes);

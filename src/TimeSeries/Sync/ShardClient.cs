@@ -41,7 +41,13 @@ public sealed class ShardClient(RpcClient calls, NodeId self, ShardPlacement pla
                 return Answer(peer, groups.Status, groups.IsOk ? ShardMessages.Read(groups.Message) : null);
 
             case ShardRequest.StorePoints question:
-                var stored = await calls.CallAsync(peer, PointMethods.StorePoints, ShardMessages.Write(question, _placement), Within, ended);
+                var message = ShardMessages.Write(question, _placement);
+                if (message.CalculateSize() > GrpcFrame.MaxMessageBytes)
+                {
+                    return new ShardAnswer.Refused($"a point is too long to send, so {peer} must fetch it");
+                }
+
+                var stored = await calls.CallAsync(peer, PointMethods.StorePoints, message, Within, ended);
                 return Answer(peer, stored.Status, stored.IsOk ? ShardMessages.Read(stored.Message) : null);
 
             default:

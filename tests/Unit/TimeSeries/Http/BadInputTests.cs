@@ -20,6 +20,17 @@ public sealed class BadInputTests
         Assert.Contains("[0,4999]", await store.QueryAsync("SELECT count(value) FROM cpu"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_lone_node_refuses_a_point_that_a_cluster_would_refuse()
+    {
+        await using var store = await ServedStore.StartAsync();
+
+        var answer = await store.WriteAsync($"m s=\"{new string('x', 6 << 20)}\" 1\nm s=\"{new string('x', 1 << 20)}\" 2");
+
+        Assert.Matches("^400 .* on line 1: point too long.* the limit is 2097152 dropped=1", answer);
+        Assert.Contains("[0,1]", await store.QueryAsync("SELECT count(s) FROM m"), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("j,msg=line\\\nnext v=1 2")]
     [InlineData("j,msg=line\\\r\nnext v=1 2")]

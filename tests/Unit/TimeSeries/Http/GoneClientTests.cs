@@ -64,7 +64,7 @@ public sealed class GoneClientTests
 
         await WriteAsync("m s=\"short\" 1");
         Assert.Equal(1, route.Idle);
-        await WriteAsync($"m s=\"{new string('x', 20 << 20)}\" 1");
+        await WriteAsync(string.Concat(Enumerable.Repeat($"m s=\"{new string('x', 1 << 20)}\" 1\n", 20)));
         Assert.Equal(0, route.Idle);
 
         async Task WriteAsync(string text)
