@@ -9,7 +9,7 @@ namespace Trefoil.Node.TimeSeries;
 
 /// <summary>Who keeps which points in a cluster that agrees by Raft, as this node sees it. Any thread.</summary>
 /// <remarks>
-/// A node that has always been alone needs no shards, and pays nothing for them, unless parts of one series are to lie in several. Once it has points it has the cluster
+/// A node that has always been alone needs no shards, and pays nothing for them, unless parts of one series are to lie in several. Before it stores a point it has the cluster
 /// define some all the same, with itself as their only owner: whoever joins later is then known to have nothing of them yet. While it has none it does not, so that the
 /// nodes of a new cluster become owners together.
 /// </remarks>
@@ -22,6 +22,7 @@ internal sealed class AgreedShards
     private readonly Func<SchemaPosition?> _position;
     private readonly TaskCompletionSource _outdated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _isSoleOwner = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<ShardPlacement> _placed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<ShardPlacement> _displaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private (MetaRange, IReadOnlyList<NodeRecord>, IReadOnlyList<Setting>, NodeId) _seen; // under _gate, as all below
@@ -88,6 +89,17 @@ internal sealed class AgreedShards
     /// <summary>Has shards defined if there are none: this node has points.</summary>
     public void Join() => Announce(keeps: true);
 
+    /// <summary>Has shards defined before a lone node's first point. False if other nodes have joined first.</summary>
+    public Task<bool> BecomeSoleOwnerAsync()
+    {
+        if (!_isSoleOwner.Task.IsCompleted)
+        {
+            Join();
+        }
+
+        return _isSoleOwner.Task;
+    }
+
     /// <summary>This node keeps none any more, and gets none.</summary>
     public void Leave()
     {
@@ -145,6 +157,7 @@ internal sealed class AgreedShards
             if (topology.Placement is not null || _needed.Task.IsCompleted)
             {
                 Announce(keeps: true);
+                _isSoleOwner.TrySetResult(!_needed.Task.IsCompleted);
             }
         }
     }

@@ -35,7 +35,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private const string Log = "wal/ts";
     private const string Clock = "hlc-ts";
 
-    /// <summary>How often a lone node checks whether it has stored any points yet.</summary>
+    /// <summary>How often a lone node checks whether it may serve.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
     /// <summary>How long to wait for other nodes before continuing without them.</summary>
@@ -209,7 +209,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             Announcement.Of(_config), () => store.Position ?? _outdated.Assumed);
         Func<ShardRouter> shards = () => agreed?.Current ?? node.StaticShards!.Router;
         Connect(store, shards, clock);
-        _service = NewService(store, shards, clock);
+        _service = NewService(store, shards, clock, agreed);
         var syncing = new ShardSyncing(node, _service, shards, clock, _stops)
         {
             IsUp = IsUp,
@@ -243,7 +243,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         return null;
     }
 
-    private TimeSeriesService NewService(TimeSeriesStore store, Func<ShardRouter> shards, ClockFile clock)
+    private TimeSeriesService NewService(
+        TimeSeriesStore store, Func<ShardRouter> shards, ClockFile clock, AgreedShards? agreed)
     {
         var time = node.Time;
         store.Backlog = new ChangeBacklog(time);
@@ -259,6 +260,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             QuorumClockRefusal = () => node.Status.Clock.BlockingDoubt,
             Role = node.Role.Gate,
             Shards = shards,
+            BecomeSoleOwner = agreed is null ? null : agreed.BecomeSoleOwnerAsync,
             Barriers = _barriers,
         };
         service.Queries.HasPolicyDeletions = () => Level() >= FeatureLevel.PolicyDeletions;

@@ -18,6 +18,8 @@ namespace Trefoil.TimeSeries.Http;
 public sealed class TimeSeriesService : IDisposable
 {
     private const long NsPerTick = 100;
+
+    private static readonly TimeSpan OwnerWait = TimeSpan.FromSeconds(5);
     private readonly TimeProvider _time;
     private readonly SchemaPeers? _peers;
 
@@ -71,6 +73,9 @@ public sealed class TimeSeriesService : IDisposable
     /// <summary>Why a write that needs another node anyway is refused meanwhile; null if it is not.</summary>
     internal Func<string?> QuorumClockRefusal { get; init; } = static () => null;
 
+    /// <summary>Whether the cluster has recorded this node as the only owner; null where no node can join.</summary>
+    internal Func<Task<bool>>? BecomeSoleOwner { get; init; }
+
     internal RoleGate Role { get; init; } = new();
 
     internal TimeProvider Time => _time;
@@ -79,7 +84,20 @@ public sealed class TimeSeriesService : IDisposable
     public long NowNs => (_time.GetUtcNow().UtcDateTime - DateTime.UnixEpoch).Ticks * NsPerTick;
 
     /// <summary>Stores points. Completes when they are durable and visible and the batch may be reused.</summary>
-    public Task<WriteResult> WriteAsync(string database, string policy, PointBatch batch) => Pump.WriteAsync(database, policy, batch);
+    /// <remarks>A node that joined before the record of the only owner would count as a copy of these points.</remarks>
+    public async Task<WriteResult> WriteAsync(string database, string policy, PointBatch batch)
+    {
+        if (BecomeSoleOwner?.Invoke() is { } recorded)
+        {
+            await ((Task)recorded).WaitAsync(OwnerWait, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!recorded.IsCompleted || !await recorded)
+            {
+                return new WriteResult.TooFewCopies(new(0, 1), "the shards are being assigned: nothing was stored, retry");
+            }
+        }
+
+        return await Pump.WriteAsync(database, policy, batch).ConfigureAwait(false);
+    }
 
     /// <summary>Makes a change on all reachable nodes, in a managed cluster only if a majority commits it.</summary>
     public async Task<ChangeResult> ChangeAsync(StoreChange change)

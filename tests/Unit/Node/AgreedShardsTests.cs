@@ -55,6 +55,7 @@ public sealed class AgreedShardsTests
         Assert.Equal([(true, null)], _announced);
         Assert.Equal((true, false), (shards.Needed.IsCompleted, shards.Placed.IsCompleted));
         Assert.Equal(ShardState.Offline, Assert.Single(shards.Current.Shards).State);
+        Assert.False(await shards.BecomeSoleOwnerAsync());
 
         await KeepAsync(cluster);
         await DefineAsync(cluster, BySeries, owner: 1);

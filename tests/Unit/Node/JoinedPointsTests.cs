@@ -37,6 +37,19 @@ public sealed class JoinedPointsTests : IDisposable
         Assert.Contains(",33,4]", await AskAsync(second, Sum), StringComparison.Ordinal);
     }
 
+    /// <summary>Otherwise nodes that join at once become owners that count as copies, and have nothing.</summary>
+    [Fact]
+    public async Task A_lone_node_is_recorded_as_the_only_owner_before_it_acknowledges_a_point()
+    {
+        var config = Config("1");
+        await using var node = await StartedAsync(config);
+
+        await WriteAsync(config, "m f=1 1");
+
+        var owners = node.Cluster.Topology.TimeSeries.Ranges.SelectMany(range => range.Owners);
+        Assert.Equal(node.Cluster.Self, Assert.Single(owners.Select(owner => owner.Node).Distinct()));
+    }
+
     [Fact]
     public async Task Who_joins_with_a_shorter_retention_policy_takes_no_points_from_the_others()
     {
@@ -46,7 +59,6 @@ public sealed class JoinedPointsTests : IDisposable
         await WriteAsync(first, "m f=1 1");
         Assert.DoesNotContain("error", await AskAsync(second, "CREATE DATABASE db WITH DURATION 1h NAME \"autogen\""), StringComparison.Ordinal);
         await WriteAsync(second, $"m f=2 {TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds()}000000");
-        await Eventually.True("the first defines shards", () => a.Cluster.Topology.Placement is not null, Within);
 
         await MeetAsync(b, a);
 
@@ -65,7 +77,6 @@ public sealed class JoinedPointsTests : IDisposable
         await using var b = await StartedAsync(second);
         await WriteAsync(first, "m f=1 1");
         await WriteAsync(second, "m f=\"two\" 2");
-        await Eventually.True("the first defines shards", () => a.Cluster.Topology.Placement is not null, Within);
 
         await MeetAsync(b, a);
 
