@@ -8,6 +8,9 @@ namespace Trefoil.Node.Recovery;
 /// <summary>Damage that a running node finds in its files. The node is unready until a restart has repaired it.</summary>
 internal sealed class DamageReports(NodeConfig config)
 {
+    /// <summary>Among <see cref="Names"/>, any file that belongs to no store.</summary>
+    public const string OtherFiles = "other";
+
     private const string Damaged = "damaged";
 
     private readonly ConcurrentDictionary<ModelStore, string> _stores =
@@ -26,6 +29,13 @@ internal sealed class DamageReports(NodeConfig config)
     public bool IsIdentityLost { get; set; }
 
     public bool Any => !_stores.IsEmpty || !_logs.IsEmpty || IsIdentityLost;
+
+    /// <summary>The data models that have damage, and <see cref="OtherFiles"/>.</summary>
+    public IEnumerable<string> Names =>
+        _stores.Keys.Select(store => store.Name).Concat(_logs.IsEmpty && !IsIdentityLost ? [] : [OtherFiles]).Distinct();
+
+    /// <summary>Nothing but another node's turn keeps this one from its repair.</summary>
+    public bool IsRepairDue { get; set; }
 
     /// <summary>What the node is doing about it, or waiting for; null where it does not repair itself.</summary>
     public string? Outlook { get; set; }

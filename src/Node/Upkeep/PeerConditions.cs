@@ -64,6 +64,12 @@ internal sealed class PeerConditions(NodeContext node, RpcClient calls)
             TopologyVersion = topology.Version,
             CallerAddress = caller is { Endpoints.RpcPort: > 0 } ? $"{MemberDirectory.ControlAddress(caller)}" : "",
         };
+        if (FeatureLevel.Of(topology, IsStatic) >= FeatureLevel.SafeDefaults)
+        {
+            condition.Damaged.Add(node.Status.Damage.Names);
+            condition.IsRepairDue = node.Status.Damage.IsRepairDue;
+        }
+
         if (node.Status.Clock.Trust == ClockTrust.Confirmed)
         {
             condition.ConfirmedMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -40,6 +40,10 @@ internal sealed class SelfRepair(NodeContext node, PeerConditions conditions) : 
     /// <summary>The names of one store's copies differ only in their times.</summary>
     private static string WithoutDigits(string name) => string.Concat(name.Where(each => !char.IsAsciiDigit(each)));
 
+    /// <summary>Below feature level 6, a peer does not say what is damaged.</summary>
+    private static bool MayLack(Condition peer, ModelStore store) => peer.HasDamage
+        && (peer.Damaged.Count == 0 || peer.Damaged.Any(name => name == store.Name || name == DamageReports.OtherFiles));
+
     private async Task RunAsync()
     {
         var roundsLeft = _damage.HasFailedRepair ? RoundsBeforeRetry : RoundsBeforeRepair;
@@ -89,7 +93,14 @@ internal sealed class SelfRepair(NodeContext node, PeerConditions conditions) : 
 
     private void TryRepair(Dictionary<NodeId, Condition> peers)
     {
-        var obstacle = ObstacleAmong(peers) ?? DiskObstacle() ?? (_damage.TryMarkAll() ? null : "its disk takes no writes");
+        var obstacle = ObstacleAmong(peers) ?? DiskObstacle();
+        if (!TakeTurn(peers, isAble: obstacle is null) && obstacle is null)
+        {
+            return;
+        }
+
+        obstacle ??= _damage.TryMarkAll() ? null : "its disk takes no writes";
+        _damage.IsRepairDue = obstacle is null;
         var outlook = obstacle is null ? Planned : $"It cannot repair itself now, because {obstacle}.";
         if (obstacle is null)
         {
@@ -103,19 +114,33 @@ internal sealed class SelfRepair(NodeContext node, PeerConditions conditions) : 
         _damage.Outlook = outlook;
     }
 
+    /// <summary>Damaged nodes restart one at a time, the lowest id first.</summary>
+    /// <remarks>Each shows that it is due before it asks the others again, so of two that are, one sees the other.</remarks>
+    private bool TakeTurn(Dictionary<NodeId, Condition> peers, bool isAble)
+    {
+        var due = peers.Where(peer => peer.Value.IsRepairDue).Select(peer => peer.Key).ToList();
+        var mayGo = _damage.IsRepairDue ? due.Count == 0 : !peers.Values.Any(peer => peer.HasDamage);
+        _damage.IsRepairDue = isAble && !due.Exists(id => id < node.Cluster.Self);
+        return isAble && mayGo;
+    }
+
     private string? ObstacleAmong(Dictionary<NodeId, Condition> peers)
     {
-        if (peers.Values.Any(peer => peer.HasDamage))
-        {
-            return "another node has damage too: take a backup now, then replace one node at a time";
-        }
-
         var (topology, self, healthy) = (node.Cluster.Topology, node.Cluster.Self, peers.Keys.ToHashSet());
         var hasOtherVoters = node.Control!.Control.Status is { Leader.IsNone: false, Voters: { Count: > 1 } voters }
             && voters.All(voter => voter == self || healthy.Contains(voter));
-        return hasOtherVoters && _damage.Stores.All(store => RepairRules.IsCovered(topology, self, store, healthy))
+        if (!hasOtherVoters || !_damage.Stores.All(store => RepairRules.IsCovered(topology, self, store, healthy)))
+        {
+            return "other nodes are down or lack copies: start or replace them";
+        }
+
+        // A log of hints may hold a copy of any model, and Raft's needs every other voter's.
+        var needsAll = _damage.Names.Contains(DamageReports.OtherFiles) && peers.Values.Any(peer => peer.HasDamage);
+        return !needsAll && _damage.Stores.All(store => RepairRules.IsCovered(topology, self, store, Intact(store)))
             ? null
-            : "other nodes are down or lack copies: start or replace them";
+            : "another node has damage too: take a backup now, then replace one node at a time";
+
+        HashSet<NodeId> Intact(ModelStore store) => [.. healthy.Where(id => !MayLack(peers[id], store))];
     }
 
     private string? DiskObstacle()

@@ -245,7 +245,14 @@ public sealed unsafe class RocksStore : IOrderedStore
     private static string Describe(string directory, string what, string error) =>
         $"The store in '{directory}' {what}: {error}.{(IsDamage(error) ? " " + Remedy : "")}";
 
-    private static bool IsDamage(string error) => error.StartsWith("Corruption", StringComparison.Ordinal);
+    /// <summary>A read fails with EIO at a bad sector, and where the file system's own checksum is wrong.</summary>
+    private static bool IsDamage(string error)
+    {
+        var isRead = error.Contains("While pread", StringComparison.Ordinal)
+            || error.Contains("While reading", StringComparison.Ordinal);
+        return error.StartsWith("Corruption", StringComparison.Ordinal)
+            || (isRead && error.Contains("Input/output error", StringComparison.Ordinal));
+    }
 
     /// <summary>
     /// A table of level 0 may span all prefixes, and compacting it would rewrite the whole level below. So such tables

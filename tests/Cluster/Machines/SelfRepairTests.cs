@@ -74,17 +74,13 @@ public sealed class SelfRepairTests
         using var nodes = OfSize(3);
         var ledger = await FoundAsync(nodes, nodes.All);
         var node = nodes[2];
-        var random = new Prng(1);
-        var points = Enumerable.Range(0, 20_000).Select(n => $"cold v=\"{random.Next():x}{random.Next():x}\" {n}\n");
-        await NodeCalls.PostAsync($"{node.Influx}/write?db=d&consistency=all", string.Concat(points));
-        await node.StopAsync();
-        await StartAsync(node);
+        await FlushColdPointsAsync(node);
         await AwaitWellAsync(nodes, ledger);
         Assert.Equal("OK", await RespCall.LocalAsync(node.Port, "SAVE"));
 
         DataFiles.Flip(node.Files("db/kv", "dump.rdb")[0]);
         DataFiles.Flip(node.Files("wal/assertions", "*.wal").Order().First());
-        DataFiles.Flip(node.Files("db/ts", "*.sst").MaxBy(path => new FileInfo(path).Length)!);
+        DataFiles.Flip(LargestTable(node));
 
         await Eventually.True(
             "both stores are replaced",
@@ -92,6 +88,26 @@ public sealed class SelfRepairTests
             3 * Deadline);
         await AwaitWellAsync(nodes, ledger);
         Assert.Contains("dump.rdb", node.Log);
+        Assert.Contains(",20000]]", (await node.QueryAsync("SELECT count(v) FROM cold")).Body);
+    }
+
+    [Fact]
+    public async Task An_unreadable_table_is_replaced_although_another_node_has_damage_in_another_model()
+    {
+        using var nodes = OfSize(3);
+        var (node, other) = (nodes[2], nodes[1]);
+        await BadSectors.InstallAsync(nodes, node);
+        var ledger = await FoundAsync(nodes, nodes.All);
+        await FlushColdPointsAsync(node);
+        await AwaitWellAsync(nodes, ledger);
+
+        await BadSectors.SpoilAsync(LargestTable(node));
+        Directory.Delete(Path.Combine(other.Data, "wal/assertions"), recursive: true);
+
+        var read = await NodeCalls.GetAsync($"{node.Influx}/query?db=d&local=true&q=SELECT+count(distinct(v))+FROM+cold");
+        Assert.Equal(500, read.Status);
+        await Task.WhenAll(node.LogsAsync("store of points to"), other.LogsAsync("store of claims to"));
+        await AwaitWellAsync(nodes, ledger);
         Assert.Contains(",20000]]", (await node.QueryAsync("SELECT count(v) FROM cold")).Body);
     }
 
@@ -113,6 +129,19 @@ public sealed class SelfRepairTests
 
         await AwaitWellAsync(nodes, ledger);
     }
+
+    /// <summary>A restart leaves them in a table, and in no cache.</summary>
+    private static async Task FlushColdPointsAsync(SeededNode node)
+    {
+        var random = new Prng(1);
+        var points = Enumerable.Range(0, 20_000).Select(n => $"cold v=\"{random.Next():x}{random.Next():x}\" {n}\n");
+        await NodeCalls.PostAsync($"{node.Influx}/write?db=d&consistency=all", string.Concat(points));
+        await node.StopAsync();
+        await StartAsync(node);
+    }
+
+    private static string LargestTable(SeededNode node) =>
+        node.Files("db/ts", "*.sst").MaxBy(path => new FileInfo(path).Length)!;
 
     private static bool HasOffer(SeededNode node) =>
         AtomicFile.Read(new FileDisk(node.Data), "identity") is AtomicFileResult.Found file
