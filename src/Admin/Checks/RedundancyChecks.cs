@@ -97,7 +97,7 @@ internal static class RedundancyChecks
         {
             yield return new Finding(
                 FindingKind.OneReplica,
-                $"{Say.Some(pairs, "shard has", "shards have")} only one replica, and no write succeeds without both copies.",
+                $"{Say.Some(pairs, "shard has", "shards have")} only one replica, and every write needs both copies.",
                 "`trefoil cluster add host:port --replica-of NODE` adds another.");
         }
 

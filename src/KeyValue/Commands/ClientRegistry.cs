@@ -69,7 +69,7 @@ public sealed class ClientRegistry
         }
     }
 
-    /// <summary>Closes clients whose replies have waited too long for a copy. No error can deny a write that has run.</summary>
+    /// <summary>Closes clients whose replies have waited too long. No error may deny a write that has run.</summary>
     internal void CloseHeld(TimeSpan limit)
     {
         foreach (var client in All.Where(client => client.HeldFor > limit))

@@ -54,6 +54,7 @@ internal sealed class SelfRepair(NodeContext node, PeerConditions conditions) : 
             var isAutomatic = conditions.HasLevel && topology.MinCopies() > 1 && !_damage.IsIdentityLost
                 && _damage.Stores.All(store => RepairRules.HadSecondCopies(topology, store));
             _damage.Outlook = isAutomatic ? _damage.Outlook ?? Planned : null;
+            _damage.IsRepairDue &= isAutomatic;
             if (!isAutomatic || !(_damage.Any || node.Status.Clock.StoresAhead.Any()))
             {
                 continue;
@@ -115,7 +116,7 @@ internal sealed class SelfRepair(NodeContext node, PeerConditions conditions) : 
     }
 
     /// <summary>Damaged nodes restart one at a time, the lowest id first.</summary>
-    /// <remarks>Each shows that it is due before it asks the others again, so of two that are, one sees the other.</remarks>
+    /// <remarks>Each shows that it is due before it asks again, so of two that are, one sees the other.</remarks>
     private bool TakeTurn(Dictionary<NodeId, Condition> peers, bool isAble)
     {
         var due = peers.Where(peer => peer.Value.IsRepairDue).Select(peer => peer.Key).ToList();

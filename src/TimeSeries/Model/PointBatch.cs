@@ -19,7 +19,7 @@ public sealed class PointBatch
 
     internal const int HeadSize = 16;
 
-    /// <summary>The most bytes in the names and values of one new point, so that it fits a message between nodes.</summary>
+    /// <summary>The most bytes in the fields of a new point, so that it fits a message between nodes.</summary>
     internal const int MaxFieldBytes = 2 << 20;
 
     /// <summary>The first time that a point may have, in nanoseconds since 1970: those below stand for "from the beginning" elsewhere.</summary>

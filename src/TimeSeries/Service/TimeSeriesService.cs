@@ -20,6 +20,9 @@ public sealed class TimeSeriesService : IDisposable
     private const long NsPerTick = 100;
 
     private static readonly TimeSpan OwnerWait = TimeSpan.FromSeconds(5);
+    private static readonly WriteResult.TooFewCopies Unassigned =
+        new(new(0, 1), "the shards are being assigned: nothing was stored, retry in a second");
+
     private readonly TimeProvider _time;
     private readonly SchemaPeers? _peers;
 
@@ -92,7 +95,7 @@ public sealed class TimeSeriesService : IDisposable
             await ((Task)recorded).WaitAsync(OwnerWait, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!recorded.IsCompleted || !await recorded)
             {
-                return new WriteResult.TooFewCopies(new(0, 1), "the shards are being assigned: nothing was stored, retry");
+                return Unassigned;
             }
         }
 

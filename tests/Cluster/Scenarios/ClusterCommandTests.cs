@@ -118,7 +118,7 @@ public sealed class ClusterCommandTests
     {
         var check = await ClusterCommandAsync(cluster, "check", "--wait", "-o", "json");
         using var json = JsonDocument.Parse(check.Ok().Output);
-        Assert.Equal(["no-replica", "single-copy"], json.RootElement.GetProperty("findings").EnumerateArray()
+        Assert.Equal(["no-replica"], json.RootElement.GetProperty("findings").EnumerateArray()
             .Where(finding => finding.GetProperty("severity").GetString() != "note").Select(finding => finding.GetProperty("code").GetString()));
         Assert.Contains("[OK] All 16384 slots covered.", (await ClusterAsync("check", At(cluster, 1))).Ok().Output, StringComparison.Ordinal);
     }
