@@ -244,6 +244,15 @@ public sealed class LiveImportTests
         source.Write(500);
         await import.SignalAsync("-CONT");
         await import.SaysAsync("continues where it ended");
+        if (databases > 1)
+        {
+            // A failover during SWAPDB rightly stops the import, because nobody knows whether it ran.
+            ImportSource.Call(source.Port, "SET", "swapped", "yes");
+            await Eventually.Equals(
+                "the write after SWAPDB", "yes",
+                () => Task.FromResult(ImportSource.Call(reader, "GET", "swapped")), Deadline);
+        }
+
         for (var disturbing = Task.Run(disturb); !disturbing.IsCompletedSuccessfully; source.Write(300))
         {
             await (disturbing.IsFaulted ? disturbing : Task.CompletedTask);
