@@ -41,8 +41,9 @@ if [[ -f bench/charts.py ]]; then python3 bench/charts.py --check || status=1; f
 if ((${#scripts[@]} > 0)); then
     tools=artifacts/lint
     mkdir -p "$tools"
+    # typescript-eslint needs the compiler API, which TypeScript 7 does not have.
     npm install --silent --no-audit --no-fund --prefix "$tools" \
-        eslint@9.39.5 @eslint/js@9.39.5 typescript-eslint@8.77.0 typescript@5.9.3 globals@16.5.0 @types/node@20.19.43
+        eslint@10.17.0 @eslint/js@10.0.1 typescript-eslint@8.80.0 typescript@6.0.3 globals@17.16.0 @types/node@26.6.13
     cat >"$tools/eslint.config.mjs" <<'CONFIG'
 import js from "@eslint/js";
 import globals from "globals";
@@ -55,8 +56,9 @@ export default [
 CONFIG
     "$tools/node_modules/.bin/eslint" --config "$tools/eslint.config.mjs" --max-warnings 0 "${scripts[@]}" || status=1
     if ((${#typescript_source[@]} > 0)); then
-        "$tools/node_modules/.bin/tsc" --noEmit --strict --allowJs --checkJs --skipLibCheck --target es2022 \
-            --module preserve --jsx preserve --typeRoots "$tools/node_modules/@types" "${typescript_source[@]}" || status=1
+        "$tools/node_modules/.bin/tsc" --noEmit --strict --allowJs --checkJs --skipLibCheck --target es2025 \
+            --module preserve --jsx preserve --typeRoots "$tools/node_modules/@types" --types node \
+            "${typescript_source[@]}" || status=1
     fi
 fi
 if [[ -d clients/typescript ]]; then

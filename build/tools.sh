@@ -22,7 +22,7 @@ need_sdk() {
         say "the installed .NET SDK does not satisfy global.json:"
         printf '%s\n' "$problem" >&2
     fi
-    say "install the .NET 10 SDK (package dotnet-sdk-10.0) and run this again."
+    say "install the .NET 11 SDK (package dotnet-sdk-11.0) and run this again."
     exit 2
 }
 
@@ -153,7 +153,9 @@ build_last_release() {
     say "building release $version ..."
     mkdir -p "$folder"
     git archive "$commit" -- . ':!ui' | tar -x -C "$folder"
-    SourceRevisionId=$commit timed "build of release $version" nice -n 19 "$folder/trefoil" --version </dev/null >&2
+    cp global.json "$folder" # It may name an older SDK and runtime than the installed ones.
+    RollForward=Major SourceRevisionId=$commit \
+        timed "build of release $version" nice -n 19 "$folder/trefoil" --version </dev/null >&2
 }
 
 need_interop_tools() {

@@ -16,7 +16,7 @@ if [[ ${1:-} == --if-changed && -e ../artifacts/ui/index.html &&
     exit
 fi
 
-command -v npm >/dev/null || fail "the dashboard needs Node.js 20 or newer and npm (Debian: apt-get install nodejs npm)."
+command -v npm >/dev/null || fail "the dashboard needs Node.js 26 or newer and npm (https://nodejs.org)."
 if [[ ! node_modules/.installed -nt package-lock.json ]]; then
     npm ci --include=dev --prefer-offline --fetch-retries 1 --fetch-retry-mintimeout 1000 --loglevel error >&2 &
     install=$!

@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 60
     # The tests drive Debian 12's packages, and create network namespaces and loop mounts.
     container: &debian
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init --privileged --volume /dev:/dev
     steps:
       - &checkout
@@ -86,6 +86,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - *sdk
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: ui/package.json
       - name: The tag must name the version in Directory.Build.props
         run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - run: ./build.sh dist

@@ -1,13 +1,16 @@
 # From the root of a checkout: docker build -f deploy/docker/Dockerfile -t trefoil:local .
 
-# Ubuntu packages the .NET 10 SDK, and Debian does not. The native executable is linked against the C library of this
-# stage, so both stages have the same base and platform.
+# Ubuntu's backports have the .NET 11 SDK, and Debian has none. The native executable is linked against the C library of
+# this stage, so both stages have the same base and platform.
 ARG BASE=ubuntu:26.04
 
 FROM $BASE AS build
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates dotnet-sdk-10.0 dotnet-sdk-aot-10.0 \
-        gcc libc6-dev nodejs npm
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
+        ca-certificates software-properties-common gcc libc6-dev libatomic1 \
+    && add-apt-repository -y ppa:dotnet/backports \
+    && apt-get install -y --no-install-recommends dotnet-sdk-11.0 dotnet-sdk-aot-11.0
+COPY --from=node:26-slim /usr/local /usr/local
 WORKDIR /src
 COPY . .
 ARG TARGETARCH

@@ -70,7 +70,7 @@ internal static class CommandLine
         var root = RootFor(arguments is [var first, ..] ? first : null);
         if (arguments is [Suggestions.Verb, ..])
         {
-            await output.WriteAsync(Suggestions.For(root, [.. arguments.Skip(1)]));
+            output.Write(Suggestions.For(root, [.. arguments.Skip(1)]));
             return ExitCodes.Ok;
         }
 
@@ -86,7 +86,7 @@ internal static class CommandLine
         var parsed = root.Parse(arguments, parser);
         if (parsed.Errors.Count > 0 && parsed.Action is not HelpPage)
         {
-            await error.WriteLineAsync("trefoil: " + RedisUrl.Redact(Complaint.About(parsed)));
+            error.WriteLine("trefoil: " + RedisUrl.Redact(Complaint.About(parsed)));
             return ExitCodes.Usage;
         }
 

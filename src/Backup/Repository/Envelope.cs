@@ -1,4 +1,5 @@
-using ZstdSharp;
+using System.Diagnostics;
+using System.IO.Compression;
 
 namespace Trefoil.Backup.Repository;
 
@@ -7,16 +8,17 @@ namespace Trefoil.Backup.Repository;
 internal static class Envelope
 {
     private const byte Format = 1;
-    private const int Level = 3;
     private const int Blake3Size = Primitives.Blake3.HashSize;
     private const int MaxContentBytes = 1 << 30;
 
     public static ReadOnlyMemory<byte> Seal(ReadOnlySpan<byte> content)
     {
-        var stored = GC.AllocateUninitializedArray<byte>(1 + Compressor.GetCompressBound(content.Length) + Blake3Size);
+        var room = checked((int)ZstandardEncoder.GetMaxCompressedLength(content.Length));
+        var stored = GC.AllocateUninitializedArray<byte>(1 + room + Blake3Size);
         stored[0] = Format;
-        using var compressor = new Compressor(Level);
-        var length = 1 + compressor.Wrap(content, stored.AsSpan(1));
+        var length = ZstandardEncoder.TryCompress(content, stored.AsSpan(1, room), out var written)
+            ? 1 + written
+            : throw new UnreachableException("the frame exceeds its largest possible length");
         Primitives.Blake3.Hash(stored.AsSpan(0, length), stored.AsSpan(length, Blake3Size));
         return stored.AsMemory(0, length + Blake3Size);
     }
@@ -33,19 +35,15 @@ internal static class Envelope
             throw Faults.Newer(where, stored[0]);
         }
 
-        try
+        var frame = stored[1..^Blake3Size];
+        if (!ZstandardDecoder.TryGetMaxDecompressedLength(frame, out var length) || length > MaxContentBytes)
         {
-            var frame = stored[1..^Blake3Size];
-            var length = Decompressor.GetDecompressedSize(frame);
-            var content = new byte[length <= MaxContentBytes ? length : 0];
-            using var decompressor = new Decompressor();
-            return decompressor.Unwrap(frame, content) == content.Length ? content
-                : throw Faults.Damaged(where, "its length is wrong");
+            throw Faults.Damaged(where, "its length is wrong");
         }
-        catch (ZstdException)
-        {
-            throw Faults.Damaged(where, "it cannot be decompressed");
-        }
+
+        var content = new byte[length];
+        return ZstandardDecoder.TryDecompress(frame, content, out var written) && written == length ? content
+            : throw Faults.Damaged(where, "it cannot be decompressed");
     }
 
     public static bool IsIntact(ReadOnlySpan<byte> stored) =>

@@ -27,7 +27,7 @@ internal sealed class ActVerbs(AssertClient client, AssertionId id, SigningKey? 
         if (failure is null)
         {
             var note = answer.Said("changed") == "true" ? done : "unchanged";
-            await output.WriteLineAsync(json ? answer.GetRawText() : $"{id} {note}");
+            output.WriteLine(json ? answer.GetRawText() : $"{id} {note}");
         }
 
         return failure;

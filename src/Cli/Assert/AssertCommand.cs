@@ -190,7 +190,7 @@ internal static class AssertCommand
                 isJson ? lines : output, cancellation);
             if (isJson && failure is null)
             {
-                await output.WriteLineAsync($"{{\"answers\":[{lines.ToString().TrimEnd().Replace('\n', ',')}]}}");
+                output.WriteLine($"{{\"answers\":[{lines.ToString().TrimEnd().Replace('\n', ',')}]}}");
             }
 
             return failure;

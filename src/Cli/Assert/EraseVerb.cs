@@ -36,7 +36,11 @@ internal sealed class EraseVerb
             var (counts, refusal) = await client.AskAsync(target, null, cancellation);
             var text =
                 $"would erase {Count(counts.Said("claims"), "claim")} of {Count(counts.Said("subjects"), "subject")}";
-            await (refusal is null ? output.WriteLineAsync(parsed.WantsJson() ? counts.GetRawText() : text) : Task.CompletedTask);
+            if (refusal is null)
+            {
+                output.WriteLine(parsed.WantsJson() ? counts.GetRawText() : text);
+            }
+
             return refusal;
         }
 
@@ -46,7 +50,7 @@ internal sealed class EraseVerb
             return failure with { Message = $"{failure.Message} The erasure is not complete, and can be run again." };
         }
 
-        await output.WriteLineAsync(parsed.WantsJson() ? Json(run) : string.Join('\n', Lines(run)));
+        output.WriteLine(parsed.WantsJson() ? Json(run) : string.Join('\n', Lines(run)));
         var unreached = run.Down.Count + run.Skipped.Count;
         return unreached == 0 ? null : CliFailure.Failed(
             $"the erasure is not complete: {Count($"{unreached}", "node")} may still have the content. "

@@ -45,13 +45,13 @@ internal sealed class ExportVerb
         foreach (var line in asTable ? [Table(claims)] : claims)
         {
             cancellation.ThrowIfCancellationRequested();
-            await output.WriteLineAsync(line);
+            output.WriteLine(line);
         }
 
         await output.FlushAsync(cancellation);
         foreach (var line in order.Summary.Lines(content))
         {
-            await error.WriteLineAsync(line);
+            error.WriteLine(line);
         }
 
         return null;

@@ -47,7 +47,12 @@ internal static class FeedVerbs
             if (failure is not null && end.MayPass && wasOpen)
             {
                 var after = Screen.Safe(position.Split('-') is [_, var arrival, _, _] ? arrival : position);
-                await (isSaid ? Task.CompletedTask : error.WriteLineAsync($"{failure.Message} Reconnecting from position {after} every {Pause.TotalSeconds:0} s."));
+                if (!isSaid)
+                {
+                    error.WriteLine(
+                        $"{failure.Message} Reconnecting from position {after} every {Pause.TotalSeconds:0} s.");
+                }
+
                 (failure, isSaid) = (null, true);
                 await Task.Delay(Pause, client.Time, cancellation);
             }

@@ -71,7 +71,7 @@ internal sealed class ImportVerb(Terminal terminal)
         };
         failure = await report.RunAsync(
             "import", !isJson && !isDry && terminal.CanDraw, () => run.RunAsync(Claims(parsed, file, report, cancellation), cancellation));
-        await (isDry && !isJson ? error : output).WriteLineAsync(isJson ? Json(run, report) : run.ToString());
+        (isDry && !isJson ? error : output).WriteLine(isJson ? Json(run, report) : run.ToString());
         return failure ?? (report.Refused == 0 ? null : CliFailure.Failed(""));
     }
 

@@ -67,7 +67,7 @@ internal sealed class ModelVerbs(AssertClient client, bool json, TextWriter outp
         var (answer, failure) = await client.AskAsync(target, body, cancellation);
         if (failure is null)
         {
-            await output.WriteAsync(json ? answer.GetRawText() + "\n" : text(answer));
+            output.Write(json ? answer.GetRawText() + "\n" : text(answer));
         }
 
         return failure;

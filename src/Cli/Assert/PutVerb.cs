@@ -21,7 +21,7 @@ internal static class PutVerb
 
         var note = answer.Said("retracted") == "true" ? "known, and retracted" : answer.Said("created") == "true" ? "stored" : "known";
         note += answer.Said("replaced") == "true" ? ", but a value with a later time stays current" : "";
-        await output.WriteLineAsync(json ? answer.GetRawText() : $"{Screen.Safe(answer.Said("id"))} {note}");
+        output.WriteLine(json ? answer.GetRawText() : $"{Screen.Safe(answer.Said("id"))} {note}");
         return answer.Said("retracted") == "true"
             ? CliFailure.Failed("this claim was retracted, and does not count. To state it again, pass a new --nonce.")
             : answer.Said("replaced") == "true" ? CliFailure.Failed(Replaced)

@@ -17,7 +17,7 @@ internal static class ReadVerbs
         var (claim, failure) = await client.AskAsync($"/v1/assertions/{Uri.EscapeDataString(id)}?state=true", null, cancellation);
         if (failure is null)
         {
-            await output.WriteAsync(json ? claim.GetRawText() + "\n" : AnswerText.Claim(claim));
+            output.Write(json ? claim.GetRawText() + "\n" : AnswerText.Claim(claim));
         }
 
         return failure;
@@ -57,7 +57,7 @@ internal static class ReadVerbs
         }, cancellation);
         if (failure is null && table is not null)
         {
-            await output.WriteAsync(rows.Count == 0 ? table.Empty + "\n" : TextTable.Format(table.Head, rows));
+            output.Write(rows.Count == 0 ? table.Empty + "\n" : TextTable.Format(table.Head, rows));
         }
 
         return failure ?? unresolved;
@@ -82,7 +82,7 @@ internal static class ReadVerbs
         }, cancellation);
         if (failure is null && !json)
         {
-            await output.WriteAsync(text.Length == 0 ? "no claims\n" : text.ToString());
+            output.Write(text.Length == 0 ? "no claims\n" : text.ToString());
         }
 
         return failure ?? unresolved;

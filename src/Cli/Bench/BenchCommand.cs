@@ -150,7 +150,7 @@ internal sealed class BenchCommand(TimeProvider time, Terminal terminal)
             return false;
         }
 
-        await parsed.InvocationConfiguration.Error.WriteAsync($"assertions: {ClaimsStay}\nType yes to measure assertions: ");
+        parsed.InvocationConfiguration.Error.Write($"assertions: {ClaimsStay}\nType yes to measure assertions: ");
         return (await Task.Run(terminal.Input.ReadLine, cancellation).WaitAsync(cancellation))?.Trim() == "yes";
     }
 }

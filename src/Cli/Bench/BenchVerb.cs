@@ -73,12 +73,12 @@ internal sealed class BenchVerb(BenchPlan plan, TextWriter error, bool showsProg
                 model, kind.Name, workload.Nodes, workload.ItemsOf(kind.Tally == run.Reads), run.Elapsed, kind.Tally)));
         if (run.GaveUp)
         {
-            await error.WriteLineAsync(
+            error.WriteLine(
                 $"{model}: stopped, because no request succeeded for {Timeouts.Reply.TotalSeconds:0} s.");
         }
         else if (!cancellation.IsCancellationRequested && Done() / run.Elapsed.TotalSeconds < 0.95 * plan.Rate)
         {
-            await error.WriteLineAsync(
+            error.WriteLine(
                 $"{model}: the rate was not reached, so the latencies include queueing. More --clients may help.");
         }
     }

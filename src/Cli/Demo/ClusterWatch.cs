@@ -23,7 +23,7 @@ internal static class ClusterWatch
                 foreach (var change in ClusterChanges.Between(before, now))
                 {
                     var clock = time.GetLocalNow().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
-                    await output.WriteLineAsync($"{clock}  {change}");
+                    output.WriteLine($"{clock}  {change}");
                 }
             }
 

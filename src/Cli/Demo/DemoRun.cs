@@ -32,7 +32,7 @@ internal static class DemoRun
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            await output.WriteLineAsync("stopping");
+            output.WriteLine("stopping");
         }
         finally
         {
@@ -53,7 +53,7 @@ internal static class DemoRun
         var ports = directory.BasePort == NodePorts.Defaults
             ? "on the default ports"
             : "on other ports, since a default port is in use";
-        await output.WriteLineAsync($"starting {cluster.Nodes.Count} nodes in {directory.Path}, {ports}");
+        output.WriteLine($"starting {cluster.Nodes.Count} nodes in {directory.Path}, {ports}");
         return await cluster.StartAsync(cluster.Nodes, cancellation);
     }
 
@@ -72,7 +72,7 @@ internal static class DemoRun
             return refused;
         }
 
-        await output.WriteLineAsync($"loaded {SampleData.Keys.Count()} sample keys");
+        output.WriteLine($"loaded {SampleData.Keys.Count()} sample keys");
         var failure = await RetryAsync(() => SampleClaims.ShowAsync(ports.Api, output, time, cancellation))
             ?? await RetryAsync(() => SamplePoints.ShowAsync(ports.LineProtocol, now, output, time, cancellation));
         if (failure is not null)

@@ -45,10 +45,10 @@ internal static class SampleClaims
             rows.AddRange(page.Each("answers").Select(found => AnswerText.Rows(found).First()).Select(row => (string[])[lens, row[2], row[3], row[4], row[5], row[6]]));
         }
 
-        await output.WriteLineAsync(
+        output.WriteLine(
             $"loaded {results.Length} claims through node 1; how each lens resolves {Subject} {Predicate}:");
-        await output.WriteLineAsync();
-        await output.WriteAsync(TextTable.Format(["LENS", "VALUE", "CONFIDENCE", "TIER", "CLAIMS", "CONFLICT"], rows));
+        output.WriteLine();
+        output.Write(TextTable.Format(["LENS", "VALUE", "CONFIDENCE", "TIER", "CLAIMS", "CONFLICT"], rows));
         return null;
     }
 

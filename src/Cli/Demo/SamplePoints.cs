@@ -41,10 +41,10 @@ internal static class SamplePoints
             return unanswered;
         }
 
-        await output.WriteLineAsync();
-        await output.WriteLineAsync($"loaded {Count} points through node 1; the last hour's temperatures in two-minute intervals:");
-        await output.WriteLineAsync();
-        await output.WriteAsync(
+        output.WriteLine();
+        output.WriteLine($"loaded {Count} points through node 1; the last hour's temperatures in two-minute intervals:");
+        output.WriteLine();
+        output.Write(
             TextTable.Format(["HOUSE", "MIN", "MAX", "TREND"], [.. QueryVerb.SeriesOf(answer).Select(Row)]));
         return null;
     }

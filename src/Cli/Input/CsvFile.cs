@@ -1,7 +1,4 @@
-using System.Globalization;
 using System.Text;
-using CsvHelper;
-using CsvHelper.Configuration;
 
 namespace Trefoil.Cli.Input;
 
@@ -93,44 +90,14 @@ internal sealed class CsvFile
 
     private static IEnumerable<CsvRow> Read(TextReader text, char delimiter, bool isStrict)
     {
-        var reader = new RowLimit(text);
-        using var parser = new CsvParser(reader, new CsvConfiguration(CultureInfo.InvariantCulture)
+        using var parser = new CsvRowParser(text, delimiter, isStrict);
+        while (parser.Next() is { } row)
         {
-            Delimiter = delimiter.ToString(),
-            IgnoreBlankLines = false,
-            TrimOptions = TrimOptions.Trim,
-            ExceptionMessagesContainRawData = false,
-
-            // A quote inside an unquoted cell, as in 5" disk, is only a character.
-            BadDataFound = bad => _ = isStrict && bad.Field.TrimStart().StartsWith('"')
-                ? throw InputReport.Stop(reader.Line, $"the quotes of {InputReport.Quote(bad.Field)} do not match; a quote inside quotes is written twice")
-                : 0,
-        });
-        for (; parser.Read(); reader.BeginRow(parser.RawRow + 1))
-        {
-            var row = new CsvRow(reader.Line, parser.Record!);
-            if (row.Width > 0 && !(row.Line == 1 && Announced(parser.RawRecord) is not null))
+            if (row.Width > 0 && !(row.Line == 1 && Announced(parser.RawRow) is not null))
             {
                 row.Cells[0] = row.Cells[0].TrimStart('\ufeff'); // Of files that were joined.
                 yield return row;
             }
-        }
-    }
-
-    /// <summary>Keeps the parser from buffering the rest of the file after an unclosed quote.</summary>
-    private sealed class RowLimit(TextReader inner) : TextReader
-    {
-        private int _count;
-
-        public long Line { get; private set; } = 1;
-
-        public void BeginRow(long line) => (Line, _count) = (line, 0);
-
-        public override int Read(char[] buffer, int index, int count)
-        {
-            var read = inner.Read(buffer, index, Math.Min(count, 64 << 10));
-            return (_count += read) <= MaxRow ? read
-                : throw InputReport.Stop(Line, $"the row is longer than {MaxRow} characters; a closing quote may be missing");
         }
     }
 }

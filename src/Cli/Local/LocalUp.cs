@@ -41,7 +41,7 @@ internal static class LocalUp
             return refused;
         }
 
-        await output.WriteLineAsync($"base port {directory.BasePort}");
+        output.WriteLine($"base port {directory.BasePort}");
         return await BringUpAsync(directory, settings.Cluster, output, time, cancellation);
     }
 
@@ -137,11 +137,11 @@ internal static class LocalUp
         (directory with { Formed = !directory.Alone }).Save();
         foreach (var node in cluster.Nodes)
         {
-            await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"node {node.Index}: {LocalCluster.RespOf(node)}, pid {node.RunningPid}"));
+            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"node {node.Index}: {LocalCluster.RespOf(node)}, pid {node.RunningPid}"));
         }
 
-        await output.WriteLineAsync($"dashboard: http://{LocalCluster.Host}:{cluster.Nodes[0].Ports.Api}/ui");
-        await output.WriteLineAsync(directory.Alone ? "ready: every node answers" : "ready: all slots are owned, every node shows the same topology");
+        output.WriteLine($"dashboard: http://{LocalCluster.Host}:{cluster.Nodes[0].Ports.Api}/ui");
+        output.WriteLine(directory.Alone ? "ready: every node answers" : "ready: all slots are owned, every node shows the same topology");
         return null;
     }
 

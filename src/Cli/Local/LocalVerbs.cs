@@ -16,7 +16,7 @@ internal static class LocalVerbs
         var answers = await Task.WhenAll(
             cluster.Nodes.Select(n => NodeView.AskAsync(LocalCluster.RespOf(n), Timeouts.Reply, time, cancellation)));
         var rows = cluster.Nodes.Zip(answers, (n, a) => Row(n, a.View));
-        await output.WriteAsync(json ? Json(rows) + "\n" : TextTable.Format(Head, [.. rows]));
+        output.Write(json ? Json(rows) + "\n" : TextTable.Format(Head, [.. rows]));
         var silent = Array.FindIndex(answers, a => a.View is null);
         return silent < 0 ? null : CliFailure.Unreachable($"node {silent + 1} does not answer: {answers[silent].Failure}");
     }
@@ -25,7 +25,7 @@ internal static class LocalVerbs
     {
         foreach (var node in await cluster.StopAsync(cluster.Nodes, cancellation))
         {
-            await output.WriteLineAsync($"node {node.Index} did not stop in time and was killed");
+            output.WriteLine($"node {node.Index} did not stop in time and was killed");
         }
 
         var left = cluster.Nodes.FirstOrDefault(n => n.RunningPid is not null);
@@ -34,7 +34,7 @@ internal static class LocalVerbs
             return CliFailure.Failed($"node {left.Index} (pid {left.RunningPid}) could not be stopped.");
         }
 
-        await output.WriteLineAsync("all nodes are down");
+        output.WriteLine("all nodes are down");
         return null;
     }
 
@@ -46,7 +46,7 @@ internal static class LocalVerbs
         }
 
         var killed = await cluster.KillAsync([node], cancellation);
-        await output.WriteLineAsync(killed.Count > 0 ? $"node {index} was killed" : $"node {index} was not running");
+        output.WriteLine(killed.Count > 0 ? $"node {index} was killed" : $"node {index} was not running");
         return null;
     }
 
@@ -63,7 +63,7 @@ internal static class LocalVerbs
             return failure;
         }
 
-        await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"node {index}: {LocalCluster.RespOf(node)}, pid {node.RunningPid}"));
+        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"node {index}: {LocalCluster.RespOf(node)}, pid {node.RunningPid}"));
         return null;
     }
 

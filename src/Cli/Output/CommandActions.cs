@@ -25,7 +25,7 @@ internal static class CommandActions
 
             if (failure.Message.Length > 0)
             {
-                await parsed.InvocationConfiguration.Error.WriteLineAsync("trefoil: " + failure.Message);
+                parsed.InvocationConfiguration.Error.WriteLine("trefoil: " + failure.Message);
             }
 
             return failure.ExitCode;

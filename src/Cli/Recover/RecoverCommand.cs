@@ -73,22 +73,22 @@ internal static class RecoverCommand
             PrivateFile.Write(writePlan, file => file.Write(report.Plan));
         }
 
-        await output.WriteLineAsync($"'{directory}' is now in cluster {report.Cluster}, whose members are:");
+        output.WriteLine($"'{directory}' is now in cluster {report.Cluster}, whose members are:");
         foreach (var member in report.Members)
         {
-            await output.WriteLineAsync($"  {member}");
+            output.WriteLine($"  {member}");
         }
 
         if (report.Losses.Count > 0)
         {
-            await output.WriteLineAsync("Lost, or perhaps lost:");
+            output.WriteLine("Lost, or perhaps lost:");
             foreach (var loss in report.Losses)
             {
-                await output.WriteLineAsync($"  {loss}");
+                output.WriteLine($"  {loss}");
             }
         }
 
-        await output.WriteLineAsync(writePlan is null
+        output.WriteLine(writePlan is null
             ? "Start it as before."
             : $"On each other member: trefoil cluster recover --unsafe --data-dir DIR --plan {writePlan}. Then start them all as before.");
         return null;

@@ -72,7 +72,7 @@ internal static class HealthCommand
                 return CliFailure.Failed($"{url} answered {(int)response.StatusCode}: {Screen.Safe(body.Trim())}");
             }
 
-            await output.WriteLineAsync("ready");
+            output.WriteLine("ready");
             return null;
         }
         catch (Exception error) when (error is HttpRequestException or SocketException

@@ -24,7 +24,7 @@ internal static class ConfigVerb
         switch (ClusterFile.Read(text, path))
         {
             case ClusterFileResult.Loaded { File: var file }:
-                await output.WriteAsync(Describe(file));
+                output.Write(Describe(file));
                 return null;
             case ClusterFileResult.Failed { Errors: var errors }:
                 var count = errors.Count == 1 ? "an error" : $"{errors.Count} errors";

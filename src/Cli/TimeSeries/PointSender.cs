@@ -102,7 +102,7 @@ internal sealed partial class PointSender(
         var text = await types.ApplyAsync(part);
         if (dryRun is not null)
         {
-            await dryRun.WriteAsync(System.Text.Encoding.UTF8.GetString(text.Span));
+            dryRun.Write(System.Text.Encoding.UTF8.GetString(text.Span));
         }
         else
         {
@@ -128,8 +128,8 @@ internal sealed partial class PointSender(
     {
         if (dryRun is not null)
         {
-            await dryRun.WriteAsync($"# CONTEXT-DATABASE: {part.Database}\n");
-            await dryRun.WriteAsync(part.Policy.Length > 0 ? $"# CONTEXT-RETENTION-POLICY: {part.Policy}\n" : "");
+            dryRun.Write($"# CONTEXT-DATABASE: {part.Database}\n");
+            dryRun.Write(part.Policy.Length > 0 ? $"# CONTEXT-RETENTION-POLICY: {part.Policy}\n" : "");
             return null;
         }
 

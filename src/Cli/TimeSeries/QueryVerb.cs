@@ -21,14 +21,14 @@ internal static class QueryVerb
 
         if (json)
         {
-            await output.WriteLineAsync(answer.GetRawText());
+            output.WriteLine(answer.GetRawText());
         }
         else
         {
             var isFirst = true;
             foreach (var series in SeriesOf(answer))
             {
-                await output.WriteAsync((isFirst ? "" : "\n") + Text(series));
+                output.Write((isFirst ? "" : "\n") + Text(series));
                 isFirst = false;
             }
         }

@@ -56,7 +56,7 @@ internal static class SetShardsVerb
 
         if (failure is null)
         {
-            await session.Output.WriteLineAsync(session.IsJson
+            session.Output.WriteLine(session.IsJson
                 ? JsonText.Object(json =>
                 {
                     json.WriteBoolean("dry_run", session.DryRun);

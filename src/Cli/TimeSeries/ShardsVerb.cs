@@ -32,7 +32,7 @@ internal static class ShardsVerb
             return CliFailure.Failed($"{session.Seed} has no time-series shards: time series are not in use yet.");
         }
 
-        await session.Output.WriteAsync(session.IsJson ? Json(map) + "\n" : $"{ShardMapText.Of(map.Placement.Strategy)}, {map.Mode}\n\n{ShardMapText.Of(map, isRunning: true)}");
+        session.Output.Write(session.IsJson ? Json(map) + "\n" : $"{ShardMapText.Of(map.Placement.Strategy)}, {map.Mode}\n\n{ShardMapText.Of(map, isRunning: true)}");
         return null;
     }
 

@@ -68,13 +68,13 @@ internal static class TsCommand
         if (failure is null && parsed.WantsJson())
         {
             var names = QueryVerb.SeriesOf(answer).SelectMany(series => series.Each("values")).Select(row => $"{row[0]}");
-            await parsed.InvocationConfiguration.Output.WriteLineAsync(JsonText.Object(json => json.Strings("databases", names)));
+            parsed.InvocationConfiguration.Output.WriteLine(JsonText.Object(json => json.Strings("databases", names)));
         }
         else if (failure is null)
         {
             foreach (var row in QueryVerb.SeriesOf(answer).SelectMany(QueryVerb.RowsOf))
             {
-                await parsed.InvocationConfiguration.Output.WriteLineAsync(row[0]);
+                parsed.InvocationConfiguration.Output.WriteLine(row[0]);
             }
         }
 

@@ -55,7 +55,7 @@ internal sealed class WriteVerb(Option<string> database, Terminal terminal)
             ?? (sender.Databases.Count == 0 ? await sender.CreateAsync(name, cancellation) : null));
 
         var where = sender.Databases.Count > 0 ? Screen.Safe($" in {string.Join(", ", sender.Databases)}") : "";
-        await (isDry && !isJson ? error : output).WriteLineAsync(isJson ? Json(name, sender, report)
+        (isDry && !isJson ? error : output).WriteLine(isJson ? Json(name, sender, report)
             : $"{sender.Stored} {(sender.Stored == 1 ? "point" : "points")} {(isDry ? "to store" : "stored")}{where}, {report.Refused} refused");
         return failure ?? (report.Refused == 0 ? null : CliFailure.Failed(""));
     }

@@ -33,7 +33,7 @@ internal sealed class LiveScreen(TextWriter output, Terminal terminal, TimeProvi
         _shown = new(first, null);
         using var quit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var following = FollowAsync(source, quit.Token);
-        await output.WriteAsync(Enter);
+        output.Write(Enter);
         try
         {
             for (var drawn = default((Shown?, (int, int))); !following.IsCompleted && !WantsToQuit();)
@@ -41,7 +41,7 @@ internal sealed class LiveScreen(TextWriter output, Terminal terminal, TimeProvi
                 var (shown, size) = (_shown, Size);
                 if (!ReferenceEquals(shown, drawn.Item1) || size != drawn.Item2)
                 {
-                    await output.WriteAsync(Frame(shown, size.Width, size.Height));
+                    output.Write(Frame(shown, size.Width, size.Height));
                     drawn = (shown, size);
                 }
 
@@ -50,7 +50,7 @@ internal sealed class LiveScreen(TextWriter output, Terminal terminal, TimeProvi
         }
         finally
         {
-            await output.WriteAsync(Leave);
+            output.Write(Leave);
             await quit.CancelAsync();
         }
 

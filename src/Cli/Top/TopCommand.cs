@@ -30,12 +30,12 @@ internal static class TopCommand
 
             if (parsed.WantsJson())
             {
-                await output.WriteLineAsync(Encoding.UTF8.GetString(source.Json).TrimEnd());
+                output.WriteLine(Encoding.UTF8.GetString(source.Json).TrimEnd());
             }
             else if (parsed.GetValue(once) || !terminal.CanDraw || !LiveScreen.IsSupported)
             {
                 var lines = TopText.Of(first, terminal.CanDraw ? LiveScreen.Size.Width : PlainWidth, height: null, time.LocalTimeZone);
-                await output.WriteAsync(string.Concat(lines.Select(line => line.Text + "\n")));
+                output.Write(string.Concat(lines.Select(line => line.Text + "\n")));
             }
             else
             {

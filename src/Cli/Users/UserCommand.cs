@@ -98,7 +98,7 @@ internal sealed class UserCommand(ClusterOptions shared)
             }
 
             var (users, failure) = await new UserStore(session, parsed.GetValue(file)).ReadAsync(cancellation);
-            await session.Output.WriteAsync(failure is not null ? ""
+            session.Output.Write(failure is not null ? ""
                 : session.IsJson ? JsonText.Object(json => json.Objects("users", users, user =>
                 {
                     json.WriteString("name", user.Name);

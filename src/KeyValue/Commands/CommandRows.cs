@@ -23,7 +23,7 @@ internal static class CommandRows
             using var lines = new StreamReader(stream);
             while (lines.ReadLine() is { } line)
             {
-                var spec = Row(JsonDocument.Parse(line).RootElement, rows.Count);
+                var spec = Row(JsonElement.Parse(line), rows.Count);
                 rows.Add(spec.Name, spec);
             }
         }

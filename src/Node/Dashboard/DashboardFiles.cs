@@ -39,7 +39,7 @@ internal sealed class DashboardFiles(Assembly assembly, Func<Exchange, IEnumerab
         <h1>This build of Trefoil has no dashboard</h1>
         <p>The dashboard is built with npm, which was missing or failed. Everything else works.</p>
         <ol>
-        <li>Install Node.js 20 or newer, with npm.</li>
+        <li>Install Node.js 26 or newer, with npm.</li>
         <li>Run <code>build/ui.sh</code> in your clone of Trefoil.</li>
         <li>Restart the nodes with <code>./trefoil</code>.</li>
         </ol>

@@ -63,7 +63,7 @@ internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions optio
             Sums.Discard();
         }
 
-        var wasInCluster = catalog.Placement is not null && catalog.Databases.Any();
+        var wasInCluster = catalog.Placement is not null && catalog.Databases.Count > 0;
         if (catalog.Placement != placement)
         {
             var place = new CatalogRecord.Place(placement);

@@ -55,7 +55,7 @@ public sealed class TimeSeriesStore : IDisposable
         _generations = new Generations(records.Memtable, null);
         _visible = wal.NextLsn - 1;
         _position = _catalog.Registers.Position;
-        _deletedAtMs = _catalog.Dropped.Any() ? 0 : null;
+        _deletedAtMs = _catalog.Dropped.Count > 0 ? 0 : null;
         _upkeep = new IndexUpkeep(_catalog, options, nowNs: long.MinValue);
         _isSweepUnfinished = HasDroppedPolicy;
     }

@@ -115,7 +115,7 @@ internal sealed class ClaimCluster : IAsyncDisposable
     {
         var (status, body) = await SendAsync(node, HttpMethod.Post, "/v1/assertions" + query, claim);
         Assert.True(status is HttpStatusCode.Created or HttpStatusCode.OK, $"node {node}: {(int)status} {body}");
-        return JsonDocument.Parse(body).RootElement;
+        return JsonElement.Parse(body);
     }
 
     /// <summary>What a read answers, which must go well, without what is each node's own: the instant until which it is final, the arrival that it has seen.</summary>

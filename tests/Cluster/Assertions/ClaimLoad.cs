@@ -51,7 +51,7 @@ internal sealed class ClaimLoad
         {
             var claim = PostedClaim.Make(client, number, random);
             var body = await UntilItWorksAsync(client + number, HttpMethod.Post, "/v1/assertions", claim);
-            var posted = new PostedClaim(JsonDocument.Parse(body).RootElement.GetProperty("id").GetString()!, claim);
+            var posted = new PostedClaim(JsonElement.Parse(body).GetProperty("id").GetString()!, claim);
             _acknowledged.Enqueue(posted);
             await UntilItWorksAsync(client + number + 1, HttpMethod.Get, $"/v1/assertions/{posted.Id}", null);
         }

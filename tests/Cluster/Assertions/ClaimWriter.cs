@@ -113,7 +113,7 @@ internal sealed class ClaimWriter
         using var answer = await client.PostAsync(new Uri("/v1/assertions", UriKind.Relative), body);
         var text = await answer.Content.ReadAsStringAsync();
         Assert.True(answer.StatusCode == HttpStatusCode.Created, text);
-        return new PostedClaim(JsonDocument.Parse(text).RootElement.GetProperty("id").GetString()!, claim);
+        return new PostedClaim(JsonElement.Parse(text).GetProperty("id").GetString()!, claim);
     }
 
     private static PostedClaim Acknowledged(string claim, string line)

@@ -210,7 +210,7 @@ public sealed class SharedClaimsTests
         {
             var (status, body) = await cluster.SendAsync(node, HttpMethod.Get, $"/v1/query?prefix={prefix}&limit=5{cursor}");
             Assert.Equal(HttpStatusCode.OK, status);
-            var page = JsonDocument.Parse(body).RootElement;
+            var page = JsonElement.Parse(body);
             subjects.AddRange(page.GetProperty("answers").EnumerateArray().Select(answer => answer.GetProperty("subject").GetString()!));
             cursor = page.TryGetProperty("next", out var next) ? "&cursor=" + next.GetString() : "";
         }

@@ -72,7 +72,7 @@ public sealed class MixedToolkitTests : IDisposable
         File.WriteAllText($"{_folder}/Counter.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
+                <TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
                 <UseAppHost>false</UseAppHost><RunAnalyzers>false</RunAnalyzers><NuGetAudit>false</NuGetAudit>
               </PropertyGroup>
               <ItemGroup><Reference Include="{release}/artifacts/bin/Hosting/release/Trefoil.*.dll" /></ItemGroup>

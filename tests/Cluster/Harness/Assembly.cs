@@ -4,7 +4,7 @@ using Xunit;
 
 // The node limit decides how many tests run at once. The limit on classes is for those that start no cluster.
 [assembly: Trefoil.Cluster.Harness.NodeLimit]
-[assembly: CollectionBehavior(MaxParallelThreads = 6)]
+[assembly: Xunit.v3.Parallelization(MaxThreads = 6)]
 [assembly: TestCollectionOrderer(typeof(Trefoil.Cluster.Harness.LongestFirst))]
 
 // Signals, /proc and the tools that the scenarios drive.

@@ -14,7 +14,7 @@ public abstract class PackedSamples(string name, params string[] projects) : IAs
 
     protected virtual string[] BuildVerb => ["build"];
 
-    public string AssemblyOf(string sample) => $"{Folder}/{sample}/bin/Debug/net10.0/{sample}.dll";
+    public string AssemblyOf(string sample) => $"{Folder}/{sample}/bin/Debug/net11.0/{sample}.dll";
 
     public virtual async ValueTask InitializeAsync()
     {
@@ -37,7 +37,7 @@ public abstract class PackedSamples(string name, params string[] projects) : IAs
         var cache = (await DotnetAsync("nuget", "locals", "global-packages", "--list")).Split(": ")[1].Trim();
         File.WriteAllText($"{Folder}/Directory.Build.props", $"""
             <Project><PropertyGroup>
-              <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
+              <TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
               <RestoreSources>{Folder}/feed</RestoreSources><RestorePackagesPath>{Folder}/cache</RestorePackagesPath>
               <RestoreFallbackFolders>{cache}</RestoreFallbackFolders><NuGetAudit>false</NuGetAudit>
               <UseAppHost>false</UseAppHost><RunAnalyzers>false</RunAnalyzers>

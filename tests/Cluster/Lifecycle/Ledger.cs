@@ -93,7 +93,7 @@ internal sealed class Ledger
         {
             var (status, body) = await GetAsync($"{node.Api}/v1/query?prefix=c/&limit=1000{cursor}");
             pages.Add(body);
-            cursor = status == 200 && JsonDocument.Parse(body).RootElement.TryGetProperty("next", out var next)
+            cursor = status == 200 && JsonElement.Parse(body).TryGetProperty("next", out var next)
                 && next.GetString() is { } text ? $"&cursor={Uri.EscapeDataString(text)}" : null;
         }
 

@@ -23,7 +23,7 @@ public sealed class ManageTests
         }
 
         var plan = (await ClusterAsync(cluster.Resp(1), "manage", "--dry-run", "-o", "json")).Ok();
-        var shard = Assert.Single(JsonDocument.Parse(plan.Output).RootElement.GetProperty("shards").EnumerateArray());
+        var shard = Assert.Single(JsonElement.Parse(plan.Output).GetProperty("shards").EnumerateArray());
         Assert.Equal((16384, 2), (shard.GetProperty("slots").GetInt32(), shard.GetProperty("replicas").GetArrayLength()));
         Assert.Equal("placement\nmanual", await cluster.CallAsync(1, "CONFIG", "GET", "placement"));
 
@@ -74,7 +74,7 @@ public sealed class ManageTests
 
         Assert.Equal(Names, await Task.WhenAll(Names.Select(name => staying.RedisAsync("GET", name))));
         var claims = (await CurlAsync($"{staying.Api}/v1/query?prefix=c/")).Output;
-        Assert.Equal(Names.Length, JsonDocument.Parse(claims).RootElement.GetProperty("answers").GetArrayLength());
+        Assert.Equal(Names.Length, JsonElement.Parse(claims).GetProperty("answers").GetArrayLength());
         Assert.EndsWith($",{Names.Length}\n", (await staying.InfluxAsync("SELECT count(v) FROM m")).Output);
         Assert.Contains("two-nodes", (await ClusterAsync(staying.Port, "check")).Ok().Output);
     }

@@ -10,7 +10,7 @@ public sealed class LauncherTests : IDisposable
     // Notes each publish, takes a moment for it, and "builds" a program that prints its arguments.
     private const string FakeDotnet = """
         #!/bin/bash
-        [[ $1 == publish ]] || { echo 10.0.100; exit 0; }
+        [[ $1 == publish ]] || { echo 11.0.100; exit 0; }
         echo publish >>"$FAKE_LOG"
         if [[ -e $FAKE_LOG.broken ]]; then echo "x.cs(1,1): error CS1002: ; expected"; exit 1; fi
         while [[ $1 != -o ]]; do shift; done
@@ -103,7 +103,7 @@ public sealed class LauncherTests : IDisposable
         var run = await RunAsync();
 
         Assert.Equal(2, run.ExitCode);
-        Assert.Contains("dotnet-sdk-10.0", run.Error, StringComparison.Ordinal);
+        Assert.Contains("dotnet-sdk-11.0", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

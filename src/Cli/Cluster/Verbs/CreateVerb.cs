@@ -36,7 +36,7 @@ internal static class CreateVerb
         var shards = layout.Select(shard => shard.Select(candidate => nodes.First(node => node.Asked.ToString() == candidate.Name)).ToList()).ToList();
         if (!session.IsJson)
         {
-            await session.Output.WriteAsync(Table(shards));
+            session.Output.Write(Table(shards));
         }
 
         if (!session.DryRun && await FormAsync(session with { Seed = shards[0][0].Asked }, shards, nodes.Count, cancellation) is { } failure)
@@ -44,7 +44,7 @@ internal static class CreateVerb
             return failure;
         }
 
-        await session.Output.WriteLineAsync(session.IsJson ? Json(session, shards)
+        session.Output.WriteLine(session.IsJson ? Json(session, shards)
             : session.DryRun ? "nothing was changed: this was a dry run" : $"done: {Say.Some(nodes.Count, "node is", "nodes are")} one cluster, all slots are owned");
         return null;
     }

@@ -45,7 +45,7 @@ internal static class LookVerbs
 
         var findings = Check.Of(view);
         var report = session.IsJson ? ClusterJson.Check(view, findings) : ClusterText.Check(view, findings);
-        await session.Output.WriteLineAsync(report.TrimEnd('\n'));
+        session.Output.WriteLine(report.TrimEnd('\n'));
         var errors = findings.Count(finding => finding.Severity == Severity.Error);
         return errors == 0 ? null : CliFailure.Failed($"the check found {Say.Some(errors, "error", "errors")}.");
     }
@@ -68,7 +68,7 @@ internal static class LookVerbs
             view = view with { File = await ModelLook.FileAsync(session.Calls, view.Best.Asked, cancellation) };
         }
 
-        await session.Output.WriteLineAsync(show(view).TrimEnd('\n'));
+        session.Output.WriteLine(show(view).TrimEnd('\n'));
         return null;
     }
 }

@@ -174,7 +174,7 @@ internal static class ManagedVerbs
             }
         }
 
-        await session.Output.WriteLineAsync(
+        session.Output.WriteLine(
             session.IsJson ? VerbJson.Of(session, goal.Verb, json => PlacementText.Write(json, plan))
             : session.DryRun ? "nothing was changed: this was a dry run"
             : $"done: {goal.Done}");

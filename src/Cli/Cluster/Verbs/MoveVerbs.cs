@@ -47,7 +47,7 @@ internal static class MoveVerbs
 
         if (session.DryRun)
         {
-            await session.Output.WriteLineAsync(session.IsJson ? ClusterJson.Plan(view, moves)
+            session.Output.WriteLine(session.IsJson ? ClusterJson.Plan(view, moves)
                 : moves.Count == 0 ? "nothing to move" : ClusterText.Plan(view, moves) + "\nnothing was changed: this was a dry run");
             return null;
         }
@@ -105,7 +105,7 @@ internal static class MoveVerbs
 
         var seconds = session.Calls.Time.GetElapsedTime(start).TotalSeconds;
         var (moved, bytes) = (run?.Moved ?? [], run?.Bytes ?? []);
-        await session.Output.WriteLineAsync(session.IsJson
+        session.Output.WriteLine(session.IsJson
             ? VerbJson.Of(session, verb, json =>
             {
                 json.WriteNumber("slots", moves.Sum(move => move.Count));

@@ -77,7 +77,7 @@ internal static class ReshardVerb
             }
         }
 
-        await session.Output.WriteLineAsync(session.IsJson
+        session.Output.WriteLine(session.IsJson
             ? VerbJson.Of(session, "cancel", json => json.Strings("migrations", running.Select(row => row.Name)))
             : running.Count == 0 ? "no migration is running"
             : session.DryRun ? $"would stop {Say.Some(running.Count, "migration", "migrations")}"

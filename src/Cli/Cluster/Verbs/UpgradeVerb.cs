@@ -41,7 +41,7 @@ internal static class UpgradeVerb
             }
         }
 
-        await session.Output.WriteLineAsync(
+        session.Output.WriteLine(
             session.IsJson ? VerbJson.Of(session, "upgrade", json =>
             {
                 json.WriteNumber("from", from);

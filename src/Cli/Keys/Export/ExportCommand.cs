@@ -34,7 +34,7 @@ internal sealed class ExportCommand(string path, ServerAccess access, ImportRepo
             var libraries = _snapshots.SelectMany(snapshot => snapshot.Libraries).Distinct().ToList();
             var keys = Write(version, OnePerName(libraries), cancellation);
             var bytes = new FileInfo(path).Length;
-            await output.WriteLineAsync(wantsJson
+            output.WriteLine(wantsJson
                 ? JsonText.Object(json =>
                 {
                     json.WriteNumber("keys", keys);

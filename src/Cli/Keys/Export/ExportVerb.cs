@@ -74,7 +74,7 @@ internal sealed class ExportVerb(TimeProvider time)
         }
 
         var (keys, writes) = (report[Tally.Stored], report[Tally.Commands]);
-        await parsed.InvocationConfiguration.Output.WriteLineAsync(parsed.WantsJson()
+        parsed.InvocationConfiguration.Output.WriteLine(parsed.WantsJson()
             ? JsonText.Object(json =>
             {
                 json.WriteNumber("keys", keys);

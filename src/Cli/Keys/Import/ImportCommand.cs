@@ -82,7 +82,7 @@ internal sealed class ImportCommand
         var failure = await run.RunAsync(source, address is null ? null : (address.Node, login), interrupt);
         if (report.HasCounts)
         {
-            await parsed.InvocationConfiguration.Output.WriteLineAsync(
+            parsed.InvocationConfiguration.Output.WriteLine(
                 parsed.WantsJson() ? report.Json(plan, failure is null) : report.Text(plan));
         }
 

@@ -66,7 +66,7 @@ internal sealed class ExportVerb(Terminal terminal)
             return failure with { Message = Screen.Safe(failure.Message) };
         }
 
-        await (path == Stdout ? streams.Error : streams.Output).WriteLineAsync(Summary(export, report, parsed));
+        (path == Stdout ? streams.Error : streams.Output).WriteLine(Summary(export, report, parsed));
         return report.HasProblems ? CliFailure.Failed("the export is incomplete: see the errors above.") : null;
     }
 

@@ -76,7 +76,7 @@ internal sealed class CopyVerb(Terminal terminal)
             return failure with { Message = Screen.Safe($"{failure.Message.TrimEnd('.')}.{resume}") };
         }
 
-        await parsed.InvocationConfiguration.Output.WriteLineAsync(parsed.WantsJson() ? result.Json() : result.Text());
+        parsed.InvocationConfiguration.Output.WriteLine(parsed.WantsJson() ? result.Json() : result.Text());
         return report.HasProblems ? CliFailure.Failed("correct the errors above, and run the command again.") : null;
     }
 

@@ -28,7 +28,7 @@ public sealed class MergedConceptsTests
                 var path = $"/v1/concepts/{Uri.EscapeDataString(place)}?limit=2{cursor}";
                 var expected = await whole.AskAsync(1, path);
                 Assert.Equal((path, expected), (path, await shared.AskAsync(2, path)));
-                cursor = JsonDocument.Parse(expected.Body).RootElement.TryGetProperty("next", out var next) ? "&cursor=" + next.GetString() : null;
+                cursor = JsonElement.Parse(expected.Body).TryGetProperty("next", out var next) ? "&cursor=" + next.GetString() : null;
             }
         }
 
