@@ -24,6 +24,8 @@ WAIT_BAR = 1.1
 RECEIPTS_BAR = 0.93
 RELAY_BAR = 1.3
 SHARING_BARS = {1: 0.97, CLIENTS: 1.25}  # By the number of clients.
+CONFIRMED_BARS = {(1, CLIENTS): 0.8, (16, CLIENTS): 1.0}  # Of Valkey's rate, by the load.
+CONFIRMED_RELAY_BAR = 0.9  # Of the rate without confirmation.
 RUN_SECONDS = 1.0
 
 
@@ -102,6 +104,31 @@ def paths(options: Namespace, programs: Programs) -> Result:
         result.rows.append(row)
         if lonely := [server.name for server in routes["primary"] if online_replicas(server) != 2]:
             sys.exit(f"{lonely[0]} has lost a replica")
+    return result
+
+
+def confirm(options: Namespace, programs: Programs) -> Result:
+    """GETs of three default nodes, of three with confirm_reads = false, and of Valkey."""
+    result = Result()
+    cases = [Case("GET", *load) for load in LOADS]
+    with ExitStack() as stack:
+        routes: dict[str, list[Server]] = {"primary": [valkey_with_replicas(programs, stack, "everysec")], "relay": []}
+        for name, value in (("trefoil", "true"), ("unconfirmed", "false")):
+            nodes = stack.enter_context(cluster(options.program, "--save", "", "--confirm-reads", value))
+            primary = as_server(nodes, name)
+            relay = next(node.ports["resp"] for node in nodes if node.ports["resp"] != primary.port)
+            routes["primary"].append(primary)
+            routes["relay"].append(replace(primary, port=relay))
+        for route, servers in routes.items():
+            measured = compare(servers, cases, 64, options.rounds or ROUNDS, options.scale, RUN_SECONDS)
+            for case, runs in measured.items():
+                what = f"{route}: GET -c {case.clients} -P {case.pipeline}, 1000/s"
+                rates = medians(runs, "rps", 1000)
+                peer = "valkey" if route == "primary" else "unconfirmed"
+                bar = CONFIRMED_BARS.get((case.pipeline, case.clients), 0) if route == "primary" else CONFIRMED_RELAY_BAR
+                ratio = rates["trefoil"] / rates[peer]
+                result.rows.append(Row(what, rates, ratio, f">= {bar} x {peer}", ratio >= bar))
+                result.runs[what] = runs
     return result
 
 

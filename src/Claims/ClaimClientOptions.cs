@@ -86,7 +86,7 @@ public sealed record ClaimQuery
         ("minTier", MinTier),
         ("lifecycle", Lifecycle is null ? null : string.Join(',', Lifecycle)), ("decay", Decay ? "on" : null),
         ("trust", Trust is { Count: > 0 }
-            ? string.Join(',', Trust.Select(each => $"{each.Key}:{Text((decimal)each.Value)}"))
+            ? string.Join(',', Trust.Select(each => $"{each.Key}:{Text(ClaimCodec.DigitsOf(each.Value))}"))
             : null),
         ("explain", Explain ? "true" : null), ("normalize", Normalize ? "on" : null), ("history", History ? "on" : null),
     ];

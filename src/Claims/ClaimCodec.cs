@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Blake3;
 
@@ -48,8 +49,12 @@ internal static class ClaimCodec
 
     /// <summary>Rounds the decimal digits, as the server does.</summary>
     public static int Millionths(double share, int least, string name) => share >= least && share <= 1
-        ? (int)Math.Round((decimal)share * 1_000_000, MidpointRounding.AwayFromZero)
+        ? (int)Math.Round(DigitsOf(share) * 1_000_000, MidpointRounding.AwayFromZero)
         : throw new ArgumentException($"{name} must be a number from {least} to 1, not {share}");
+
+    /// <summary>The shortest digits that stand for the number, as in JSON. A cast would expand its binary value.</summary>
+    public static decimal DigitsOf(double number) =>
+        decimal.Parse(number.ToString(CultureInfo.InvariantCulture), NumberStyles.Float, CultureInfo.InvariantCulture);
 
     /// <summary>The name's number; nothing for null.</summary>
     public static byte[] Name(string? name, string[] names, string field) => name is null ? []

@@ -59,6 +59,15 @@ public sealed record ControlConfig
     /// <summary>Proposals of this node in flight at once; one more is refused at once. Half of what the machine remembers.</summary>
     public int MaxPending { get; init; } = 128;
 
+    /// <summary>Longer than the members' calls to an absent node are apart.</summary>
+    internal const int DefaultFoundingWaitMs = 1500;
+
+    /// <summary>How long an empty node listens for members that expect it, before it founds a cluster.</summary>
+    internal TimeSpan FoundingWait { get; init; }
+
+    /// <summary>Whether its seeds decide which cluster this node joins.</summary>
+    internal bool HasSeeds { get; init; }
+
     /// <summary>The lease of a cluster that this node founds. Unless it is the default, it overrides <see cref="Lease"/>.</summary>
     internal int FoundingLeaseMs { get; init; } = ClusterLease.DefaultMs;
 

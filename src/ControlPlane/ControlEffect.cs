@@ -87,4 +87,5 @@ public enum ControlEvent : byte
     ReplicaMoves,
     Placement,
     Unsupported,
+    Expected,
 }

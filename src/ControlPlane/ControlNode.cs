@@ -43,6 +43,7 @@ public sealed class ControlNode
     private readonly JoinOffer _offer;
     private readonly JoinHost _host;
     private readonly ClusterLifecycle _lifecycle;
+    private readonly FirstCluster _first;
     private readonly LogApplier _log;
     private readonly DeltaSync _deltas;
     private readonly Meetings _meetings;
@@ -75,6 +76,7 @@ public sealed class ControlNode
         _offer = new(_local);
         _host = new(_local, _proposals, _offer);
         _lifecycle = new(_local, _members, _group, _proposals, _offer, ForgetCluster);
+        _first = new(_local, _proposals, _offer, _lifecycle);
         _log = new(_local, _members, _group, _voters, _leases, _proposals, _lifecycle);
         _deltas = new(_local, _members, _group, _proposals, _log);
         _meetings = new(_local, _members, _proposals, _offer, _lifecycle, _deltas);
@@ -117,7 +119,7 @@ public sealed class ControlNode
                 break;
             case ControlInput.Propose propose: _proposals.Propose(propose); break;
             case ControlInput.Meet meet: _meetings.Start(meet); break;
-            case ControlInput.Found found when !IsOffered && _local.IsLone: _lifecycle.FoundFirst(found.Seeds); break;
+            case ControlInput.Found found: _first.TakeElection(found.Seeds); break;
             case ControlInput.Reset reset: _lifecycle.StartReset(reset); break;
             case ControlInput.Fenced fenced: _meetings.TakeKeyCount(fenced.Keys); break;
             case ControlInput.Health health: _members.SetHealth(health.Node, health.State); break;
@@ -140,11 +142,7 @@ public sealed class ControlNode
     public void Tick(TimeSpan now, List<ControlEffect> effects)
     {
         _local.Begin(now, effects);
-        if (_local.Cluster.IsNone && !IsOffered && _local.Config.Bootstrap)
-        {
-            _lifecycle.FoundFirst(seeds: 1);
-        }
-
+        _first.Tick();
         if (!_started)
         {
             _started = true;
@@ -197,8 +195,12 @@ public sealed class ControlNode
             case ControlMessage.Accepted accepted: _meetings.TakeAccepted(from, accepted); break;
             case ControlMessage.Declined declined: _meetings.TakeDeclined(from, declined); break;
             case ControlMessage.Crossed crossed: _offer.SettleCrossing(crossed); break;
-            case ControlMessage.Pull pull when !isOurs: _lifecycle.AnswerFormerMember(from, pull); break;
+            case ControlMessage.Pull pull when !isOurs:
+                _lifecycle.AnswerFormerMember(from, pull);
+                _first.TakeCall(from);
+                break;
             case var _ when isOurs: HandleMember(from, message); break;
+            case ControlMessage.Raft or ControlMessage.Deltas: _first.TakeCall(from); break;
         }
     }
 

@@ -15,6 +15,7 @@ internal sealed class DeltaSync(
     private ulong _pushed;
     private TimeSpan _nextBeacon;
     private TimeSpan _nextPull;
+    private TimeSpan _nextCall;
     private TimeSpan _heardLeader;
 
     /// <summary>A member that misses a push sees the gap in the next beacon and pulls.</summary>
@@ -36,6 +37,7 @@ internal sealed class DeltaSync(
         }
 
         PullWhenForgotten();
+        CallAbsentMembers();
         if (_owesJoin && !local.HasLostTopology)
         {
             // Without a topology SWIM has started without seeds, and no peer calls a member that has left.
@@ -160,6 +162,28 @@ internal sealed class DeltaSync(
                 : [.. members.Others.Select(members.AddressOf)];
             Pull(others[local.Random.Below(others.Count)]);
         }
+    }
+
+    /// <summary>An empty node at a member's address must hear of this cluster, or it founds its own.</summary>
+    /// <remarks>Raft and the beacons reach the rest: voters, and members that are believed to be alive.</remarks>
+    private void CallAbsentMembers()
+    {
+        var missesLeader = local.Now - _heardLeader > local.Config.Beacon * 1.5;
+        if (local.Now < _nextCall || !(group.IsLeader || missesLeader))
+        {
+            return;
+        }
+
+        _nextCall = local.Now + (local.Config.Beacon / 2);
+        var voters = group.Voters();
+        foreach (var node in members.Others.Where(IsUncalled))
+        {
+            local.Send(members.AddressOf(node), new ControlMessage.Pull(local.Topology.Version));
+        }
+
+        // A member without a log that has just started knows no voters.
+        bool IsUncalled(NodeRecord node) =>
+            voters.Count == 0 || (voters.Contains(node.Id) ? !group.KeepsLog : !members.IsAlive(node.Id));
     }
 
     /// <summary>Only a member's word stops this node. If the cluster does have it, a member will send it too.</summary>

@@ -17,11 +17,15 @@ internal sealed class ShardMember(
     private const int MaxOpenRequests = 16;
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>An early renewal waits so long for the last request's answer, or it would displace open requests.</summary>
+    private static readonly TimeSpan RenewalGap = FailoverTimes.LeaderPromise * 0.9;
+
     // Unanswered lease requests by token, and when each was sent.
     private readonly SortedDictionary<ulong, TimeSpan> _requests = [];
     private ulong _leaseToken = (ulong)ordinal << OrdinalShift;
     private ulong _requestedEpoch;
     private TimeSpan _nextRequest;
+    private bool _wantsRenewal;
 
     // What this process last reported of its log, and in which epoch. Only in such an epoch may it begin to serve.
     private LogPosition? _position;
@@ -52,12 +56,13 @@ internal sealed class ShardMember(
             return;
         }
 
-        if (shard.Epoch == _requestedEpoch && local.Now < _nextRequest)
+        var isAnswerDue = _requests.TryGetValue(_leaseToken, out var sent) && local.Now - sent < RenewalGap;
+        if (shard.Epoch == _requestedEpoch && local.Now < _nextRequest && (!_wantsRenewal || isAnswerDue))
         {
             return;
         }
 
-        _requestedEpoch = shard.Epoch;
+        (_requestedEpoch, _wantsRenewal) = (shard.Epoch, false);
         _nextRequest = local.Now + (local.Config.LeaseInterval * Math.Min(1, Lease / local.Config.Lease));
         if (_requests.Count == MaxOpenRequests)
         {
@@ -90,7 +95,7 @@ internal sealed class ShardMember(
         }
     }
 
-    public void RenewLease() => _nextRequest = local.Now;
+    public void RenewLease() => _wantsRenewal = true;
 
     public void TakeMissed(ControlInput.PrimaryMissed missed) =>
         _missed = missed.Cluster == local.Cluster ? (missed.Epoch, local.Now, NodeId.None) : default;

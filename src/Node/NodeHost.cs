@@ -320,6 +320,7 @@ public sealed class NodeHost : IAsyncDisposable
 
             // Until the first round the topology is empty or stale, and no client may see it.
             await control.Control.FirstRound.WaitAsync(cancellation);
+            await control.AwaitFoundingAsync(cancellation);
         }
 
         return null;

@@ -29,6 +29,9 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
     /// <summary>The shortest of this session. Longer ones are load, not distance.</summary>
     public TimeSpan RoundTrip { get; set; } = TimeSpan.MaxValue;
 
+    /// <summary>Of the last heartbeat that it has answered; the maximum while it is late with one.</summary>
+    public TimeSpan LastRoundTrip { get; set; } = TimeSpan.MaxValue;
+
     /// <summary>A quorum had the last race before it did; see <see cref="Batching"/>.</summary>
     public bool IsTrailing { get; set; }
 
@@ -143,7 +146,13 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
     public void Measured(TimeSpan? roundTrip) => RoundTrip = roundTrip < RoundTrip ? roundTrip.Value : RoundTrip;
 
     /// <summary>It has answered the heartbeat with this stamp, or another message if that is 0.</summary>
-    public void Answered(ulong stamp) => _answeredStamp = Math.Max(_answeredStamp, stamp);
+    public void Answered(ulong stamp, TimeSpan now)
+    {
+        if (stamp > _answeredStamp)
+        {
+            (_answeredStamp, LastRoundTrip) = (stamp, Promises.RoundTrip(stamp, now) ?? TimeSpan.MaxValue);
+        }
+    }
 
     /// <summary>Sends again from the last acknowledgement.</summary>
     public void Rewind(LogCursor to)

@@ -3,6 +3,9 @@ namespace Trefoil.Replication;
 /// <summary>The keys that a member serves, as replication controls them. No call may block for long.</summary>
 internal interface IServedKeys
 {
+    /// <summary>A reply waits until a quorum has answered a later heartbeat.</summary>
+    bool AwaitsConfirmation { get; }
+
     /// <summary>The member's shard has changed; null if it is in none. Called before the core is told.</summary>
     void ShardChanged(ShardView? shard);
 

@@ -67,8 +67,7 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn, ReplicationConfig 
     /// <summary>The last Promised effect; null before the first.</summary>
     public TimeSpan? ToldPromised { get; set; }
 
-    /// <summary>The next round sends heartbeats, even if none is due.</summary>
-    public bool IsHeartbeatAwaited { get; set; }
+    public Confirmation Confirmation => field ??= new Confirmation(Followers);
 
     public bool Serving { get; set; }
 

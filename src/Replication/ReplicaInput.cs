@@ -57,8 +57,11 @@ public abstract record ReplicaInput
         public static readonly TimeSpan Duration = TimeSpan.FromSeconds(1);
     }
 
-    /// <summary>A reply waits until a quorum has answered a heartbeat that is yet to be sent.</summary>
-    internal sealed record HeartbeatAwaited : ReplicaInput;
+    /// <summary>A reply waits until a quorum has answered a later heartbeat. Repeat it after each tick while it does.</summary>
+    internal sealed record HeartbeatAwaited : ReplicaInput
+    {
+        public static HeartbeatAwaited Instance { get; } = new();
+    }
 
     /// <summary>A setting changed.</summary>
     public sealed record Settings(AckKind Ack) : ReplicaInput

@@ -111,7 +111,7 @@ public sealed partial class ReplicaNode
             GiveUpHandOver(lead, going, error, effects);
         }
         else if (lead.Find(going.To)!.Received == _log.LastLsn && AckedOf(lead) >= _log.LastLsn
-            && _now - going.StableSince >= _config.HandOverSettle)
+            && _now - going.StableSince >= _config.HandOverSettle && !lead.Confirmation.IsAwaited)
         {
             if (_config.UsesPromises)
             {

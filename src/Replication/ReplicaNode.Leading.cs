@@ -187,7 +187,7 @@ public sealed partial class ReplicaNode
     private void TakeAck(Follower follower, ReplicaMessage.Ack ack, List<ReplicaEffect> effects)
     {
         follower.Heard(_now);
-        follower.Answered(ack.Stamp);
+        follower.Answered(ack.Stamp, _now);
         follower.Measured(Promises.RoundTrip(ack.Stamp, _now));
         Promises.Take(follower, ack.Stamp, _now);
         if (follower.State != FollowerState.Online)
@@ -232,15 +232,7 @@ public sealed partial class ReplicaNode
         {
             TendFollowers(lead, effects);
         }
-        else if (lead.IsHeartbeatAwaited)
-        {
-            foreach (var follower in lead.Followers.Where(follower => follower.State == FollowerState.Online))
-            {
-                SendHeartbeat(lead, follower, effects);
-            }
-        }
 
-        lead.IsHeartbeatAwaited = false;
         _log.Retain(OldestNeeded(lead)); // First: a follower may still need what was kept for its snapshot.
         TendTransfers(lead, effects);
         _writer = _writer.Length > KeptWriterBytes ? new ByteWriter(4096) : _writer;
@@ -257,6 +249,7 @@ public sealed partial class ReplicaNode
         Acknowledge(lead, effects);
         PursueIntention(lead, effects);
         PursueHandOver(lead, effects);
+        lead.Confirmation.EndTick();
 
         // After an election the set may be too small to serve, and must grow as soon as a member has caught up.
         if (_lead is not null && (due || _view!.ReplicaSet.Count < _view.MinCopies))
@@ -271,6 +264,20 @@ public sealed partial class ReplicaNode
             {
                 effects.Add(new ReplicaEffect.Unpromised());
             }
+        }
+    }
+
+    private void Confirm(Leadership lead, List<ReplicaEffect> effects)
+    {
+        var promised = lead.ToldPromised ?? TimeSpan.Zero;
+        foreach (var follower in lead.Confirmation.Ask(_view!.ReplicaSet, _view.Mode, promised - FailoverTimes.Promise, _now))
+        {
+            SendHeartbeat(lead, follower, effects);
+        }
+
+        if (promised <= _now)
+        {
+            effects.Add(new ReplicaEffect.Unpromised());
         }
     }
 

@@ -169,7 +169,7 @@ public sealed partial class ReplicaNode
     private void TakePartAck(Leadership lead, Follower follower, ReplicaMessage.SnapshotAck ack)
     {
         follower.Heard(_now);
-        follower.Answered(ack.Stamp);
+        follower.Answered(ack.Stamp, _now);
         if (follower.State != FollowerState.SendSnapshot || follower.Transfer is not { } transfer || transfer.Id != ack.Transfer
             || ack.Offset > transfer.Available || ack.Offset <= follower.PartsAcked)
         {

@@ -60,7 +60,8 @@ public sealed partial class ReplicaNode
             ? _promises.KeptUntil
         : _lead?.HandOver is { Proposed: false } going && going.StableSince + _config.HandOverSettle < _nextHousekeeping
             ? Later(going.StableSince + _config.HandOverSettle, _now + TimeSpan.FromMilliseconds(1))
-        : Earlier(_nextHousekeeping, _lead?.Batching.Deadline ?? TimeSpan.MaxValue);
+        : _lead is null ? _nextHousekeeping
+        : Earlier(_nextHousekeeping, Earlier(_lead.Batching.Deadline, _lead.Confirmation.Deadline));
 
     /// <summary>
     /// Until when a driver may sleep if no input comes. A steady replica does its housekeeping when a heartbeat
@@ -126,8 +127,8 @@ public sealed partial class ReplicaNode
             case ReplicaInput.CopiesAwaited:
                 _lead?.Batching.AllNeededUntil = _now + ReplicaInput.CopiesAwaited.Duration;
                 break;
-            case ReplicaInput.HeartbeatAwaited:
-                _lead?.IsHeartbeatAwaited = true;
+            case ReplicaInput.HeartbeatAwaited when _lead is { } lead:
+                Confirm(lead, effects);
                 break;
             case ReplicaInput.Settings settings:
                 (_own.Ack, _own.KeepsMark) = (settings.Ack, settings.KeepsMark);

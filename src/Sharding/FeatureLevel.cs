@@ -142,6 +142,9 @@ internal static class FeatureLevel
     /// <remarks>The upgrade to it also gives the replication settings that nobody chose their safe defaults.</remarks>
     public const int SafeDefaults = 6;
 
+    /// <summary>A change of the default policy is fenced, so that a write which overlaps it is not repeated.</summary>
+    public const int DefaultFences = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

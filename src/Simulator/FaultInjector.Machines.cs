@@ -39,6 +39,28 @@ internal sealed partial class FaultInjector
         node.Pause(world.Now + length);
     }
 
+    /// <summary>As a hypervisor does. The machine's clients may reach it again before its peers do.</summary>
+    private void Freeze()
+    {
+        var primary = world.Nodes.FirstOrDefault(each => each.Keys.Answers && random.Chance(0.7));
+        if ((primary ?? Any()) is not { IsPaused: false } node)
+        {
+            return;
+        }
+
+        var until = world.Now + random.Between(TimeSpan.FromSeconds(0.3), Current.MaxPause);
+        world.Counts.Add(SimulationCounts.Fault.Freeze);
+        world.Note("pause", node.Index, -1, (ulong)until.Ticks, $"with its clock, until {until}");
+        node.Pause(until);
+        node.Clock.Stop(until);
+        foreach (var peer in world.Nodes.Where(peer => peer != node))
+        {
+            world.Network.Cut(peer.Index, node.Index);
+            var heardAt = until + random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(200));
+            world.Queue.At(heardAt, () => world.Network.Mend(peer.Index, node.Index));
+        }
+    }
+
     /// <summary>Crashes one node, or sometimes all, between two effects or between two rounds.</summary>
     private void Crash()
     {

@@ -64,6 +64,7 @@ internal sealed partial class FaultInjector(Simulation world, Prng random)
         Repeat(now.OneWayPartitions, CutOneWay);
         Repeat(now.Resets, ResetConnection);
         Repeat(now.Pauses, Pause);
+        Repeat(now.Freezes, Freeze);
         Repeat(now.Crashes, Crash);
         Repeat(now.DiskFailures, FailDisk);
         Repeat(now.FullDisks, FillDisk);

@@ -95,6 +95,9 @@ internal sealed partial record FaultPlan
     /// <summary>Every: a process runs nothing for a while.</summary>
     public TimeSpan? Pauses { get; init; }
 
+    /// <summary>Every: a machine is paused with its monotonic clock, and its peers' packets are lost meanwhile.</summary>
+    public TimeSpan? Freezes { get; init; }
+
     /// <summary>The longest pause of a process.</summary>
     public TimeSpan MaxPause { get; init; } = TimeSpan.FromSeconds(3);
 
@@ -192,6 +195,7 @@ internal sealed partial record FaultPlan
         OneWayPartitions = null,
         Resets = null,
         Pauses = null,
+        Freezes = null,
         Crashes = null,
         DiskFailures = null,
         FullDisks = null,

@@ -106,6 +106,9 @@ internal class Sabotage
     {
     }
 
+    /// <summary>Whether the coordinator of a read waits until it has the newest schema.</summary>
+    public virtual bool ConfirmsSchema => true;
+
     /// <summary>Called when a node is about to refuse a change of the schema.</summary>
     public virtual void RefusedChange(SimulatedNode node, StoreChange change)
     {

@@ -22,6 +22,19 @@ internal sealed class SchemaOracle(Simulation world)
         return result => End(node, statement, result);
     }
 
+    /// <summary>Returns the check of a read that begins now, for the moment at which its coordinator plans it.</summary>
+    public Action BeginRead(SimulatedNode node)
+    {
+        var owed = _statements.FindAll(each => each is { IsAcknowledged: true, Change: StoreChange.CreatePolicy });
+        return () =>
+        {
+            if (owed.Find(each => !HasPolicy(node, each)) is { } missed)
+            {
+                throw new OracleViolation($"n{node.Index} would plan a read without {missed.Change} of {missed.Began}");
+            }
+        };
+    }
+
     public void Acknowledged(SimulatedNode node, TypedPoint point)
     {
         world.Counts.Add(SimulationCounts.Progress.SchemaWrites);
@@ -123,6 +136,13 @@ internal sealed class SchemaOracle(Simulation world)
             _undeleted.Remove(deleted);
             Promise(node, deleted.Point, $"the deletion of {deleted.Point}", owner => !FieldsOn(owner, deleted.Point).Any());
         }
+    }
+
+    private bool HasPolicy(SimulatedNode node, Statement created)
+    {
+        var (database, policy, _) = (StoreChange.CreatePolicy)created.Change;
+        return node.Points.Store.Find(database, policy.Name, out _) is not null || _statements.Exists(each =>
+            each.MayFollow(created.Began) && each.Change == new StoreChange.DropDatabase(database));
     }
 
     private bool MayBeDeleted(TypedPoint point) =>

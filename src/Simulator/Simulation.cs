@@ -57,10 +57,7 @@ public sealed class Simulation
         var settings = Points.Map is TopologyPointMap map ? map.Settings
             : options.TimeSeries ? ShardOperators.Settings : [];
 
-        // // Without the witness feature level, unsynced copies do not survive a power failure. Durable ones always do.
-        Setting[] level = options.Shards && (!Plan.AckDurable || options.Seed % 8 < 4)
-            ? [new(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.Newest))]
-            : [];
+        Setting[] level = options.Shards ? [new(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.Newest))] : [];
         Setting[] rate = Plan.CopyRate > 0 ? [new(MigrationRound.RateSetting, $"{Plan.CopyRate}")] : [];
         Plan = Plan with
         {
@@ -72,6 +69,9 @@ public sealed class Simulation
     internal ReadOracle Reads => field ??= new(this);
 
     internal SimulationOptions Options { get; }
+
+    /// <summary>Some runs rely on leases and promises alone, whose bugs confirmation would hide from the clients.</summary>
+    internal bool ConfirmsReads => Plan.Freezes is not null || (Options.Planted is null && Options.Seed % 5 != 0);
 
     /// <summary>A no-op unless a bug is planted.</summary>
     internal Sabotage Sabotage { get; }

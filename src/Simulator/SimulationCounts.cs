@@ -74,6 +74,7 @@ public sealed class SimulationCounts
         public const string HungDisk = "fault: hung disk";
         public const string OneWay = "fault: one-way partition";
         public const string Pause = "fault: process paused";
+        public const string Freeze = "fault: machine paused with its clock";
         public const string CrashKept = "fault: crash, unsynced writes kept";
         public const string CrashLost = "fault: crash, unsynced writes lost";
         public const string CrashTorn = "fault: crash, unsynced writes torn";

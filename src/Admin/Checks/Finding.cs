@@ -12,7 +12,7 @@ internal enum Severity
 /// <paramref name="Remedy"/> is "" if no action is needed. Some kinds name a <paramref name="Model"/>.</summary>
 internal sealed record Finding(FindingKind Kind, string Text, string Remedy = "", string Model = "")
 {
-    public Severity Severity => Kind.Severity;
+    public Severity Severity { get; init; } = Kind.Severity;
 
     /// <summary>A stable identifier for scripts.</summary>
     public string Code => Kind.Code.Replace("MODEL", Model, StringComparison.Ordinal);

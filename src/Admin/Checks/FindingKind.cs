@@ -103,8 +103,8 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
         "Remove [the setting](consistency.md#reads-of-claims-and-points), or accept the risk.");
 
     public static readonly FindingKind ReadsUnconfirmed = new(
-        Severity.Warning, "reads-unconfirmed", "A node has `confirm_reads`, which has no effect in this cluster.",
-        "Use quorum or synchronous replication and finish the [upgrade](upgrading.md), or remove the setting.");
+        Severity.Warning, "reads-unconfirmed", "A node has `confirm_reads = false`, so it trusts its clock.",
+        "Remove the setting, unless the machine is [never paused](consistency.md#paused-virtual-machines).");
 
     public static readonly FindingKind TwoNodes = new(
         Severity.Warning, "two-nodes", "Two nodes have one Raft voter, and neither serves keys without it.",
@@ -158,7 +158,8 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
         "If it has stopped, repeat the same `trefoil backup restore` command.");
 
     public static readonly FindingKind WritesMayBeLost = new(
-        Severity.Warning, "writes-may-be-lost", "A shard may have elected a primary that lacked acknowledged writes.",
+        Severity.Warning, "writes-may-be-lost",
+        "A shard may have elected a primary that lacked acknowledged writes. It is an error if a node can prove that.",
         "[Compare the newest writes](durability.md#after-a-power-failure-with-received) with their source, or "
         + "[restore the discarded ones](node-lifecycle.md#an-old-or-copied-directory).");
 

@@ -12,8 +12,7 @@ internal static class ReportedChecks
         (FindingKind.ClockWrong, true, "Synchronize the clocks of all machines."),
         (FindingKind.NodeUnready, true, ""),
         (FindingKind.NodeLags, false, "If it lasts, check that machine's load, disk and network."),
-        (FindingKind.ReadsUnconfirmed, false,
-            "Use quorum or synchronous replication and finish any upgrade, or remove confirm_reads."),
+        (FindingKind.ReadsUnconfirmed, false, "Remove confirm_reads from that node's settings."),
         (FindingKind.WritesUnsynced, false,
             "Remove replication_ack and appendonly from the nodes' settings, and CONFIG SET replication-ack durable."),
         (FindingKind.StaleReads, true, "Remove the setting, and let single requests ask for stale=true."),
@@ -36,7 +35,11 @@ internal static class ReportedChecks
         from member in view.Machines
         from text in member.Findings[known.Kind.Code]
         select new Finding(
-            known.Kind, Say.Printable(known.IsOfNode ? $"{member.Address}: {text}." : $"{text}."), known.Remedy);
+            known.Kind, Say.Printable(known.IsOfNode ? $"{member.Address}: {text}." : $"{text}."), known.Remedy)
+        {
+            // A node reports only the losses that it can prove.
+            Severity = known.Kind == FindingKind.WritesMayBeLost ? Severity.Error : known.Kind.Severity,
+        };
 
     private static IEnumerable<Finding> Settings(ClusterView view)
     {

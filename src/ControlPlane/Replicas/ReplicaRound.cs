@@ -164,6 +164,11 @@ internal sealed class ReplicaRound
     {
         _core.Tick(now, _effects);
         PerformAll();
+        if (_keys.AwaitsConfirmation)
+        {
+            Hand(ReplicaInput.HeartbeatAwaited.Instance);
+        }
+
         var status = _status = _core.Status();
         now = _port.Now;
         _keys.Reported(status, now);

@@ -31,8 +31,8 @@ internal sealed record SeedDecision(FoundingVote Vote)
 /// <summary>Turns a seed list into exactly one cluster. The driver polls <see cref="Targets"/> in rounds.</summary>
 /// <remarks>
 /// An existing cluster is always joined. Otherwise the seeds elect a founder: the lowest node id that collects votes
-/// from a majority of its list. A vote is withdrawn only after its candidate is seen to have given up, and any two
-/// majorities share a voter, so neither partitions nor restarts produce two founders.
+/// from its whole list, because a seed that does not answer may be the one that has the cluster's data. A vote is
+/// withdrawn only after its candidate is seen to have given up, so neither partitions nor restarts produce two founders.
 /// </remarks>
 /// <param name="seeds">The seed list. This node counts as a seed whether it is listed or not.</param>
 /// <param name="mayFound">False if this node only votes and joins.</param>
@@ -101,17 +101,18 @@ internal sealed class SeedDiscovery(IReadOnlyList<HostPort> seeds, bool mayFound
 
         var voters = answers.Where(answer => seeds.Contains(answer.Address) && answer.Peer.Node != id)
             .DistinctBy(answer => answer.Peer.Node).ToList();
-        var size = 1 + voters.Count + seeds.Distinct().Count(seed => !answers.Exists(each => each.Address == seed));
-        var majority = (size / 2) + 1;
-        if (1 + voters.Count < majority)
+        if (seeds.Distinct().Where(seed => !answers.Exists(each => each.Address == seed)).ToList() is [_, ..] missing)
         {
-            var waiting = $"{1 + voters.Count} of {size} seeds are up, and founding needs {majority}. Start the others";
-            return new SeedDecision(FoundingVote.None) { Waiting = waiting };
+            return new SeedDecision(FoundingVote.None)
+            {
+                Waiting = "founding needs every seed, because one may have the cluster's data. Start "
+                    + $"{string.Join(" and ", missing)}, or shorten seeds to found a new cluster on purpose",
+            };
         }
 
-        if (vote.Candidate == id && 1 + voters.Count(voter => vote.AgreesWith(voter.Vote)) >= majority)
+        if (vote.Candidate == id && voters.TrueForAll(voter => vote.AgreesWith(voter.Vote)))
         {
-            return new SeedDecision(vote with { WonAmong = size }) { Founds = true };
+            return new SeedDecision(vote with { WonAmong = 1 + voters.Count }) { Founds = true };
         }
 
         var lowest = answers.Where(answer => answer.Peer.Node != id && answer.Vote?.Candidate == answer.Peer.Node)

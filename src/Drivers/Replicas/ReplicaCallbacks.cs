@@ -25,6 +25,9 @@ public sealed record ReplicaCallbacks : IServedKeys
     /// <summary>Replies made before this timestamp of the driver's clock are fresh; the maximum: all.</summary>
     internal Action<long> Promised { get; init; } = static _ => { };
 
+    /// <inheritdoc cref="IServedKeys.AwaitsConfirmation"/>
+    internal Func<bool> IsUnconfirmed { get; init; } = static () => false;
+
     /// <summary>The replies made so far may leave even after <see cref="Deposed"/>.</summary>
     internal Action Drained { get; init; } = static () => { };
 
@@ -51,6 +54,8 @@ public sealed record ReplicaCallbacks : IServedKeys
 
     /// <summary>This copy can follow no further, or its disk failed: the process must end.</summary>
     public required Action<string> Fatal { get; init; }
+
+    bool IServedKeys.AwaitsConfirmation => IsUnconfirmed();
 
     void IServedKeys.ShardChanged(ShardView? shard) => Viewed(shard);
 

@@ -115,9 +115,18 @@ internal sealed partial class KeyLog
             {
                 _acked = lsn;
                 Release();
-                TellReleased();
-                Volatile.Write(ref _owesReplies, true);
+                ReviewReplies();
             }
+        }
+    }
+
+    /// <summary>Has the held replies checked again, at <see cref="EndRound"/> at the latest.</summary>
+    public void ReviewReplies()
+    {
+        lock (_gate)
+        {
+            TellReleased();
+            Volatile.Write(ref _owesReplies, true);
         }
     }
 

@@ -36,4 +36,5 @@ internal enum KeyEvents
 }
 
 /// <summary>Receives a keyspace notification, under the lock of the key's table.</summary>
-internal delegate void KeyEventHandler(int database, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key);
+/// <remarks><paramref name="monitor"/> stays locked until the change is in the log.</remarks>
+internal delegate void KeyEventHandler(object? monitor, int database, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key);

@@ -51,7 +51,7 @@ internal static class TableEvents
         var store = table.Owner;
         if (table.Slot != Tables.Catalog)
         {
-            store.EventRaised!(store.Layout.Logical(Tables.DatabaseOf(table.Slot)), name, key);
+            store.EventRaised!(table, store.Layout.Logical(Tables.DatabaseOf(table.Slot)), name, key);
         }
     }
 }

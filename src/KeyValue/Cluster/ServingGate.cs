@@ -22,6 +22,8 @@ public sealed class ServingGate
     private long _leaseUntil;
     private long _replicasPromise = Forever;
     private long _leaderPromise;
+    private long _newestWaiting = long.MinValue;
+    private volatile bool _owesRequest;
     private volatile int _drainedTerm;
     private bool _open;
     private bool _lapsed = true;
@@ -84,24 +86,33 @@ public sealed class ServingGate
     /// <summary>No successor was promoted before this time, if the lease is valid. Earlier replies are fresh.</summary>
     internal long FreshUntil => Math.Max(Volatile.Read(ref _replicasPromise), Volatile.Read(ref _leaderPromise));
 
-    /// <summary>A reply relies on no clock, and waits until a quorum has answered a later heartbeat.</summary>
+    /// <summary>A reply relies on no clock, and waits until a quorum has answered a later request.</summary>
     internal bool ConfirmsReplies { get; set; }
 
-    /// <summary>Called on any thread when a reply begins to wait for such a heartbeat.</summary>
+    /// <summary>Called by <see cref="RequestConfirmation"/>. It must cause a round of replication.</summary>
     internal Action Unconfirmed { get; set; } = () => { };
 
     /// <summary>Replies that were made before this time may be sent.</summary>
-    internal long SendableUntil => !ConfirmsReplies ? FreshUntil : Volatile.Read(ref _replicasPromise) switch
-    {
-        Forever => Forever,
-        var promised => promised - FailoverTimes.Promise.Ticks, // when the heartbeat was sent
-    };
+    internal long SendableUntil => ConfirmsReplies ? ConfirmedUntil : FreshUntil;
+
+    /// <summary>Whether a reply waits for an answer of the replicas or the leader.</summary>
+    internal bool AwaitsConfirmation => Volatile.Read(ref _newestWaiting) >= ConfirmedUntil;
+
+    /// <summary>A reply has begun to wait since the last <see cref="RequestConfirmation"/>.</summary>
+    internal bool OwesRequest => _owesRequest;
 
     /// <summary>Whether promises hold now.</summary>
     internal bool IsFresh => Now < FreshUntil;
 
     /// <summary>The term whose replies were all fresh and acknowledged when it was handed over; 0 if none.</summary>
     internal int DrainedTerm => _drainedTerm;
+
+    /// <summary>When the newest request left that a quorum of the replicas, or the leader, has answered.</summary>
+    private long ConfirmedUntil => Volatile.Read(ref _replicasPromise) is not Forever and var replicas
+        ? Math.Max(
+            replicas - FailoverTimes.Promise.Ticks,
+            Volatile.Read(ref _leaderPromise) - FailoverTimes.LeaderPromise.Ticks)
+        : Forever;
 
     /// <summary>Creates a permanently open gate, for a node whose slots no other node can own.</summary>
     public static ServingGate AlwaysOpen()
@@ -139,6 +150,8 @@ public sealed class ServingGate
             Settle();
         }
 
+        // A hand-over drains the replies that no connection has tried to send yet, too.
+        AwaitConfirmation(_clock());
         WakeWaiters();
     }
 
@@ -183,12 +196,45 @@ public sealed class ServingGate
     internal bool HoldsLeaseAt(long now) => now < Volatile.Read(ref _leaseUntil) || !Lapse();
 
     /// <summary>Sets the end of the replicas' promises. This can also shorten it.</summary>
-    internal void PromisedByReplicas(long untilBootTicks) => Promise(ref _replicasPromise, untilBootTicks);
+    /// <returns>True if replies that awaited confirmation may be sent, which the caller must announce.</returns>
+    internal bool PromisedByReplicas(long untilBootTicks) => Promise(ref _replicasPromise, untilBootTicks);
 
-    internal void PromisedByLeader(long untilBootTicks) => Promise(ref _leaderPromise, untilBootTicks);
+    internal void PromisedByLeader(long untilBootTicks)
+    {
+        if (Promise(ref _leaderPromise, untilBootTicks))
+        {
+            WakeWaiters();
+        }
+    }
+
+    /// <summary>Notes a reply that may not leave before <see cref="SendableUntil"/> has passed this time.</summary>
+    internal void AwaitConfirmation(long madeAt)
+    {
+        if (ConfirmsReplies)
+        {
+            lock (_lock)
+            {
+                Interlocked.Exchange(ref _newestWaiting, Math.Max(_newestWaiting, madeAt));
+                _owesRequest = true;
+            }
+        }
+    }
+
+    /// <summary>A transport calls it without any lock, after trying its connections. Their replies share a request.</summary>
+    internal void RequestConfirmation()
+    {
+        if (_owesRequest)
+        {
+            _owesRequest = false;
+            Interlocked.MemoryBarrier();
+
+            // The answer to another request may have come before the reply was noted.
+            (AwaitsConfirmation ? Unconfirmed : WakeWaiters)();
+        }
+    }
 
     /// <summary>Called while the gate is closed, no command runs and every record is acknowledged.</summary>
-    internal void Drain() => _drainedTerm = HoldsLease && Now < SendableUntil ? _term : 0;
+    internal void Drain() => _drainedTerm = HoldsLease && IsFresh && !AwaitsConfirmation ? _term : 0;
 
     /// <summary>Retries all parked commands after the slot map has changed.</summary>
     internal void Recheck() => WakeWaiters();
@@ -219,14 +265,16 @@ public sealed class ServingGate
         }
     }
 
-    private void Promise(ref long promise, long until)
+    private bool Promise(ref long promise, long until)
     {
-        var before = SendableUntil;
+        var (fresh, confirmed) = (FreshUntil, ConfirmedUntil);
         Interlocked.Exchange(ref promise, until);
-        if (before <= _clock() && until > before)
+        if (fresh <= _clock() && until > fresh)
         {
             WakeWaiters();
         }
+
+        return ConfirmedUntil > confirmed && Volatile.Read(ref _newestWaiting) >= confirmed;
     }
 
     /// <summary>Records that the lease has expired and returns true; false if it was renewed meanwhile.</summary>

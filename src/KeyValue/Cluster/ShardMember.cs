@@ -19,7 +19,7 @@ internal sealed class ShardMember : IDisposable
     public ShardMember(Keyspace store, IClusterSource cluster, TimeProvider time, ServerSettings settings)
     {
         (Store, Cluster, Time, Settings) = (store, cluster, time, settings);
-        (Replication, Moves, Published) = (new(time), new(time), new(this));
+        (Replication, Moves, Published, Messages) = (new(time), new(time), new(this), new(this));
         HasSystemTimestamps = time == TimeProvider.System;
         _view = ClusterView.Of(cluster, settings.RequiresFullCoverageIn(cluster.Topology));
         (store.Hidden, store.IsStandalone, store.WriteRefusal) = (_view.Hidden, _view.IsStandalone, _view.WriteRefusal);
@@ -62,6 +62,8 @@ internal sealed class ShardMember : IDisposable
     public MigrationView Moves { get; }
 
     public PublishedSettings Published { get; }
+
+    public HeldMessages Messages { get; }
 
     public ServingGate Gate { get; set; } = ServingGate.AlwaysOpen();
 

@@ -134,9 +134,12 @@ public sealed partial class CommandContext
     {
         if ((Store.Events & kind) != 0)
         {
-            Store.EventRaised!(Client.Database, name, key);
+            Store.EventRaised!(HeldMonitor, Client.Database, name, key);
         }
     }
+
+    /// <summary>What stays locked until the command's writes are in the log; null if it holds no lock.</summary>
+    internal object? HeldMonitor => Locks ?? (object?)(Slot >= 0 ? Store.Table(Slot) : null);
 
     /// <summary>An upper bound on the command's size in RESP, computed without scanning its arguments.</summary>
     internal long RequestBound

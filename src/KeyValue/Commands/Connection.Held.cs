@@ -9,17 +9,23 @@ public sealed partial class Connection
     /// be sent.</summary>
     internal const int Deposed = -1;
 
-    private (int Bytes, ulong Lsn, long MadeAt) _held;
+    private (int Bytes, ulong Lsn, long MadeAt, bool IsConfirmedByAck) _held;
     private (long Since, int Replies) _wait; // of the held batch
     private int _laterReplies;
     private ulong _needed;
     private int _term;
+
+    /// <summary>The needed record left for the replicas after the last command had run, so their answer confirms it.</summary>
+    private bool _isConfirmedByAck;
 
     /// <summary>The newest LSN that this client's sent or pending replies depend on, for WAIT.</summary>
     internal ulong NeededLsn { get; private set; }
 
     /// <summary>Whether some of the output may be sent only under a valid lease.</summary>
     internal bool NeedsLease => _term != 0 && Output.Length > 0;
+
+    /// <summary>The number of its last message in <see cref="HeldMessages"/>, which later ones must not pass.</summary>
+    internal long LastMessage { get; set; }
 
     internal Parking Parking { get; } = new();
 
@@ -33,6 +39,7 @@ public sealed partial class Connection
     {
         NeededLsn = Math.Max(NeededLsn, lsn);
         _needed = Math.Max(_needed, lsn);
+        _isConfirmedByAck = _needed > _member.Store.Log?.CommittedLsn;
         _laterReplies++;
         if (term != 0 && (_term == 0 || term < _term))
         {
@@ -48,10 +55,11 @@ public sealed partial class Connection
     {
         // Read before the term: a deposed node ends its term first, and then stops holding records back.
         var (releasedLsn, gate) = (_member.Store.ReleasedLsn, _member.Gate);
-        var (now, freshUntil) = (0L, long.MaxValue);
+        var (now, freshUntil, sendableUntil) = (0L, long.MaxValue, long.MaxValue);
+        _member.Messages.DeliverReleased();
         if (_term != 0 && _term != gate.DrainedTerm)
         {
-            (now, freshUntil) = (gate.Now, gate.SendableUntil);
+            (now, freshUntil, sendableUntil) = (gate.Now, gate.FreshUntil, gate.SendableUntil);
             if (_term != gate.Term)
             {
                 return Output.Length == 0 ? 0 : Deposed;
@@ -76,7 +84,7 @@ public sealed partial class Connection
             _wait = default;
         }
 
-        if (_needed <= releasedLsn && now < freshUntil)
+        if (_needed <= releasedLsn && now < Limit(_isConfirmedByAck))
         {
             (_held, _laterReplies) = (default, 0);
             return Output.Length;
@@ -84,15 +92,17 @@ public sealed partial class Connection
 
         if (_held.Bytes == 0)
         {
-            _held = (Output.Length, _needed, now);
+            _held = (Output.Length, _needed, now, _isConfirmedByAck);
             (_wait, _laterReplies) = ((_member.Time.GetTimestamp(), _laterReplies), 0);
-            if (gate.ConfirmsReplies && now >= freshUntil && _held.Bytes > 0)
+            if (_held.Bytes > 0 && now >= Limit(_isConfirmedByAck))
             {
-                gate.Unconfirmed();
+                gate.AwaitConfirmation(now);
             }
         }
 
-        return _held.Lsn <= releasedLsn && _held.MadeAt < freshUntil ? _held.Bytes : 0;
+        return _held.Lsn <= releasedLsn && _held.MadeAt < Limit(_held.IsConfirmedByAck) ? _held.Bytes : 0;
+
+        long Limit(bool isConfirmedByAck) => isConfirmedByAck ? freshUntil : sendableUntil;
     }
 
     /// <summary>Removes this many sent bytes from the output.</summary>

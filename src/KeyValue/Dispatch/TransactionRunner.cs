@@ -95,6 +95,11 @@ internal sealed class TransactionRunner(
             }
         }
 
+        foreach (var deliver in run.Messages)
+        {
+            context.Client.LastMessage = member.Messages.Add(monitor: null, deliver);
+        }
+
         context.Client.Running = null;
         context.Client.DropWatches();
         ServeReady(run);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Store;
 using Trefoil.Sharding;
@@ -19,15 +20,15 @@ internal sealed class KeyEventPublisher
     private const int MaxPrefixBytes = 16;
 
     private readonly Lock _lock = new();
-    private readonly Keyspace _store;
+    private readonly ShardMember _member;
     private readonly PubSubHub _hub;
     private KeyEvents _own;
     private KeyEvents? _shared;
 
-    public KeyEventPublisher(Keyspace store, PubSubHub hub)
+    public KeyEventPublisher(ShardMember member, PubSubHub hub)
     {
-        (_store, _hub) = (store, hub);
-        store.EventRaised = Publish;
+        (_member, _hub) = (member, hub);
+        member.Store.EventRaised = Raise;
     }
 
     /// <summary>The setting in effect.</summary>
@@ -59,22 +60,37 @@ internal sealed class KeyEventPublisher
     {
         Selected = _shared ?? _own;
         var hasChannel = (Selected & (KeyEvents.KeyspaceChannel | KeyEvents.KeyeventChannel)) != 0;
-        _store.Events = hasChannel ? Selected : KeyEvents.None;
+        _member.Store.Events = hasChannel ? Selected : KeyEvents.None;
     }
 
-    private void Publish(int database, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    private void Raise(object? monitor, int database, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {
         if (!_hub.Any)
         {
             return;
         }
 
-        if (Selected.HasFlag(KeyEvents.KeyspaceChannel))
+        if (_member.Messages.IsNeeded)
+        {
+            Hold(monitor, Selected, database, name.ToArray(), key.ToArray());
+        }
+        else
+        {
+            Publish(Selected, database, name, key);
+        }
+    }
+
+    private void Hold(object? monitor, KeyEvents selected, int database, byte[] name, byte[] key) =>
+        _member.Messages.Add(monitor, () => Publish(selected, database, name, key));
+
+    private void Publish(KeyEvents selected, int database, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    {
+        if (selected.HasFlag(KeyEvents.KeyspaceChannel))
         {
             Publish("__keyspace@"u8, database, key, name);
         }
 
-        if (Selected.HasFlag(KeyEvents.KeyeventChannel))
+        if (selected.HasFlag(KeyEvents.KeyeventChannel))
         {
             Publish("__keyevent@"u8, database, name, key);
         }

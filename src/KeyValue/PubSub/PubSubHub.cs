@@ -110,6 +110,24 @@ internal sealed class PubSubHub
         }
     }
 
+    /// <summary>What <see cref="Publish"/> or <see cref="PublishToShard"/> would return now.</summary>
+    public int CountReceivers(ReadOnlySpan<byte> channel, bool isOfShard)
+    {
+        lock (_lock)
+        {
+            var names = Of(isOfShard ? SubscriptionKind.Shard : SubscriptionKind.Channel);
+            var count = names.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(channel, out var named) ? named.Count(Hears) : 0;
+            foreach (var (pattern, receivers) in Of(SubscriptionKind.Pattern))
+            {
+                count += !isOfShard && GlobPattern.IsMatch(pattern, channel) ? receivers.Count(Hears) : 0;
+            }
+
+            return count;
+        }
+
+        static bool Hears(Connection receiver) => (receiver.Hears & MessageSources.Publishers) != 0;
+    }
+
     /// <summary>All names, or those that match the pattern. <c>*</c> does not match the empty name.</summary>
     public List<byte[]> Names(SubscriptionKind kind, bool all, ReadOnlySpan<byte> pattern = default)
     {

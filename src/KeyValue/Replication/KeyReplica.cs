@@ -43,7 +43,6 @@ public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
         _stored = new StoredRecords(storage, run, () => post(new ReplicaInput.Appended()));
         _post = post;
         server.Replication.Awaited = () => post(new ReplicaInput.CopiesAwaited());
-        server.Gate.Unconfirmed = () => post(new ReplicaInput.HeartbeatAwaited());
         _log.Commit();
     }
 

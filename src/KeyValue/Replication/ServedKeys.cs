@@ -6,6 +6,8 @@ namespace Trefoil.KeyValue.Replication;
 /// <summary>Applies replication's decisions to a member's gate and WAL, in a node and in the simulator.</summary>
 internal sealed class ServedKeys(ServingGate gate, KeyReplica log, ReplicationView view) : IServedKeys
 {
+    public bool AwaitsConfirmation => gate.AwaitsConfirmation;
+
     public void ShardChanged(ShardView? shard) => log.HasPeers = shard is { Members.Count: > 1 };
 
     /// <summary>If only durable copies count, the timer of <c>everysec</c> would delay every reply.</summary>
@@ -26,7 +28,13 @@ internal sealed class ServedKeys(ServingGate gate, KeyReplica log, ReplicationVi
     /// <summary>Must follow each round, outside its lock: starts the sync and sends the replies that it allowed.</summary>
     public void RoundEnded() => log.Log.EndRound();
 
-    public void Promised(long until) => gate.PromisedByReplicas(until);
+    public void Promised(long until)
+    {
+        if (gate.PromisedByReplicas(until))
+        {
+            log.Log.ReviewReplies();
+        }
+    }
 
     public void Reported(ReplicaStatus status, TimeSpan now) => view.Publish(status, now);
 

@@ -64,7 +64,7 @@ public sealed class KeyValueServer : IDisposable
         Guard = new(member, Clients, Monitors, PubSub, access);
         Tracking = new(member, Clients, Guard.MayRead);
         Publishes = new(member, Statistics, access);
-        Events = new(store, PubSub);
+        Events = new(Member, PubSub);
         Primary = WatchPrimary();
         Handover = new(member);
         Unowned = new(member);
@@ -332,8 +332,10 @@ public sealed class KeyValueServer : IDisposable
         if (Replication.Status is { LacksCopies: true })
         {
             Clients.CloseHeld(ParkedCommands.MaxWait);
+            Member.Messages.DropOlderThan(ParkedCommands.MaxWait);
         }
 
+        Member.Messages.DeliverReleased();
         Guard.Sweep();
         Primary.Tick();
         _authority.Tick();

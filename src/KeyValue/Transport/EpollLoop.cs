@@ -139,7 +139,7 @@ internal sealed class EpollLoop : IDisposable
     /// <summary>As <see cref="OnReleased"/>, but the caller sends the replies if that saves waking the loop.</summary>
     public void SendReleased()
     {
-        if (!_held.TrySend())
+        if (!_held.TrySend() || _server.Gate.OwesRequest)
         {
             OnReleased();
         }
@@ -357,9 +357,9 @@ internal sealed class EpollLoop : IDisposable
             _gathering.End();
         }
 
-        // The first loop also commits the records that no reply waits for.
+        // The first loop also commits the records that no reply waits for, and delivers their messages.
         var hasUncommitted = _server.Store.Log is { IsFollowing: false } log && log.CommittedLsn != log.LastLsn;
-        var awaitsLog = _held.Count > 0 || (_acceptor is not null && hasUncommitted);
+        var awaitsLog = _held.Count > 0 || (_acceptor is not null && (hasUncommitted || _server.Member.Messages.Any));
         Interlocked.Exchange(ref _sleep, awaitsLog ? AwaitsLog : Asleep);
         var hasPosts = !_posted.IsEmpty || !_afterRound.IsEmpty || _postponed.Count > 0;
         var hasWork = hasPosts || (awaitsLog && Volatile.Read(ref _released) != 0);
@@ -539,6 +539,7 @@ internal sealed class EpollLoop : IDisposable
             Muxes.Flush();
         }
 
+        _server.Gate.RequestConfirmation();
         Muxes.Flush();
         Muxes.Close(all: false);
         foreach (var connection in _closing)
@@ -559,6 +560,7 @@ internal sealed class EpollLoop : IDisposable
         Interlocked.Exchange(ref _released, 0);
         _held.MoveTo(this);
         CommitLog();
+        _server.Member.Messages.DeliverReleased();
     }
 
     /// <summary>The only place the loop may wait for the disk. It holds no lock and its state is consistent.</summary>

@@ -169,6 +169,7 @@ internal sealed class PipePump(
                 return;
             }
 
+            server.Gate.RequestConfirmation();
             await (server.Store.Log is null ? changed : Task.WhenAny(released, changed));
         }
     }

@@ -30,6 +30,8 @@ internal sealed class ControlHosting(
         " Keep the data directory, which may hold the only copy of some data. If 'trefoil cluster check' on another "
         + "node finds nothing unavailable, start this node with a new, empty data_dir.";
 
+    private readonly bool _startsEmpty = core.Identity.Cluster.IsNone;
+
     public required IDisk Disk { get; init; }
 
     public required NodeSecurity Security { get; init; }
@@ -210,11 +212,42 @@ internal sealed class ControlHosting(
         }
     }
 
+    /// <summary>Completes when a node that may found by itself has done so, or has begun to join a cluster.</summary>
+    public async Task AwaitFoundingAsync(CancellationToken cancellation)
+    {
+        if (!config.Bootstrap || config.MustJoin || !_startsEmpty)
+        {
+            return;
+        }
+
+        var decided = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Source.TopologyChanged += Look;
+        try
+        {
+            Look();
+            await decided.Task.WaitAsync(cancellation);
+        }
+        finally
+        {
+            Source.TopologyChanged -= Look;
+        }
+
+        void Look()
+        {
+            if (Source.Topology.Machines.Count > 0 || !Source.AcceptsWrites)
+            {
+                decided.TrySetResult();
+            }
+        }
+    }
+
     private static HostPort SwimAddress(NodeEndpoints endpoints) => new(endpoints.Host, endpoints.SwimPort);
 
     private static ControlConfig ControlOf(NodeConfig config, TimeProvider time) => new()
     {
         Bootstrap = config.Bootstrap && !config.MustJoin,
+        FoundingWait = TimeSpan.FromMilliseconds(config.FoundingWaitMs),
+        HasSeeds = config.HasOtherSeeds,
         FencedKinds = Enum.GetValues<RangeKind>(),
         Settings = [.. ChosenSettings.Of(config), .. config.RangeSettings],
         Raft = Timing.Raft(config),

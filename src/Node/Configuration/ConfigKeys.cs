@@ -128,7 +128,7 @@ public static class ConfigKeys
     [
         new Text("cluster_name", "Cluster name. Nodes with different names refuse each other. Fixed by the first start.",
             c => c.ClusterName, (c, v) => c with { ClusterName = v }),
-        new Addresses("seeds", "RESP addresses of nodes to join. Founding a cluster needs a majority of them.",
+        new Addresses("seeds", "RESP addresses of nodes to join. Founding a cluster needs all of them.",
             (c, v) => c with { Seeds = v }) { Get = c => c.Seeds },
         new Flagged("bootstrap", "Allow founding a cluster on an empty data directory (false = wait to join one).",
             c => c.Bootstrap, (c, v) => c with { Bootstrap = v }),
@@ -159,8 +159,10 @@ public static class ConfigKeys
             30, 20_000, c => c.ElectionTimeoutMs, (c, v) => c with { ElectionTimeoutMs = v }),
         new Number("lease_ms", "Length of a primary's lease, which some failovers wait for. Fixed when a cluster is founded.",
             300, 60_000, c => c.LeaseMs, (c, v) => c with { LeaseMs = v }),
+        new Number("founding_wait_ms", "How long an empty node listens for members that expect it, before it founds.",
+            0, 600_000, c => c.FoundingWaitMs, (c, v) => c with { FoundingWaitMs = v }),
         new Flagged(
-            "confirm_reads", "Confirm each read of keys with the replicas, for a virtual machine that may be paused.",
+            "confirm_reads", "Confirm each read of keys with a replica (false = trust the clock, which a pause can stop).",
             c => c.ConfirmReads, (c, v) => c with { ConfirmReads = v }),
     ];
 

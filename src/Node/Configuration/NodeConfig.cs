@@ -41,7 +41,7 @@ public sealed record NodeConfig
 
     public int LineProtocolPort { get; init; } = 8086;
 
-    /// <summary>RESP addresses of nodes whose cluster this node joins, or founds with a majority of them.</summary>
+    /// <summary>RESP addresses of nodes whose cluster this node joins, or founds with all of them.</summary>
     public IReadOnlyList<HostPort> Seeds { get; init; } = [];
 
     public bool Bootstrap { get; init; } = true;
@@ -90,8 +90,11 @@ public sealed record NodeConfig
     /// <summary>How long a primary may serve without renewing its lease, in a cluster that this node founds.</summary>
     public int LeaseMs { get; init; } = ClusterLease.DefaultMs;
 
+    /// <summary>How long an empty node listens for members that expect it, before it founds a cluster.</summary>
+    public int FoundingWaitMs { get; init; } = ControlConfig.DefaultFoundingWaitMs;
+
     /// <summary>As a primary, it confirms each reply with its replicas instead of relying on its clock.</summary>
-    internal bool ConfirmReads { get; init; }
+    internal bool ConfirmReads { get; init; } = true;
 
     /// <summary>A read of claims or points that cannot be confirmed is marked instead of refused.</summary>
     internal bool AllowsStaleReads { get; init; }

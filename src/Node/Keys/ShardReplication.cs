@@ -64,6 +64,7 @@ internal sealed class ShardReplication(
             Acked = keys.Acked,
             RoundEnded = keys.RoundEnded,
             Promised = keys.Promised,
+            IsUnconfirmed = () => keys.AwaitsConfirmation,
             Drained = keys.Drain,
             Opened = keys.Open,
             Closed = keys.Close,
@@ -74,13 +75,7 @@ internal sealed class ShardReplication(
             Note = (what, detail) => ProtocolLog.Write(log, source.Topology, what, KeyNotices.About(server, detail)),
             Fatal = fatal,
         };
-        var usual = new ReplicationConfig().ForNode(control.AtStart.Boot);
-        var config = usual with
-        {
-            // An old directory can repeat a boot epoch, but must not repeat a session that the primary has seen.
-            FirstNumber = start.FirstNumber | (uint)(TimeProvider.System.GetUtcNow().Millisecond << 12),
-            WindowBytes = HeapLimit.ScaleWindow(usual.WindowBytes),
-        };
+        var config = ConfigOf(start, new ReplicationConfig().ForNode(control.AtStart.Boot));
         var core = new ReplicaNode(hosted.IsNone ? control.AtStart.Self : hosted, config, replica, TimeSpan.Zero);
         driver = new ReplicaDriver(core, transport, clusterName, control.Address, start.First, callbacks, new BootTime());
         var replication = new ShardReplication(replica, keys, driver, source, () => server.Member.View, log)
@@ -92,6 +87,7 @@ internal sealed class ShardReplication(
             driver.LogGrew();
             migrations.LogGrew();
         });
+        server.Gate.Unconfirmed = driver.LogGrew;
         server.Replication.Backlog = () => replica.Backlog;
         transport.ReplicaReceivers[hosted] = driver.Handle;
         source.TopologyChanged += replication.Look;
@@ -124,6 +120,13 @@ internal sealed class ShardReplication(
         driver.Dispose();
         replica.Dispose();
     }
+
+    private static ReplicationConfig ConfigOf(MemberStart start, ReplicationConfig usual) => usual with
+    {
+        // An old directory can repeat a boot epoch, but must not repeat a session that the primary has seen.
+        FirstNumber = start.FirstNumber | (uint)(TimeProvider.System.GetUtcNow().Millisecond << 12),
+        WindowBytes = HeapLimit.ScaleWindow(usual.WindowBytes),
+    };
 
     /// <summary>Forwards the topology under the lock, so that it never goes backwards. Any thread.</summary>
     private void Look()

@@ -16,6 +16,8 @@ internal sealed class OwnFindings(NodeContext node)
         + "returned with old files. This one may have the only copy of some writes: keep its data directory, and start it "
         + "with an empty one";
 
+    private const string ReadsUnconfirmed = "confirm_reads is off, so a primary that was paused can serve stale keys";
+
     private const string StaleReads = "stale_reads is on, so a read of claims or points can miss acknowledged writes";
 
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(5);
@@ -46,12 +48,13 @@ internal sealed class OwnFindings(NodeContext node)
 
         var clock = status.Clock.Problem;
         var isExplained = clock is not null || status.Disk.Stall is not null || status.Damage.Any;
+        var trustsClock = !node.Config.ConfirmReads && node.Control is not null && node.Cluster.Topology.Machines.Count > 1;
         (FindingKind Kind, string? Text)[] own =
         [
             (FindingKind.WritesMayBeLost, node.Control?.Control.Status.HasDiverged == true ? Diverged : null),
             (FindingKind.ClockWrong, clock),
             (FindingKind.NodeUnready, isExplained ? null : string.Join("; ", node.Api.NotReady())),
-            (FindingKind.ReadsUnconfirmed, UnconfirmedReads.Why(node.Config, node.Cluster.Topology)),
+            (FindingKind.ReadsUnconfirmed, trustsClock ? ReadsUnconfirmed : null),
             (FindingKind.WritesUnsynced, UnsyncedWrites()),
             (FindingKind.StaleReads, node.Config.AllowsStaleReads ? StaleReads : null),
             (FindingKind.CertificateEnding, CertificateEnding(RenewWithin)),

@@ -30,6 +30,9 @@ internal sealed record JournalPage(
 
     /// <summary>The page counts only once the polling node's store has reached this index.</summary>
     public ulong SchemaNeededBy(Ownership map) => Cluster == map.Cluster ? Math.Max(SchemaIndex, map.SchemaIndex) : 0;
+
+    /// <summary>The page as it counts at a node with this index. A store without one has yet to learn the schema.</summary>
+    public JournalPage ReachedAt(ulong ownIndex) => ownIndex == 0 && SchemaIndex > 0 ? this with { SchemaIndex = 0 } : this;
 }
 
 /// <summary>
@@ -38,7 +41,13 @@ internal sealed record JournalPage(
 /// <param name="Owner">The node that is asked.</param>
 /// <param name="Ranges">Ranges that it serves.</param>
 /// <param name="Within">How long it may wait.</param>
-internal sealed record BarrierRequest(NodeId Owner, IReadOnlyList<RangeVersion> Ranges, TimeSpan Within);
+internal sealed record BarrierRequest(NodeId Owner, IReadOnlyList<RangeVersion> Ranges, TimeSpan Within)
+{
+    /// <summary>It names no ranges, and waits for <see cref="BarrierResult.HasSchema"/>. A node asks only itself.</summary>
+    public bool IsForSchema { get; private init; }
+
+    public static BarrierRequest ForSchema(NodeId self, TimeSpan within) => new(self, [], within) { IsForSchema = true };
+}
 
 /// <summary>The answer to a <see cref="BarrierRequest"/>.</summary>
 /// <param name="Passed">The ranges of which the owner has all those writes.</param>
@@ -47,6 +56,9 @@ internal sealed record BarrierRequest(NodeId Owner, IReadOnlyList<RangeVersion> 
 internal sealed record BarrierResult(IReadOnlyList<RangeVersion> Passed, bool IsFinal, bool IsReturning)
 {
     public static BarrierResult Failed { get; } = new([], IsFinal: true, IsReturning: false);
+
+    /// <summary>This node has every change of the schema that was acknowledged before the request began.</summary>
+    public bool HasSchema { get; init; }
 }
 
 /// <summary>What the driver of a <see cref="BarrierRound"/> must do.</summary>

@@ -45,6 +45,8 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
     public bool LacksQuorum =>
         _owned.Values.Any(range => range.IsServing && range.LacksQuorum(ticket: 0, awaitsSilent: false));
 
+    private SchemaQuorum Schema => new(_peers, Map.SchemaPeers);
+
     /// <summary>Takes in the time and the newest map.</summary>
     public void Follow(Ownership map, TimeSpan now)
     {
@@ -139,6 +141,7 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
         peer.Answered(lacksBarriers: page.Epoch == 0);
         if (!peer.LacksBarriers)
         {
+            peer.SchemaTicket = page.SchemaIndex > 0 ? poll.Ticket : peer.SchemaTicket;
             peer.Cursor.Take(page, poll.Ticket, peer.SentAt, _journal, _now);
         }
 
@@ -152,6 +155,12 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
         for (var i = 0; i < request.Ranges.Count; i++)
         {
             _owned.GetValueOrDefault(request.Ranges[i].Id)?.WantQuorum(_nextTicket);
+        }
+
+        if (request.IsForSchema)
+        {
+            AddSchemaPeers();
+            Schema.Want(_nextTicket);
         }
     }
 
@@ -278,7 +287,8 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
             FindOrAdd(node);
         }
 
-        _peers.RemoveAll(peer => !IsWatched(peer) && !map.Ranges.Any(range => range.IsOwnedBy(peer.Id)));
+        _peers.RemoveAll(peer =>
+            !IsWatched(peer) && !map.SchemaPeers.Contains(peer.Id) && !map.Ranges.Any(range => range.IsOwnedBy(peer.Id)));
         _peers.ForEach(peer => peer.Cursor.Inherit(peer.Shared.Select(range => range.Descriptor), before));
         _hasMoved = true;
         Negotiate();
@@ -331,7 +341,9 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
         {
             if (Decide(_reads[i], isRetry) is { } result)
             {
-                effects.Add(new BarrierEffect.Release(_reads[i].Token, result with { IsReturning = IsReturning }));
+                var hasSchema = _reads[i].Request.Owner == Map.Self && Schema.HasPassed(_reads[i].Ticket);
+                result = result with { IsReturning = IsReturning, HasSchema = hasSchema };
+                effects.Add(new BarrierEffect.Release(_reads[i].Token, result));
                 _reads.RemoveAt(i--);
             }
         }
@@ -344,9 +356,26 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
 
     private BarrierResult? Decide(WaitingRead read, bool mayGiveUp) =>
         read.Request.Owner != Map.Self ? BarrierResult.Failed
+        : read.Request.IsForSchema ? DecideSchema(read, mayGiveUp)
         : read.HasPassed(_owned) ? new(read.Request.Ranges, IsFinal: true, IsReturning: false)
         : mayGiveUp ? read.GiveUp(_owned, Map.Version, _now)
         : null;
+
+    private BarrierResult? DecideSchema(WaitingRead read, bool mayGiveUp)
+    {
+        AddSchemaPeers();
+        var isDecided = Schema.HasPassed(read.Ticket) || (mayGiveUp && Schema.IsHopeless(read, _now));
+        return isDecided ? new([], IsFinal: true, IsReturning: false) : null;
+    }
+
+    /// <summary>Members that share no range with this node are polled only once a read needs them.</summary>
+    private void AddSchemaPeers()
+    {
+        foreach (var member in Map.SchemaPeers)
+        {
+            FindOrAdd(member);
+        }
+    }
 
     private void PollAllForLateReads()
     {
@@ -356,7 +385,8 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
             return;
         }
 
-        foreach (var peer in _peers.Where(peer => peer.Shared.Count > 0))
+        var schemaPeers = _reads.Exists(read => read.Request.IsForSchema) ? Map.SchemaPeers : [];
+        foreach (var peer in _peers.Where(peer => peer.Shared.Count > 0 || schemaPeers.Contains(peer.Id)))
         {
             peer.DemotedAt = peer.WantedTicket >= ticket ? _now : peer.DemotedAt;
             peer.WantedTicket = Math.Max(peer.WantedTicket, ticket);

@@ -106,12 +106,8 @@ internal sealed class OwnedRange
     }
 
     /// <summary>Whether too few peers are left that may answer a poll with this ticket.</summary>
-    public bool LacksQuorum(ulong ticket, bool awaitsSilent)
-    {
-        return Peers.Count(peer => !HasFailed(peer) && (awaitsSilent || !peer.IsSilent)) < _peersNeeded;
-
-        bool HasFailed(PolledPeer peer) => peer.FailingSince is not null && peer.EndedTicket >= ticket;
-    }
+    public bool LacksQuorum(ulong ticket, bool awaitsSilent) =>
+        Peers.Count(peer => peer.MayAnswer(ticket, awaitsSilent)) < _peersNeeded;
 
     /// <summary>Lets owners change without a majority, if those that are missing will not come back.</summary>
     /// <remarks>Owners that are merely unreachable must be too few to acknowledge writes among themselves.</remarks>

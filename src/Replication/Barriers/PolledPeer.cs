@@ -24,6 +24,9 @@ internal sealed class PolledPeer(NodeId id, PeerCursor cursor)
     /// <summary>The ticket of the last poll that has ended; 0 before the first.</summary>
     public ulong EndedTicket { get; private set; }
 
+    /// <summary>The ticket of the last poll after which this node had the peer's schema.</summary>
+    public ulong SchemaTicket { get; set; }
+
     /// <summary>Since when all polls have failed; null if the last one was answered.</summary>
     public TimeSpan? FailingSince { get; private set; }
 
@@ -37,6 +40,10 @@ internal sealed class PolledPeer(NodeId id, PeerCursor cursor)
     public TimeSpan DemotedAt { get; set; } = TimeSpan.MinValue;
 
     public bool IsAnswering => EndedTicket > 0 && FailingSince is null;
+
+    /// <summary>Whether it may still answer a poll with this ticket.</summary>
+    public bool MayAnswer(ulong ticket, bool awaitsSilent) =>
+        (FailingSince is null || EndedTicket < ticket) && (awaitsSilent || !IsSilent);
 
     public BarrierEffect.Poll Send(NodeId self, ulong ticket, TimeSpan now)
     {

@@ -45,6 +45,9 @@ internal sealed class ReaderSearch(ReadScope scope, TimeSpan began, TimeSpan wit
     /// <summary>This node is the reader of every range, and no other was needed.</summary>
     public bool IsLocal { get; private set; }
 
+    /// <summary>This node's own barrier has also shown that it has the newest schema.</summary>
+    public bool HasSchema { get; private set; }
+
     public TimeSpan NextStep { get; private set; }
 
     /// <summary>The ranges of the read, in the map of the last step.</summary>
@@ -96,6 +99,7 @@ internal sealed class ReaderSearch(ReadScope scope, TimeSpan began, TimeSpan wit
     public void Answered(BarrierRequest request, BarrierResult result)
     {
         _pending.Remove(request);
+        HasSchema |= result.HasSchema && request.Owner == _map!.Self;
         if (request == _ownRequest && result.Passed.Count == request.Ranges.Count && !result.IsReturning)
         {
             IsDone = IsComplete = IsLocal = true;

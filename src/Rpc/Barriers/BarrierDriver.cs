@@ -154,6 +154,10 @@ internal sealed class BarrierDriver : IDisposable
         return released.Task;
     });
 
+    /// <summary>True once this node has every change of an ordered schema that was acknowledged before this call.</summary>
+    public async Task<bool> PassSchemaAsync(TimeSpan within) =>
+        (await PassHereAsync(BarrierRequest.ForSchema(_map().Self, within)).ConfigureAwait(false)).HasSchema;
+
     public void Dispose()
     {
         lock (Gate)
@@ -247,7 +251,9 @@ internal sealed class BarrierDriver : IDisposable
         {
             var answer = await _peers.PollAsync(poll, timeout);
             hasTimedOut = Now - began > timeout / 2;
-            page = answer is not null && await ReachesSchema(answer.SchemaNeededBy(_map()), StrictWait) ? answer : null;
+            page = answer is not null && await ReachesSchema(answer.SchemaNeededBy(_map()), StrictWait)
+                ? answer.ReachedAt(SchemaIndex())
+                : null;
         }
         finally
         {

@@ -47,6 +47,9 @@ internal sealed class Ownership
     /// <summary>The <see cref="SchemaLog.Index"/> when this map was made. It is 0 for claims.</summary>
     public ulong SchemaIndex { get; private init; }
 
+    /// <summary>The other members with time series, if a majority of all acknowledges each change of the schema.</summary>
+    public IReadOnlyList<NodeId> SchemaPeers { get; init; } = [];
+
     /// <summary>Whether any other node owns a range.</summary>
     public bool IsShared { get; }
 
@@ -69,6 +72,9 @@ internal sealed class Ownership
         {
             Cluster = topology.ClusterId,
             SchemaIndex = kind == RangeKind.TimeSeries ? topology.Schema.Index : 0,
+            SchemaPeers = kind == RangeKind.TimeSeries && topology.MinCopies() > 1
+                ? [.. topology.Machines.Where(node => node.Id != self && topology.HasPointsOn(node)).Select(node => node.Id)]
+                : [],
             HasCommonSet = kind == RangeKind.Assertions,
             ReplaceAfter = RangeSettings.Of(topology, kind).ReplaceAfter,
             Withdrawn = [.. topology.Machines.Where(node => !node.Keeps(kind)).Select(node => node.Id)],

@@ -13,6 +13,9 @@ internal sealed class ClusterLifecycle
     /// <summary>Nodes start in any order from one seed list, and must form one cluster.</summary>
     public const string Founding = "founding";
 
+    /// <summary>Two nodes join one without seeds, which then loses its disk, once for each further node.</summary>
+    public const string Founders = "founders";
+
     /// <summary>The cluster grows from one node to all and shrinks back, converging at each step.</summary>
     public const string Scaling = "scaling";
 
@@ -35,12 +38,14 @@ internal sealed class ClusterLifecycle
     public const string Large = "large";
 
     private const int OperatedNodes = 4;
+    private const int FoundedNodes = 3;
     private static readonly TimeSpan StepLimit = TimeSpan.FromMinutes(10);
 
     private readonly Simulation _world;
     private readonly Prng _random;
     private readonly bool _isScaling;
     private readonly bool _isOperated;
+    private readonly bool _wipesFounder;
     private readonly bool _isStandalone;
     private readonly bool _hasOutages;
     private readonly bool _isManaged;
@@ -54,12 +59,13 @@ internal sealed class ClusterLifecycle
         var (seed, nodes) = (world.Options.Seed, world.Nodes.Count);
         (_world, _random, _isScaling) = (world, new Prng(seed + (1UL << 45)), kind == Scaling);
         (_isOperated, _hasOutages, HasSickness) = (kind == Operations, kind == Outages, kind == Sickness);
-        _isStandalone = kind is Standalone or Relay or Outages or Sickness;
+        _isStandalone = kind is Standalone or Relay or Outages or Sickness or Founders;
+        _wipesFounder = kind == Founders;
         IsLarge = kind == Large;
         _shards = world.Options.Scenario?.Shards ?? "";
         _isManaged = _shards.Length > 0 || IsLarge || _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
         _isSharded = _shards.Length > 0 || (!_isStandalone && seed % 2 == 0);
-        _listed = IsLarge ? 3 : _isScaling ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
+        _listed = IsLarge ? 3 : _isScaling || _wipesFounder ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
     }
 
     public bool IsLarge { get; }
@@ -75,17 +81,18 @@ internal sealed class ClusterLifecycle
     private List<SimulatedNode> Present => [.. _world.Nodes.Where(node => node is { Life: > 0, Gone: false })];
 
     public IReadOnlyList<HostPort> SeedsOf(SimulatedNode node) =>
-        [.. (_isOperated ? Present : _world.Nodes.Take(_listed)).Where(seed => seed != node).Select(seed => seed.RespAddress)];
+        [.. (_isOperated ? Present : _world.Nodes.Take(_listed))
+            .Where(seed => seed != node && !(_wipesFounder && seed.Host == node.Host)).Select(seed => seed.RespAddress)];
 
     public ControlConfig ConfigOf(SimulatedNode node) => _world.Plan.Control with
     {
         Bootstrap = !_isManaged || SeedsOf(node).Count == 0,
+        HasSeeds = SeedsOf(node).Count > 0,
+        FoundingWait = TimeSpan.FromMilliseconds(ControlConfig.DefaultFoundingWaitMs),
         IsManaged = _isManaged,
         IsSharded = _isSharded,
         Shards = _shards,
-        FoundingLevel = IsLarge || _isOperated || _isStandalone || _shards.Length > 0
-            ? FeatureLevel.Newest
-            : FeatureLevel.First,
+        FoundingLevel = FeatureLevel.Newest,
     };
 
     public void Elected(SimulatedNode node)
@@ -98,9 +105,9 @@ internal sealed class ClusterLifecycle
 
     public void Run()
     {
-        if (_isScaling || _isOperated)
+        if (_isScaling || _isOperated || _wipesFounder)
         {
-            (_isScaling ? (Action)Scale : Operate)();
+            (_isScaling ? (Action)Scale : _isOperated ? Operate : WipeFounders)();
             return;
         }
 
@@ -164,6 +171,29 @@ internal sealed class ClusterLifecycle
             }
 
             next.Start();
+            AwaitLayout();
+        }
+    }
+
+    /// <summary>Half of the time, only one member is left to call the founder's address.</summary>
+    private void WipeFounders()
+    {
+        var founder = _world.Nodes[0];
+        _world.Nodes.Take(FoundedNodes).ToList().ForEach(node => node.Start());
+        AwaitLayout();
+        var cluster = founder.Identity.Cluster;
+        foreach (var next in _world.Nodes.Skip(FoundedNodes))
+        {
+            Wipe(founder, next);
+            _world.RunUntil(_world.Now + _random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(_random.Chance(0.5) ? 1 : 30)));
+            Present[_random.Below(Present.Count)].Pause(_world.Now + TimeSpan.FromSeconds(_random.Chance(0.5) ? 4 : 0));
+            (founder = next).Start();
+            Await(_ => founder.Identity.Cluster.IsNone ? $"n{founder.Index} is in no cluster" : null);
+            if (founder.Identity.Cluster != cluster)
+            {
+                throw new OracleViolation($"n{founder.Index} has founded a second cluster");
+            }
+
             AwaitLayout();
         }
     }
@@ -254,13 +284,10 @@ internal sealed class ClusterLifecycle
         _world.Counts.Add(SimulationCounts.Progress.Placed);
     }
 
-    /// <summary>Below feature level 3, the rescue of a shard may have used the last empty primary for good.</summary>
     private int ShardsFor(Topology topology) =>
         _shards.Length > 0 ? topology.FixedShards() ?? topology.Machines.Count
-        : !_isSharded ? 1
-        : Math.Clamp(
-            topology.Machines.Count / 3, 1,
-            FeatureLevel.Of(topology) < FeatureLevel.KeyMembers ? topology.Shards.Count : int.MaxValue);
+        : _isSharded ? Math.Max(1, topology.Machines.Count / 3)
+        : 1;
 
     /// <summary>Runs until the leader's topology has no problem, proposing the remedy whenever it is allowed.</summary>
     public void Await(

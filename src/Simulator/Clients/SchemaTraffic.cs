@@ -4,7 +4,7 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Simulator.Clients;
 
-/// <summary>Clients that create and drop databases, delete points and write both types, through any node.</summary>
+/// <summary>Clients that change databases and their default policies, delete points and write both types.</summary>
 internal sealed class SchemaTraffic(Simulation world)
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(600);
@@ -14,6 +14,7 @@ internal sealed class SchemaTraffic(Simulation world)
 
     private readonly Prng _random = new(world.Options.Seed + (47UL << 40));
     private long _written;
+    private int _policies;
     private TimeSpan _nextStrandedDeletion;
 
     public SchemaOracle Oracle { get; } = new(world);
@@ -80,6 +81,7 @@ internal sealed class SchemaTraffic(Simulation world)
             < 10 => new StoreChange.DropDatabase(database),
             < 15 => new StoreChange.DropMeasurement(database, measurement),
             < 25 => new StoreChange.Delete(database, SeriesSelector.All, fromNs, fromNs + 20),
+            < 29 => new StoreChange.CreatePolicy(database, new($"p{++_policies}"), MakeDefault: true),
             _ => null,
         };
         if (change is null)

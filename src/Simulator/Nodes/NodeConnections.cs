@@ -260,6 +260,8 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
                 connection.Flush();
             }
         }
+
+        _server?.Gate.RequestConfirmation();
     }
 
     /// <summary>Runs an action whose continuations become world events. A disk failure ends the process, and the server

@@ -5,6 +5,8 @@ namespace Trefoil.Simulator.Nodes;
 /// <summary>A decorator of served keys that forwards every call. Subclasses override the calls they intercept.</summary>
 internal abstract class PassingKeys(IServedKeys keys) : IServedKeys
 {
+    public bool AwaitsConfirmation => keys.AwaitsConfirmation;
+
     public void ShardChanged(ShardView? shard) => keys.ShardChanged(shard);
 
     public void AckChanged(AckKind ack) => keys.AckChanged(ack);

@@ -53,6 +53,7 @@ internal sealed class SimulatedBarriers(SimulatedNode node, RangeKind kind, Prng
 
         var search = new ReaderSearch(scope, node.Clock.Now, ReadWait);
         var read = World.Reads.Begin(kind, Round.Map.Cluster);
+        var judgeSchema = kind == RangeKind.TimeSeries ? World.Schema?.Oracle.BeginRead(node) : null;
         var armedFor = TimeSpan.MinValue;
         Step();
 
@@ -66,6 +67,7 @@ internal sealed class SimulatedBarriers(SimulatedNode node, RangeKind kind, Prng
             if (search.IsDone)
             {
                 World.Reads.End(node, read, search, scope.IsByNode);
+                ConfirmSchema(read, search, judgeSchema);
             }
             else if (armedFor != search.NextStep)
             {
@@ -81,6 +83,28 @@ internal sealed class SimulatedBarriers(SimulatedNode node, RangeKind kind, Prng
                 Step();
             }
         }
+    }
+
+    private void ConfirmSchema(JudgedRead read, ReaderSearch search, Action? confirmed)
+    {
+        if (confirmed is null || !search.IsComplete || node.Points.Schema?.View.IsOrdered != true)
+        {
+            return;
+        }
+
+        if (search.HasSchema || !World.Sabotage.ConfirmsSchema)
+        {
+            confirmed();
+            return;
+        }
+
+        PassHere(BarrierRequest.ForSchema(Round.Map.Self, ReadWait), read, result =>
+        {
+            if (result.HasSchema)
+            {
+                confirmed();
+            }
+        });
     }
 
     private void Pass(BarrierRequest request, JudgedRead read, Action<BarrierResult> answered)
@@ -165,7 +189,9 @@ internal sealed class SimulatedBarriers(SimulatedNode node, RangeKind kind, Prng
             return;
         }
 
-        node.Points.ReachSchema(page.SchemaNeededBy(Map), isReached => Polled(poll, isReached ? page : null, hasTimedOut));
+        node.Points.ReachSchema(
+            page.SchemaNeededBy(Map),
+            isReached => Polled(poll, isReached ? page.ReachedAt(node.Points.Store.SchemaIndex) : null, hasTimedOut));
     }
 
     private void Polled(BarrierEffect.Poll poll, JournalPage? page, bool hasTimedOut) => Run(round =>

@@ -5,7 +5,7 @@ namespace Trefoil.Simulator.Nodes;
 /// <summary>One machine's clocks. A node's decisions must never use world time.</summary>
 /// <remarks>
 /// <para>There are two clocks, as in production. CLOCK_BOOTTIME starts at a boot long before the run, drifts slightly,
-/// and never stops or goes back, even across crashes. The wall clock is also stepped forwards and backwards, as by
+/// stops only by <see cref="Stop"/>, and never goes back, even across crashes. The wall clock is also stepped forwards and backwards, as by
 /// operators and NTP.</para>
 /// <para>Leases tolerate a 10 % difference between two clocks (correctness.md, 3). With rates within
 /// ±<see cref="MaxDriftPpm"/>, two clocks differ by at most 8.4 %.</para></remarks>
@@ -17,6 +17,9 @@ internal sealed class SimulatedClock
     private readonly Func<TimeSpan> _world;
     private readonly long _offset;
     private TimeSpan _wall;
+
+    // In world time: when the last stop ends, and the length of all stops.
+    private (long Until, long Length) _stopped;
 
     /// <summary>Draws a clock's boot time, offset and drift within the limits of <paramref name="plan"/>. Only this
     /// class may read <paramref name="world"/> time on a node's behalf.</summary>
@@ -33,7 +36,10 @@ internal sealed class SimulatedClock
     public int DriftPpm { get; }
 
     /// <summary>CLOCK_BOOTTIME of this machine.</summary>
-    public TimeSpan Now => TimeSpan.FromTicks(LocalAt(_world().Ticks));
+    public TimeSpan Now => TimeSpan.FromTicks(LocalAt(Math.Max(_world().Ticks, _stopped.Until) - _stopped.Length));
+
+    /// <summary>Whether it has been stopped so recently that a lease from before may seem valid.</summary>
+    public bool WasStopped => _stopped.Until > 0 && _world().Ticks < _stopped.Until + (10 * TimeSpan.TicksPerSecond);
 
     /// <summary>This machine's wall clock, in milliseconds since 1970.</summary>
     public long MachineMs =>
@@ -78,7 +84,14 @@ internal sealed class SimulatedClock
             ticks++;
         }
 
-        return TimeSpan.FromTicks(ticks);
+        return TimeSpan.FromTicks(ticks + _stopped.Length);
+    }
+
+    /// <summary>Stops CLOCK_BOOTTIME until this world time. The wall clock goes on, as if it were set afterwards.</summary>
+    public void Stop(TimeSpan until)
+    {
+        var from = Math.Max(_world().Ticks, _stopped.Until);
+        _stopped = until.Ticks > from ? (until.Ticks, _stopped.Length + until.Ticks - from) : _stopped;
     }
 
     /// <summary>Steps the wall clock. CLOCK_BOOTTIME is unaffected.</summary>

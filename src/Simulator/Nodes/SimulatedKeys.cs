@@ -65,7 +65,8 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
     public bool Answers => member.Up && !_node.IsPaused && _server is { Gate.IsServing: true };
 
     /// <summary>Whether promises hold by its own clock, even if it is paused.</summary>
-    public bool IsFresh => _server is { Gate.IsFresh: true };
+    /// <remarks>A stopped clock is mistaken about that. The clients' histories show whether the node acts on it.</remarks>
+    public bool IsFresh => _server is { Gate.IsFresh: true } && !_node.Clock.WasStopped;
 
     public ulong NextToken() => ++_lastToken;
 

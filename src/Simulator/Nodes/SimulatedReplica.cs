@@ -44,10 +44,12 @@ internal sealed class SimulatedReplica(SimulatedMember member, Simulation world,
         {
             FirstNumber = member.FirstNumber,
         };
+        server.Gate.ConfirmsReplies = world.ConfirmsReads;
         _keys = new ServedKeys(server.Gate, replica, server.Replication);
         var watched = world.Sabotage.Keys(member, new WatchedKeys(_keys, member, world));
         var round = _round = new ReplicaRound(new(member.Id, config, log, _node.Clock.Now), first, watched, this);
         var driver = _driver = new(member, random, Run);
+        server.Gate.Unconfirmed = driver.Ring;
         replica.OnAppended(() =>
         {
             if (member.Up && round.TryShip())

@@ -53,7 +53,7 @@ internal sealed class TypedWrite(SimulatedNode node, SchemaOracle oracle, TypedP
 
         var tag = Points.Barriers.Round.NewTag(map.Ownership, [.. part.Owners.Owners, .. part.Owners.Joining]);
         var message = PointMessages.Write(point.Database, policy, Points.Clock.Read().Packed, part.Batch);
-        var request = new StorePointsRequest { SchemaIndex = Points.Store.SchemaIndex };
+        var request = new StorePointsRequest { SchemaIndex = Points.Store.VisibleSchemaIndex };
         request.Writes.Add(PointMessages.Tagged(message, tag));
         var fence = groups.FenceOf(part.Owners);
         var write = WriteCoordinator.QuorumOf(map, part.Owners, Consistency.Quorum, static _ => true, Within);
@@ -105,7 +105,7 @@ internal sealed class TypedWrite(SimulatedNode node, SchemaOracle oracle, TypedP
             return;
         }
 
-        if (!isRepeated && _schemaFence!.IsOutdated(version))
+        if (!isRepeated && _schemaFence!.IsOutdated(version, Points.Schema!.View.FencesOldDefaults))
         {
             node.World.Counts.Add(SimulationCounts.Progress.SchemaRepeats);
             new TypedWrite(node, oracle, point, isRepeated: true).Begin();

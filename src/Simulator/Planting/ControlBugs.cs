@@ -13,6 +13,16 @@ internal static class ControlBugs
             Replace(effects, effect => effect is ControlEffect.SaveIdentity { Identity.Offer: not null } ? null : effect);
     }
 
+    /// <summary>An empty node does not listen to the members that call its address.</summary>
+    internal sealed class CallsIgnored : Sabotage
+    {
+        public override ControlInput? Told(SimulatedNode node, ControlInput input) =>
+            input is ControlInput.Peer { Message: ControlMessage.Pull or ControlMessage.Raft or ControlMessage.Deltas } peer
+            && peer.From.Cluster != node.Identity.Cluster && node.Identity.Offer is null
+                ? null
+                : input;
+    }
+
     /// <summary>A join reuses the previous join's member id.</summary>
     internal sealed class MemberIdAgain : Sabotage
     {

@@ -34,9 +34,9 @@ public static class PlantedBugs
         new("snapshot-cut", "the last part of a replica's snapshot is cut short", "messages of replication", "`Healing`: copies are level after healing", 10, 4) { Plant = _ => new ReplicationBugs.SnapshotCutShort() },
         new("thaw-by-clock", "a source lets its clients in again by its clock", "slots", "`CopyOracle`: one server per slot", 10, 10) { Plant = world => new MigrationBugs.ThawByClock(world) },
         new("no-freeze", "slots are not frozen before they change hands", "slots", "`CopyOracle`: one server per slot", 24, 10) { Plant = _ => new MigrationBugs.NoFreeze() },
-        new("no-changes", "what is written after a slot was copied does not follow it", "slots", "`RegisterHistory`, `Collection`", 30, 12) { Plant = _ => new MigrationBugs.NoChanges() },
+        new("no-changes", "what is written after a slot was copied does not follow it", "slots", "`RegisterHistory`, `Collection`", 30, 4) { Plant = _ => new MigrationBugs.NoChanges() },
         new("complete-in-another-epoch", "what one attempt copied is taken for the next one's",
-            "slots, in scenario `moves`", "`RegisterHistory`, `Collection`", 20, 12)
+            "slots, in scenario `moves`", "`RegisterHistory`, `Collection`", 20, 14)
         {
             Plant = _ => new MigrationBugs.CompletionInAnotherEpoch(),
             Scenario = "moves",
@@ -83,13 +83,13 @@ public static class PlantedBugs
         new("read-without-lease", "a lease is never looked at again once it was given", "gate", "`CopyOracle`: one server per shard", 140, 74) { Plant = _ => new KeyBugs.LeaseNotAsked() },
         new("split-off-by-one", "who hears of a split of a range puts the border one key too far", "inbox of the control plane", "`ClusterHistory`: one topology per version", 40, 3) { Plant = _ => new RangeBugs.SplitOffByOne() },
         new("barrier-asks-too-few", "a read barrier counts an owner that it has not heard from",
-            "polls of the read barriers, in scenario `reads`", "`ReadOracle`: a read sees all earlier quorum writes", 10, 5)
+            "polls of the read barriers, in scenario `reads`", "`ReadOracle`: a read sees all earlier quorum writes", 10, 1)
         {
             Plant = _ => new BarrierBugs.AsksTooFew(),
             Scenario = "reads",
         },
         new("owners-not-fenced", "reads, writes and the leader do not wait for a change of owners",
-            "map versions and the leader, in scenario `reads`", "`ReadOracle`: a read sees all earlier quorum writes", 60, 10)
+            "map versions and the leader, in scenario `reads`", "`ReadOracle`: a read sees all earlier quorum writes", 60, 1)
         {
             Plant = _ => new BarrierBugs.OwnersNotFenced(),
             Scenario = "reads",
@@ -105,6 +105,24 @@ public static class PlantedBugs
         {
             Plant = _ => new SchemaBugs.ForgetsEarly(),
             Scenario = "schema",
+        },
+        new("schema-unconfirmed", "a read is planned with a schema that lacks an answered change",
+            "the coordinator, in scenario `schema`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 2)
+        {
+            Plant = _ => new SchemaBugs.PlansUnconfirmed(),
+            Scenario = "schema",
+        },
+        new("founds-again", "an empty node founds a cluster although members call its address",
+            "inbox of the control plane, in scenario `founders`", "`ClusterLifecycle`: a cluster is founded once", 10, 1)
+        {
+            Plant = _ => new ControlBugs.CallsIgnored(),
+            Scenario = "founders",
+        },
+        new("reads-trust-clock", "a primary answers reads without asking a replica",
+            "serving gate, in scenario `stopped-clocks`", "`RegisterHistory`: each key is linearizable", 30, 4)
+        {
+            Plant = _ => new ReplicationBugs.TrustsClock(),
+            Scenario = "stopped-clocks",
         },
         new("claim-before-sync", "an owner acknowledges a claim that its disk can still lose",
             "disk of the assertions, in scenario `ranges`",
@@ -128,7 +146,7 @@ public static class PlantedBugs
         new("point-window-skipped", "owners never compare the last window of a shard", "driver of comparisons", "`PointOracle`: owners are equal after healing", 40, 37) { Plant = _ => new PointBugs.WindowSkipped() },
         new("point-dropped-early", "a former owner drops a shard before the owners have its points",
             "driver of comparisons, in scenario `operations`",
-            "`PointOracle`: a shard is dropped once its owners have it", 10, 1)
+            "`PointOracle`: a shard is dropped once its owners have it", 10, 2)
         {
             Plant = _ => new PointBugs.DroppedEarly(),
             Scenario = "operations",
@@ -182,19 +200,19 @@ public static class PlantedBugs
             Scenario = "partitions",
         },
         new("resend-unknown", "a relay resends input whose outcome is unknown", "relay, in scenario `relay`",
-            "`RegisterHistory`, `Collection`", 60, 5)
+            "`RegisterHistory`, `Collection`", 60, 28)
         {
             Plant = _ => new RelayBugs.ResendsUnknown(),
             Scenario = "relay",
         },
         new("run-twice", "a new primary has lost its receipts, and runs an unanswered command again",
-            "log of a replica, in scenario `relay`", "`PipelineWorkload`, `Collection`", 60, 4)
+            "log of a replica, in scenario `relay`", "`PipelineWorkload`, `Collection`", 60, 1)
         {
             Plant = _ => new RelayBugs.RunsTwice(),
             Scenario = "relay",
         },
         new("read-after-later-write", "a new primary repeats a read of a pipeline whose later write has survived",
-            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 4)
+            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 1)
         {
             Plant = _ => new RelayBugs.RepeatsReads(),
             Scenario = "relay",
@@ -214,7 +232,7 @@ public static class PlantedBugs
         },
         new("reads-unacknowledged", "a primary without a second copy serves records that were never acknowledged",
             "messages of replication, in scenario `standalone`",
-            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 39)
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 5)
         {
             Plant = _ => new RecoveryBugs.AllIsAcknowledged(),
             Scenario = "standalone",
@@ -227,7 +245,7 @@ public static class PlantedBugs
         },
         new("point-page-cut", "a page of a bulk copy lacks its last batch",
             "answers to comparisons, in scenario `operations`",
-            "`PointOracle`: a shard is dropped once its owners have it", 10, 14)
+            "`PointOracle`: a shard is dropped once its owners have it", 10, 2)
         {
             Plant = _ => new RecoveryBugs.PageCutShort(),
             Scenario = "operations",

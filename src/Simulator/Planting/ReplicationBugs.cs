@@ -157,6 +157,16 @@ internal static class ReplicationBugs
             effect is ReplicaEffect.Promised ? new ReplicaEffect.Promised(TimeSpan.MaxValue) : effect);
     }
 
+    /// <summary>A primary answers reads while its clock says that the promises hold.</summary>
+    internal sealed class TrustsClock : Sabotage
+    {
+        public override IServedKeys Keys(SimulatedMember member, IServedKeys keys)
+        {
+            member.Keys.Server.Gate.ConfirmsReplies = false;
+            return keys;
+        }
+    }
+
     /// <summary>A round reports to an election as soon as it hears of it, without waiting for the core's fence.</summary>
     internal sealed class ReportBeforeFence : Sabotage
     {

@@ -14,6 +14,12 @@ internal static class SchemaBugs
             node.Points.Store.Stage(change, node.Points.Clock.Read());
     }
 
+    /// <summary>A coordinator plans a read with whatever schema it has.</summary>
+    internal sealed class PlansUnconfirmed : Sabotage
+    {
+        public override bool ConfirmsSchema => false;
+    }
+
     /// <summary>A node forgets overdue deletions without asking the members.</summary>
     internal sealed class ForgetsEarly : Sabotage
     {

@@ -29,7 +29,7 @@ public sealed class ScenarioReader
     private static readonly string[] Lifecycles =
     [
         ClusterLifecycle.Founding, ClusterLifecycle.Scaling, ClusterLifecycle.Operations, ClusterLifecycle.Standalone,
-        ClusterLifecycle.Relay, ClusterLifecycle.Outages, ClusterLifecycle.Sickness,
+        ClusterLifecycle.Relay, ClusterLifecycle.Outages, ClusterLifecycle.Sickness, ClusterLifecycle.Founders,
     ];
 
     private const long MostSeconds = 10_000 * 3600L;

@@ -56,6 +56,9 @@ internal sealed class SchemaDriver : ISchemaPort, IDisposable
     /// <inheritdoc cref="SchemaView.IsOrdered"/>
     public bool IsOrdered => View().IsOrdered;
 
+    /// <inheritdoc cref="SchemaView.FencesOldDefaults"/>
+    public bool FencesOldDefaults => View().FencesOldDefaults;
+
     SchemaPosition? ISchemaPort.Position => _service.Store.Position;
 
     bool ISchemaPort.HasHints => HintBytes() > 0;
@@ -66,14 +69,6 @@ internal sealed class SchemaDriver : ISchemaPort, IDisposable
     /// <inheritdoc cref="SchemaRound.Change"/>
     public Task<ChangeResult> ChangeAsync(StoreChange change) =>
         RunAsync<ChangeResult>(done => _round.Change(change, done), whenStopped: SchemaCoordinator.Unknown);
-
-    /// <inheritdoc cref="SchemaRound.Refresh"/>
-    public async Task<bool> RefreshAsync(TimeSpan within)
-    {
-        var refresh = RunAsync(_round.Refresh, whenStopped: false);
-        await ((Task)refresh).WaitAsync(within, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return refresh.IsCompleted && await refresh.ConfigureAwait(false);
-    }
 
     /// <inheritdoc cref="SchemaRound.Await"/>
     public Task<bool> AwaitAsync(ulong index, TimeSpan within) =>

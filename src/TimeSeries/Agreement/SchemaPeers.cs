@@ -54,11 +54,11 @@ public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Actio
     /// <summary>Lets a node's statements and writes ask these peers for the schema that it may have missed.</summary>
     /// <param name="queries">Runs the statements.</param>
     /// <param name="here">Answers for this node.</param>
-    /// <param name="refreshOrdered">Catches up within a time where Raft orders the schema; null elsewhere.</param>
-    internal void Advise(QueryEngine queries, SchemaAnswers here, Func<TimeSpan, Task<bool>?>? refreshOrdered = null)
+    /// <param name="isOrdered">Whether Raft orders the schema, so that a read barrier confirms it.</param>
+    internal void Advise(QueryEngine queries, SchemaAnswers here, Func<bool> isOrdered)
     {
-        var briefly = Barriers?.DefaultWait ?? Patience;
-        queries.Confirm = isStrict => refreshOrdered?.Invoke(isStrict ? Within : briefly);
+        queries.Confirm = isStrict =>
+            isOrdered() ? Barriers!.PassSchemaAsync(isStrict ? BarrierDriver.StrictWait : Barriers.DefaultWait) : null;
         queries.CatchUp = () => CatchUpAsync(here);
         queries.Lookup.Refresh = () => queries.Confirm(false) ?? RefreshAsync(here);
     }

@@ -52,6 +52,9 @@ internal sealed class PartWrite
     /// <summary>The highest schema index in those answers.</summary>
     public ulong SchemaIndex { get; private set; }
 
+    /// <summary>The highest <see cref="PointAnswer.LostTo"/> in those answers, and in those to a resending.</summary>
+    public ulong LostTo { get; set; }
+
     /// <summary>See <see cref="Model.PointBatch.HasAcceptedTypes"/>.</summary>
     public bool HasAcceptedTypes { get; init; }
 
@@ -131,6 +134,7 @@ internal sealed class PartWrite
             {
                 Fence.Acknowledged(answer.MapVersion);
                 SchemaIndex = Math.Max(SchemaIndex, answer.SchemaIndex);
+                LostTo = Math.Max(LostTo, answer.LostTo);
             }
 
             _stored = answer.Stored is { } stored && stored.Refused >= (_stored?.Refused ?? 0) ? stored : _stored;

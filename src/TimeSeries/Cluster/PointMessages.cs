@@ -23,6 +23,9 @@ internal readonly record struct PointAnswer(ReplicationError? Error, WriteResult
     /// <summary>The owner's schema index at that time.</summary>
     public ulong SchemaIndex { get; init; }
 
+    /// <inheritdoc cref="WriteResult.Stored.LostTo"/>
+    public ulong LostTo { get; init; }
+
     public static implicit operator PointAnswer(ReplicationError error) => new(error, null);
 }
 
@@ -92,7 +95,12 @@ internal static class PointMessages
             case null:
                 return new PointOutcome { Status = PointStatus.Malformed };
             case WriteResult.Stored stored:
-                var outcome = new PointOutcome { Written = (uint)stored.Written, Refused = (uint)stored.Refused };
+                var outcome = new PointOutcome
+                {
+                    Written = (uint)stored.Written,
+                    Refused = (uint)stored.Refused,
+                    LostTo = stored.LostTo,
+                };
                 outcome.Refusals.Add(stored.Refusals.Select(refusal => new RefusedPoint { Point = (uint)refusal.Point, Reason = (uint)refusal.Kind, Error = refusal.Error }));
                 return outcome;
             case WriteResult.NoDatabase:
@@ -113,6 +121,7 @@ internal static class PointMessages
         {
             MapVersion = outcome.MapVersion,
             SchemaIndex = outcome.SchemaIndex,
+            LostTo = outcome.LostTo,
         },
         PointStatus.Misaddressed => new ReplicationError.ReplicationFailed("another node has its address"),
         PointStatus.NoDatabase => new ReplicationError.ReplicationFailed("it does not know the database yet"),

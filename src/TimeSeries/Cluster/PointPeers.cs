@@ -107,7 +107,7 @@ public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSe
         try
         {
             var request = new StorePointsRequest { Placement = PlacementCodec.Describe(map.Placement), Writes = { writes } };
-            request.SchemaIndex = store.SchemaIndex;
+            request.SchemaIndex = store.VisibleSchemaIndex;
             var answer = await calls.CallAsync(node.Rpc, PointMethods.StorePoints, request, StoreTimeout, _stopping.Token);
             var error = answer.IsOk ? null : PointMessages.Read(answer.Status);
             peer.IsAway = error is ReplicationError.Network;

@@ -223,7 +223,7 @@ public sealed class WriteCoordinator
     private PendingWrite Send(
         Request request, OwnerGroups groups, IReadOnlyList<BatchPart> parts, List<PointRefusal> refusals)
     {
-        var version = request.IsFromSource ? request.Version : _clock().Packed;
+        var version = request.IsFromSource ? request.Version : Math.Max(_clock().Packed, request.LostTo + 1);
         request = request with { Version = version, SentAt = _paths.Time.GetTimestamp() };
         var writes = Begin(request, groups, parts);
         var done = DecideAsync(request, writes, refusals);
@@ -334,10 +334,18 @@ public sealed class WriteCoordinator
         request = request with { Groups = write.Groups };
         var groups = GroupsOf(_router());
         var parts = new BatchSplitter(groups).Split(copy);
-        return TimeLeft(request) == TimeSpan.Zero || parts.Any(each => each.Owners.Owners.Count == 0)
-            ? Unconfirmed(new(0, 1), "the owners of a shard changed during the write")
-            : await AwaitCopiesAsync(request, Begin(request, groups, parts));
+        if (TimeLeft(request) == TimeSpan.Zero || parts.Any(each => each.Owners.Owners.Count == 0))
+        {
+            return Unconfirmed(new(0, 1), "the owners of a shard changed during the write");
+        }
+
+        var resent = Begin(request, groups, parts);
+        var failure = await AwaitCopiesAsync(request, resent);
+        write.LostTo = Math.Max(write.LostTo, LostTo(resent));
+        return failure;
     }
+
+    private static ulong LostTo(PartWrite[] writes) => writes.Length == 0 ? 0 : writes.Max(write => write.LostTo);
 
     private TimeSpan TimeLeft(Request request) => request.Within == Timeout.InfiniteTimeSpan
         ? request.Within
@@ -350,9 +358,18 @@ public sealed class WriteCoordinator
             return failure;
         }
 
-        if (!request.IsRepeated && request.Fence!.IsOutdated(request.Version))
+        // What has beaten it may have been acknowledged before it began, under a clock that is ahead of this node's.
+        var lostTo = request is { IsFromSource: false, IsRestored: false, LostTo: 0 } ? LostTo(writes) : 0;
+        var isOutdated =
+            !request.IsRepeated && request.Fence!.IsOutdated(request.Version, _service.Schema?.FencesOldDefaults == true);
+        if (isOutdated)
         {
-            return await RepeatAsync(request);
+            return await RepeatAsync(request with { IsRepeated = true });
+        }
+
+        if (lostTo > 0)
+        {
+            return await RepeatAsync(request with { NamedPolicy = request.Policy, LostTo = lostTo });
         }
 
         var (written, refused) = (0, refusals.Count);
@@ -371,13 +388,14 @@ public sealed class WriteCoordinator
     {
         var copy = new PointBatch();
         copy.TryLoad(request.Batch.Bytes);
-        var result = await Prepare(request with { Batch = copy, Within = TimeLeft(request), IsRepeated = true }).Done;
+        var result = await Prepare(request with { Batch = copy, Within = TimeLeft(request) }).Done;
 
-        // The first attempt may have stored points that this one refuses.
+        // After a change of the schema, the first attempt may have stored points that this one refuses.
         var isClear = result is WriteResult.Stored stored
-            ? stored.Refusals.All(refusal => refusal.Kind == RefusalKind.TooOld)
+            ? !request.IsRepeated || stored.Refusals.All(refusal => refusal.Kind == RefusalKind.TooOld)
             : result is WriteResult.NoDatabase or WriteResult.NoPolicy;
-        return isClear ? result : Unconfirmed(new(0, 1), SchemaChanged);
+        var reason = request.IsRepeated ? SchemaChanged : "another write of the same points had a later time";
+        return isClear ? result : Unconfirmed(new(0, 1), reason);
     }
 
     private WriteResult.TooFewCopies Unconfirmed(ReplicationError.QuorumNotReached problem, string reason) =>
@@ -419,7 +437,11 @@ public sealed class WriteCoordinator
         /// <summary>It comes from a standby's source, with its <see cref="Version"/>.</summary>
         public bool IsFromSource { get; init; }
 
+        /// <summary>It is made again, because its schema was outdated.</summary>
         public bool IsRepeated { get; init; }
+
+        /// <summary>If it is made again because stored values counted instead of its own: their highest version.</summary>
+        public ulong LostTo { get; init; }
 
         /// <summary>Set when the points are first sent, like <see cref="SentAt"/>.</summary>
         public ulong Version { get; init; }

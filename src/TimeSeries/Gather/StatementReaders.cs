@@ -27,6 +27,9 @@ internal sealed class StatementReaders(BarrierDriver barriers, bool isStrict, Ca
     /// <summary>This node is a reader of every shard.</summary>
     public bool IsLocal => _ofAllShards is { IsLocal: true };
 
+    /// <inheritdoc cref="ReaderSearch.HasSchema"/>
+    public bool HasSchema => _ofAllShards is { HasSchema: true };
+
     private TimeSpan Wait => isStrict ? BarrierDriver.StrictWait : barriers.DefaultWait;
 
     /// <summary>For a node that serves all shards, whose own store then usually answers the whole statement.</summary>

@@ -34,7 +34,7 @@ internal sealed class SchemaCoordinator(SchemaContext context, SchemaFollower fo
     private uint _losses;
     private TimeSpan _yieldsUntil;
 
-    private bool IsDeletion => _batch[0].Change.RemovesPoints;
+    private bool IsDeletion => _batch[0].Change.FencesWrites;
 
     public void Add(StoreChange change, Action<ChangeResult> done) =>
         _waiting.Add(new(change, context.Now + ProposeWithin, done));
@@ -72,7 +72,7 @@ internal sealed class SchemaCoordinator(SchemaContext context, SchemaFollower fo
 
     private void Confirm()
     {
-        _batch = [.. _waiting.TakeWhile(each => each.Change.RemovesPoints == _waiting[0].Change.RemovesPoints)];
+        _batch = [.. _waiting.TakeWhile(each => each.Change.FencesWrites == _waiting[0].Change.FencesWrites)];
         _waiting.RemoveRange(0, _batch.Count);
         var newest = Math.Max(context.Index, context.View.Log.Index);
         var poll = new SchemaPoll(context, follower, newest, _batch[^1].Deadline)
@@ -122,12 +122,28 @@ internal sealed class SchemaCoordinator(SchemaContext context, SchemaFollower fo
                         IsForDeletion = IsDeletion,
                         AwaitsAll = true,
                     };
-                    _polling = (poll, Applied);
+                    _polling = (poll, hasQuorum => Polled(poll, hasQuorum));
                     break;
                 default:
                     Applied(hasQuorum: false);
                     break;
             }
+        }
+
+        void Polled(SchemaPoll poll, bool hasQuorum)
+        {
+            var needsFence = hasQuorum && context.View.FencesOldDefaults && !poll.HasReachedAll;
+            if (!needsFence || plan.NewDefaultIn is not { } database)
+            {
+                Applied(hasQuorum);
+                return;
+            }
+
+            // The statement is the plan's last change. Its client waits for the fence instead.
+            var last = plan.Results.Count - 1;
+            var fence = new StoreChange.FenceOldDefaults(database);
+            _batch[last] = new(fence, context.Now + ProposeWithin, _batch[last].Done) { MayBePartlyCommitted = true };
+            Finish(plan.Results[..last]);
         }
 
         void Applied(bool hasQuorum)

@@ -11,9 +11,13 @@ internal sealed class SchemaFence(TimeSeriesStore store, Policy target, string p
 {
     private readonly long _rules = store.Rules;
     private readonly ulong _lastDrop = target.Database.LastDrop;
+    private readonly ulong _statedAt = target.StatedAt;
+    private readonly bool _hadPosition = store.SchemaIndex > 0;
 
     /// <summary>Call it once the store has the highest index that the write's owners have reported.</summary>
-    public bool IsOutdated(ulong version)
+    /// <param name="version">The write's version.</param>
+    /// <param name="fencesOldDefaults">See <see cref="SchemaView.FencesOldDefaults"/>.</param>
+    public bool IsOutdated(ulong version, bool fencesOldDefaults)
     {
         if (store.SchemaIndex == 0)
         {
@@ -22,6 +26,11 @@ internal sealed class SchemaFence(TimeSeriesStore store, Policy target, string p
 
         var lastDrop = target.Database.LastDrop;
         var isDeletedOrUntyped = lastDrop != _lastDrop && (lastDrop >= version || store.Rules != _rules);
-        return isDeletedOrUntyped || store.Find(target.Database.Name, policy, out _) != target;
+
+        // Without a fence, a new default was not acknowledged before this node had it. So the write overlaps that
+        // change, and stays in the policy where it is.
+        var mayKeepOldDefault = fencesOldDefaults && _hadPosition && target.StatedAt == _statedAt;
+        var name = mayKeepOldDefault ? target.Settings.Name : policy;
+        return isDeletedOrUntyped || store.Find(target.Database.Name, name, out _) != target;
     }
 }

@@ -32,6 +32,9 @@ internal sealed class SchemaPoll(SchemaContext context, SchemaFollower follower,
     /// <summary>The index that the quorum is to reach.</summary>
     public ulong Index { get; private set; } = index;
 
+    /// <summary>Whether every other member has reported the index.</summary>
+    public bool HasReachedAll => context.View.Peers.All(peer => _reported.GetValueOrDefault(peer.Id) >= Index);
+
     /// <summary>Returns whether the poll has succeeded, or null while it goes on.</summary>
     public bool? Step()
     {

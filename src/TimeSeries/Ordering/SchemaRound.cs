@@ -12,8 +12,6 @@ internal sealed class SchemaRound
     private readonly SchemaFollower _follower;
     private readonly SchemaCoordinator _coordinator;
     private readonly DeletionExpiry _expiry;
-    private List<Action<bool>> _nextReads = [];
-    private (SchemaPoll Poll, List<Action<bool>> Reads)? _refresh;
 
     /// <param name="port">Performs the effects.</param>
     /// <param name="expiryPause">Longer than any call between nodes may take.</param>
@@ -39,7 +37,6 @@ internal sealed class SchemaRound
         {
             _context.NextTick = TimeSpan.MaxValue;
             _follower.Step();
-            StepRefresh();
             _coordinator.Step();
             _expiry.Step();
         }
@@ -51,9 +48,6 @@ internal sealed class SchemaRound
     /// <summary>Commits a change. A refusal says that nothing has changed, or that the outcome is unknown.</summary>
     public void Change(StoreChange change, Action<ChangeResult> done) => _coordinator.Add(change, done);
 
-    /// <summary>Reports true once the store has every change that was acknowledged before this call.</summary>
-    public void Refresh(Action<bool> done) => _nextReads.Add(done);
-
     /// <summary>Reports whether the store has reached an index in time.</summary>
     public void Await(ulong index, TimeSpan within, Action<bool> done) =>
         _follower.Await(new(index), within, status => done(status.Index >= index));
@@ -63,25 +57,5 @@ internal sealed class SchemaRound
     {
         _coordinator.YieldTo(wanted.Losses);
         _follower.Await(wanted, SchemaPoll.Patience, done);
-    }
-
-    /// <summary>Reads share a poll only if they began before it.</summary>
-    private void StepRefresh()
-    {
-        if (_refresh is var (poll, reads) && poll.Step() is { } isCurrent)
-        {
-            _refresh = null;
-            reads.ForEach(done => done(isCurrent));
-
-            // A change gets its turn to ask the peers before the next reads do.
-            _context.NextTick = _context.Now;
-        }
-        else if (_refresh is null && _nextReads.Count > 0)
-        {
-            var deadline = _context.Now + SchemaCoordinator.ProposeWithin;
-            _refresh = (new(_context, _follower, SchemaLog.MergedIndex, deadline), _nextReads);
-            _nextReads = [];
-            _context.NextTick = _context.Now;
-        }
     }
 }

@@ -23,6 +23,9 @@ internal sealed record SchemaView(ShardRouter Map, Topology Topology, bool IsSta
     /// <summary>Whether Raft orders the changes. Otherwise every node makes its own, and they merge.</summary>
     public bool IsOrdered => HasLevel && !IsStatic && Topology.MinCopies() > 1;
 
+    /// <summary>Whether a change of the default policy that a member has missed is fenced before it is answered.</summary>
+    public bool FencesOldDefaults => IsOrdered && FeatureLevel.Of(Topology) >= FeatureLevel.DefaultFences;
+
     /// <summary>Whether this node's store keeps a position in this cluster.</summary>
     public bool IsActive => HasLevel && (IsStatic || IsMember);
 

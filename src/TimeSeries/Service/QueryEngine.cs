@@ -43,7 +43,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     /// <summary>Fetches the peers' schema. Returns whether a majority replied and whether one is required.</summary>
     internal Func<Task<(bool HasMajority, bool NeedsMajority)>>? CatchUp { get; set; }
 
-    /// <summary>See <see cref="SchemaRound.Refresh"/>. It waits longer if strict, and is null without a schema log.</summary>
+    /// <summary>See <see cref="BarrierDriver.PassSchemaAsync"/>. It waits longer if strict, and is null without a schema log.</summary>
     internal Func<bool, Task<bool>?> Confirm { get; set; } = static _ => null;
 
     /// <summary>For writes and remote reads too.</summary>
@@ -83,10 +83,13 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             }
 
             using var budget = new Budget(limits, running.Token) { Random = new((ulong)(clock.GetTimestamp() + id)) };
-            var run = new Run(request, budget, await ReadersAsync(statements[id], request, running.Token));
-            var results = statements[id] is Statement.Select select
-                ? select.Target is null ? Select(select, run) : Into(select, run)
-                : [await OtherAsync(statements[id], run, running).ConfigureAwait(false)];
+            var (run, refusal) = await AdmitAsync(statements[id], request, budget, running.Token);
+            var results = refusal is not null ? [refusal.ToResult()] : statements[id] switch
+            {
+                Statement.Select { Target: null } select => Select(select, run),
+                Statement.Select select => Into(select, run),
+                var other => [await OtherAsync(other, run, running).ConfigureAwait(false)],
+            };
             foreach (var result in Guarded(results, running))
             {
                 failed |= result.Error is not null;
@@ -102,7 +105,12 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     {
         using var running = Running.Add(request, limits.Timeout, cancel);
         using var budget = new Budget(limits, running.Token);
-        var run = new Run(request, budget, await ReadersAsync(statement: null, request, running.Token));
+        var (run, refusal) = await AdmitAsync(statement: null, request, budget, running.Token);
+        if (refusal is not null)
+        {
+            return refusal;
+        }
+
         using var reader = store.Read();
         try
         {
@@ -120,10 +128,11 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     }
 
     /// <summary>Brings an ordered schema up to date for a read. Returns the warning if it may still be outdated.</summary>
-    internal async Task<(string? Warning, QueryFailure? Refusal)> ConfirmSchemaAsync(ReadRule rule)
+    /// <param name="rule">What the client asks for; null if the read can take no marked answer.</param>
+    internal async Task<(string? Warning, QueryFailure? Refusal)> ConfirmSchemaAsync(ReadRule? rule)
     {
         var barriers = cluster?.Barriers;
-        var isStrict = !rule.AllowsMark(barriers?.AllowsStaleReads == true);
+        var isStrict = rule?.AllowsMark(barriers?.AllowsStaleReads == true) != true;
         var confirmation = isStrict && barriers is not null
             ? barriers.RepeatWhileStartingAsync(_ => AskAsync(), isCurrent => isCurrent, BarrierDriver.StrictWait)
             : AskAsync();
@@ -132,7 +141,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
             return default;
         }
 
-        var refusal = IncompleteAnswer.RefusalOf(hasTimedOut: false, mayBeStale: true);
+        var refusal = IncompleteAnswer.RefusalOf(hasTimedOut: false, mayBeStale: rule is not null);
         return isStrict ? (null, new(refusal) { IsUnconfirmed = true }) : (IncompleteAnswer.Warning, null);
 
         Task<bool> AskAsync() => Confirm(isStrict) ?? Task.FromResult(true);
@@ -260,16 +269,6 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
                 return await users(command, running.Token).ConfigureAwait(false);
             }
 
-            if (!run.Request.IsLocal
-                && statement is Statement.ShowDatabases or Statement.ShowPolicies or Statement.ShowContinuous)
-            {
-                (run.Remark, var refusal) = await ConfirmSchemaAsync(run.Request.Rule).ConfigureAwait(false);
-                if (refusal is not null)
-                {
-                    return refusal.ToResult();
-                }
-            }
-
             var isProvisional = !await ConfirmForChangeAsync(statement).ConfigureAwait(false)
                 && await LacksMajorityAsync(statement).ConfigureAwait(false)
                 && statement is not Statement.WritePolicy { IsNew: false };
@@ -373,12 +372,24 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
         return (new QueryResult(0, series), null);
     }
 
-    /// <summary>A statement that stores or deletes by what it reads never takes a marked answer.</summary>
-    private ValueTask<StatementReaders?> ReadersAsync(
-        Statement? statement, QueryRequest request, CancellationToken stop)
+    /// <summary>Admits a statement: a read passes the barrier, schema included, before it opens the store.</summary>
+    private async ValueTask<(Run Run, QueryFailure? Refusal)> AdmitAsync(
+        Statement? statement, QueryRequest request, Budget budget, CancellationToken stop)
     {
+        if (request.IsLocal || cluster is null)
+        {
+            return (new(request, budget, Readers: null), null);
+        }
+
+        // A statement that stores or deletes by what it reads never takes a marked answer.
         ReadRule? rule = statement is Statement.Select { Target: not null } or Statement.Delete ? null : request.Rule;
-        return request.IsLocal || cluster is null ? default : cluster.ReadersAsync(rule, ReadsPoints(statement), stop);
+        var readers = await cluster.ReadersAsync(rule, ReadsPoints(statement), stop).ConfigureAwait(false);
+        var readsSchema = ReadsPoints(statement)
+            || statement is Statement.ShowDatabases or Statement.ShowPolicies or Statement.ShowContinuous;
+        var (warning, refusal) = readsSchema && readers?.HasSchema != true
+            ? await ConfirmSchemaAsync(rule).ConfigureAwait(false)
+            : default;
+        return (new(request, budget, readers) { HasUnconfirmedSchema = warning is not null }, refusal);
     }
 
     private IPoints PointsOf(StoreReader reader, Run run)
@@ -403,6 +414,9 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
 
         public string? Remark { get; set; }
 
-        public string? Warning => Readers is { IsMarked: true } ? IncompleteAnswer.Warning : Points?.Warning ?? Remark;
+        public bool HasUnconfirmedSchema { get; init; }
+
+        public string? Warning =>
+            HasUnconfirmedSchema || Readers is { IsMarked: true } ? IncompleteAnswer.Warning : Points?.Warning ?? Remark;
     }
 }

@@ -47,11 +47,15 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
         return result is ChangeResult.Done done ? done with { Said = records } : result;
     }
 
+    /// <summary>The index of the last <see cref="Advance"/>, from before its records are visible. Any thread.</summary>
+    public ulong BegunIndex { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     public SchemaPlan Plan(IReadOnlyList<StoreChange> changes, HybridTime at) => new(catalog, said, changes, at);
 
     /// <summary>Applies committed records. The position is logged last, so a crash only repeats them.</summary>
     public SchemaAnswer Advance(IReadOnlyList<SchemaRecord> records, SchemaPosition position, HybridTime at)
     {
+        BegunIndex = position.Index;
         var answer = Merge(records, at);
         Apply(at, [new CatalogRecord.Advance(position)]);
         return answer;

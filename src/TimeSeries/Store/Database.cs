@@ -54,6 +54,10 @@ public sealed class Database
         {
             Volatile.Write(ref _lastDrop, Math.Max(_lastDrop, applied.At.Packed));
         }
+        else if (applied is SchemaRecord.KeepPolicy keep)
+        {
+            Find(keep.Settings.Name)?.StatedAt = applied.At.Packed;
+        }
     }
 
     internal void Add(Policy policy) => Volatile.Write(ref _policies, [.. _policies, policy]);

@@ -23,12 +23,16 @@ internal sealed class LatePoints
     /// <summary>Points of which nothing counts as they are.</summary>
     public int Superseded { get; private set; }
 
+    /// <inheritdoc cref="WriteResult.Stored.LostTo"/>
+    public ulong LostTo { get; private set; }
+
     /// <summary>Forgets what was.</summary>
     public void Begin()
     {
         _points.Clear();
         Rest.Clear();
         Superseded = 0;
+        LostTo = 0;
     }
 
     /// <summary>Puts a point off.</summary>
@@ -246,12 +250,15 @@ internal sealed class LatePoints
     }
 
     /// <summary>Whether a value counts against what is known; earlier ones of the same batch do not from here on.</summary>
-    private static bool Counts(RowColumn column, int row, ulong version, ulong value, ReadOnlySpan<byte> text)
+    private bool Counts(RowColumn column, int row, ulong version, ulong value, ReadOnlySpan<byte> text)
     {
         var known = column.Has(row) ? column.VersionAt(row) : 0;
-        var counts = !column.Has(row) || known < version
-            || (known == version && known != Decided
-                && (column.Texts is null ? value > column.Values[row] : text.SequenceCompareTo(column.Texts[(int)column.Values[row]]) > 0));
+        var order = !column.Has(row) ? 1
+            : known != version ? version.CompareTo(known)
+            : column.Texts is null ? value.CompareTo(column.Values[row])
+            : text.SequenceCompareTo(column.Texts[(int)column.Values[row]]);
+        var counts = order > 0;
+        LostTo = order < 0 && known != Decided ? Math.Max(LostTo, known) : LostTo;
         column.Set(row, 0, Decided);
         return counts;
     }

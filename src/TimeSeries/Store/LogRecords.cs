@@ -137,7 +137,7 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
             Append(wal, policy, _late.Rest, at);
         }
 
-        return result;
+        return _late.LostTo == 0 ? result : result with { LostTo = _late.LostTo };
     }
 
     private void Append(Wal wal, Policy policy, PointBatch batch, HybridTime at)

@@ -28,6 +28,9 @@ public sealed class Policy
     /// <summary>Of the last record that dropped or deleted any of its points. It is set before they go.</summary>
     internal ulong LastRemovalLsn { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>The packed time of the latest record of its settings since the store was opened.</summary>
+    internal ulong StatedAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>The cutoff up to which the ordered store was swept; for the writer.</summary>
     internal long SweptNs { get; set; } = long.MinValue;
 

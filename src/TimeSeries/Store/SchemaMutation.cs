@@ -34,6 +34,7 @@ internal sealed class SchemaMutation(Catalog catalog, ChangePlanner planner, int
             StoreChange.Delete delete => Delete(delete, at),
             StoreChange.KeepFields keep => (new ChangeResult.Done(), Say(keep, at)),
             StoreChange.Repeat repeat => (new ChangeResult.Done(), [.. repeat.Records]),
+            StoreChange.FenceOldDefaults fence => (new ChangeResult.Done(), RestateOldDefaults(fence.Database, at)),
             StoreChange.CreateQuery create => Create(create, at),
             StoreChange.DropQuery drop => (new ChangeResult.Done(),
                 catalog.Find(drop.Database) is null ? [] : [new SchemaRecord.DropQuery(drop.Database, drop.Name, at)]),
@@ -47,6 +48,12 @@ internal sealed class SchemaMutation(Catalog catalog, ChangePlanner planner, int
 
     private (ChangeResult Result, SchemaRecord[] Records) In(string database, params SchemaRecord[] records) =>
         catalog.Find(database) is null ? (ChangePlanner.NoDatabase(database), []) : (new ChangeResult.Done(), records);
+
+    private SchemaRecord[] RestateOldDefaults(string database, HybridTime at) =>
+    [
+        .. (catalog.Find(database)?.Policies ?? []).Where(policy => policy != policy.Database.Default)
+            .Select(policy => new SchemaRecord.KeepPolicy(database, policy.Settings, at)),
+    ];
 
     /// <summary>An unconditional deletion empties measurements on all nodes, so their field types are reset.</summary>
     private (ChangeResult Result, SchemaRecord[] Records) Delete(StoreChange.Delete delete, HybridTime at)

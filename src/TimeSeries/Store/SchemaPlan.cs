@@ -34,6 +34,9 @@ internal sealed class SchemaPlan
     /// <summary>A repeated CREATE commits an empty entry, so that a delayed drop finds its index outdated.</summary>
     public bool NeedsCommit => !_entry.IsEmpty || _repeatsCreate;
 
+    /// <summary>The database in which the last change names the default policy; null if it names none.</summary>
+    public string? NewDefaultIn { get; private set; }
+
     public byte[] Encode() => _entry.ToArray();
 
     private static StoreChange WithoutKnownFields(Catalog catalog, StoreChange change)
@@ -64,7 +67,7 @@ internal sealed class SchemaPlan
     {
         if (records.Count == 0)
         {
-            _repeatsCreate |= result is ChangeResult.Done && !change.RemovesPoints;
+            _repeatsCreate |= result is ChangeResult.Done && !change.FencesWrites;
             Results.Add(result);
             return true;
         }
@@ -78,6 +81,10 @@ internal sealed class SchemaPlan
         {
             _entry.Clear();
             result = TooLong;
+        }
+        else if (change is StoreChange.CreatePolicy or StoreChange.AlterPolicy)
+        {
+            NewDefaultIn = records.OfType<SchemaRecord.PreferPolicy>().FirstOrDefault()?.Database;
         }
 
         Results.Add(result);

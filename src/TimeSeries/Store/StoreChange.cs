@@ -16,6 +16,9 @@ public abstract record StoreChange
     internal bool RemovesPoints => this is DropDatabase or DropPolicy or DropMeasurement or DropSeries or Delete
         || (this is Repeat repeat && repeat.Records.Any(record => record.IsDrop));
 
+    /// <summary>It must reach an owner in every quorum of every shard, so that all later writes learn of it.</summary>
+    internal bool FencesWrites => RemovesPoints || this is FenceOldDefaults;
+
     /// <summary>Makes a database with one policy, its default. One that is there already is left as it is.</summary>
     public sealed record CreateDatabase(string Name, RetentionPolicy? Policy = null) : StoreChange;
 
@@ -52,6 +55,10 @@ public abstract record StoreChange
 
     /// <summary>Merges records of a standby's source, with their times. Only in a store with shards.</summary>
     internal sealed record Repeat(IReadOnlyList<SchemaRecord> Records) : StoreChange;
+
+    /// <summary>Follows a change of the default that a member has missed, and restates the other policies.</summary>
+    /// <remarks>A write that has gone to one of them as the default then knows that it may be too late for that.</remarks>
+    internal sealed record FenceOldDefaults(string Database) : StoreChange;
 
     /// <summary>Takes a continuous query away; nothing happens if it is not there.</summary>
     internal sealed record DropQuery(string Database, string Name) : StoreChange;

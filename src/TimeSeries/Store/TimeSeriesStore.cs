@@ -95,6 +95,9 @@ public sealed class TimeSeriesStore : IDisposable
 
     internal ulong SchemaIndex => _position?.Index ?? 0;
 
+    /// <summary>What a write's owners must reach. The fields of an index are visible before it is durable here.</summary>
+    internal ulong VisibleSchemaIndex => Math.Max(SchemaIndex, Schema.BegunIndex);
+
     /// <summary>The time of the newest write. A deletion that is to cover it must be later. Any thread.</summary>
     internal HybridTime NewestWrite => HybridTime.Unpack(_catalog.HighestVersion, NodeId.None);
 

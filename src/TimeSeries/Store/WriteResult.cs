@@ -41,7 +41,11 @@ public abstract record WriteResult
     /// <param name="Written">How many.</param>
     /// <param name="Refused">How many were not taken.</param>
     /// <param name="Refusals">The first of these, at most <see cref="TimeSeriesOptions.MaxRefusals"/>.</param>
-    public sealed record Stored(int Written, int Refused, IReadOnlyList<PointRefusal> Refusals) : WriteResult;
+    public sealed record Stored(int Written, int Refused, IReadOnlyList<PointRefusal> Refusals) : WriteResult
+    {
+        /// <summary>The highest version of the stored values that counted instead of the write's; 0 if none did.</summary>
+        internal ulong LostTo { get; init; }
+    }
 
     /// <summary>There is no such database; nothing was taken.</summary>
     public sealed record NoDatabase(string Name) : WriteResult;

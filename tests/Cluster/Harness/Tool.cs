@@ -136,7 +136,7 @@ internal static class Tool
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        foreach (var argument in program == Trefoil ? IoThreadSwitch.Apply(arguments) : arguments)
+        foreach (var argument in program == Trefoil ? QuickFounding.Apply(IoThreadSwitch.Apply(arguments)) : arguments)
         {
             start.ArgumentList.Add(argument);
         }

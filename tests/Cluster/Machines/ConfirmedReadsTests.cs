@@ -6,14 +6,14 @@ using static Trefoil.Cluster.Machines.Health;
 
 namespace Trefoil.Cluster.Machines;
 
-/// <summary>With <c>confirm_reads</c>, a primary does not rely on promises that its clock says still hold.</summary>
+/// <summary>A primary does not rely on promises that its clock says still hold.</summary>
 [Interop]
 public sealed class ConfirmedReadsTests
 {
     [Fact]
     public async Task A_primary_answers_no_read_while_its_replicas_are_silent()
     {
-        using var nodes = new SeededNodes("start", 3, seeds: 3, "--confirm-reads", "true");
+        using var nodes = new SeededNodes("start", 3, seeds: 3);
         await FoundAsync(nodes, nodes.All);
         var holders = await HoldersAsync(nodes);
         await using var reader = await holders[0].ConnectAsync();

@@ -39,16 +39,14 @@ public sealed class FindingTests
     }
 
     [Fact]
-    public async Task Confirm_reads_is_found_while_the_cluster_is_asynchronous()
+    public async Task A_node_that_does_not_confirm_reads_is_found()
     {
-        using var nodes = new SeededNodes("start", 3, seeds: 3, "--confirm-reads", "true");
-        var ledger = await FoundAsync(nodes, nodes.All);
+        using var nodes = new SeededNodes("start", 3, seeds: 3);
+        nodes[0].Flags = [.. nodes[0].Flags, "--confirm-reads", "false"];
 
-        Assert.Equal("OK", await nodes[0].CallAsync("CONFIG", "SET", "replication-mode", "asynchronous"));
+        await SeededNodes.StartAsync(nodes.All);
+
         await AwaitWarningAsync(nodes[1], "reads-unconfirmed");
-
-        Assert.Equal("OK", await nodes[0].CallAsync("CONFIG", "SET", "replication-mode", "quorum"));
-        await AwaitWellAsync(nodes, ledger);
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class OldDirectoryTests
         await Eventually.Equals("a write", "OK", () => primary.CallAsync("SET", "{k}later", "1"), Deadline);
         await StartAsync(intact);
 
-        await AwaitFindingAsync(primary, $"writes-may-be-lost: {intact.Address}");
+        Assert.Equal(1, (await AwaitFindingAsync(primary, $"writes-may-be-lost: {intact.Address}")).ExitCode);
         var kept = Assert.Single(intact.Files("discarded", "lost-*"));
         await Eventually.Equals("the keys", "200", RestoreAsync, Deadline);
         File.Delete(kept);

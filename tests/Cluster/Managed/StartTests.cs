@@ -61,12 +61,12 @@ public sealed class StartTests
     }
 
     [Fact]
-    public async Task One_of_three_seeds_acknowledges_nothing_before_or_after_founding()
+    public async Task One_of_two_seeds_acknowledges_nothing_before_or_after_founding()
     {
-        using var nodes = new SeededNodes("start", 3, seeds: 3);
-        var first = nodes[2];
+        using var nodes = new SeededNodes("start", 2, seeds: 2);
+        var first = nodes[1];
         first.Start();
-        await first.LogsAsync("1 of 3 seeds are up, and founding needs 2");
+        await first.LogsAsync($"founding needs every seed, because one may have the cluster's data. Start {nodes[0].Address},");
         await first.LogsAsync("time series: HTTP");
 
         Assert.StartsWith("CLUSTERDOWN This node has not joined", await RespCall.LocalAsync(first.Port, "SET", "a", "1"));
@@ -105,7 +105,7 @@ public sealed class StartTests
     {
         using var nodes = new SeededNodes("serve", 4, seeds: 4, "--assertions", "false", "--timeseries", "false");
         await StartAsync(nodes[2], nodes[3]);
-        await nodes[2].LogsAsync("2 of 4 seeds are up, and founding needs 3");
+        await nodes[2].LogsAsync($"Start {nodes[0].Address} and {nodes[1].Address}, or shorten seeds");
         await StartAsync(nodes[0], nodes[1]);
 
         foreach (var node in nodes.All)

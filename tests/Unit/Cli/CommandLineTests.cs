@@ -72,7 +72,7 @@ public sealed class CommandLineTests
         var (exitCode, output, error) = await RunAsync([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"]);
 
         Assert.Equal((0, ""), (exitCode, error));
-        Golden.Check("Cli", command.Length == 0 ? "help" : "help-" + command.Replace(' ', '-'), output.Replace(Executable, "trefoil", StringComparison.Ordinal));
+        Golden.Check("Cli", command.Length == 0 ? "help" : "help-" + command.Replace(' ', '-'), WithProgramName(output));
     }
 
     [Theory]
@@ -102,7 +102,7 @@ public sealed class CommandLineTests
         Assert.Contains("--help-all", brief.Output, StringComparison.Ordinal);
         Assert.Equal((0, ""), (all.ExitCode, all.Error));
         Golden.Check("Cli", $"help-all-{command}".TrimEnd('-'),
-            all.Output.Replace(Executable, "trefoil", StringComparison.Ordinal));
+            WithProgramName(all.Output));
     }
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class CommandLineTests
     [InlineData("assert put - --subject a", "assert put: use either - with a JSON object on stdin, or flags, but not both. See `trefoil assert put --help`.")]
     [InlineData("assert put --valid-to soon", "invalid time 'soon' for --valid-to: use ms since 1970, or a date like 2024-05-01 or 2024-05-01T12:00:00Z. See `trefoil assert put --help`.")]
     [InlineData("assert query --limit 0", "--limit must be a positive integer, not '0'. See `trefoil assert query --help`.")]
-    [InlineData("assert get", "Required argument missing for command: 'get'. See `trefoil assert get --help`.")]
+    [InlineData("assert get", "Required argument 'id' missing for command: 'get'. See `trefoil assert get --help`.")]
     [InlineData("assert watch --url ftp://a", "--url must be a URL such as http://127.0.0.1:18180, not 'ftp://a'. See `trefoil assert watch --help`.")]
     [InlineData("assert import /nowhere/claims", "assert import: /nowhere/claims cannot be read: Could not find a part of the path '/nowhere/claims'.")]
     [InlineData("assert qeury", "unknown command 'qeury'. Did you mean 'query'? See `trefoil assert --help`.")]
@@ -184,7 +184,8 @@ public sealed class CommandLineTests
     }
 
     // The library names the running program, which is the test runner here.
-    private static string Executable => Path.GetFileNameWithoutExtension(Environment.GetCommandLineArgs()[0]);
+    private static string WithProgramName(string help) =>
+        help.Replace($"Usage:\n  {System.CommandLine.RootCommand.ExecutableName}", "Usage:\n  trefoil", StringComparison.Ordinal);
 
     private static async Task<(int ExitCode, string Output, string Error)> RunAsync(string[] arguments)
     {

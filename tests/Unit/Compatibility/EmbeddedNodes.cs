@@ -79,5 +79,6 @@ internal sealed class EmbeddedNodes : ILoggerFactory, ILogger
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     private Task<(NodeHost? Host, StartFailure? Failure)> TryStartAsync(NodeConfig config) =>
-        NodeHost.StartAsync(config, this, Time, Cancellation);
+        NodeHost.StartAsync(
+            config.ClusterFile.Length > 0 ? config : config with { FoundingWaitMs = 0 }, this, Time, Cancellation);
 }

@@ -71,7 +71,18 @@ public sealed class SeedDiscoveryTests
         var vote = new FoundingVote(new NodeId(0, 1), 7, At(1));
         SeedAnswer[] answers = [Answer(2, vote), Answer(2, vote) with { Address = At(3) }];
 
-        Assert.StartsWith("2 of 4 seeds", Discovery([2, 3, 4, 5], vote).Decide(Answer(1, vote), answers).Waiting);
+        Assert.Equal(2, Discovery([2, 3], vote).Decide(Answer(1, vote), answers).Vote.WonAmong);
+    }
+
+    [Fact]
+    public void A_majority_of_empty_seeds_waits_for_the_one_that_may_have_the_data()
+    {
+        var vote = new FoundingVote(new NodeId(0, 1), 7, At(1));
+
+        var decision = Discovery([2, 3], vote).Decide(Answer(1, vote), [Answer(2, vote)]);
+
+        Assert.False(decision.Founds);
+        Assert.Contains("Start host:3, or shorten seeds", decision.Waiting);
     }
 
     [Fact]

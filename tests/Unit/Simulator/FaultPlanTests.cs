@@ -23,7 +23,9 @@ public sealed class FaultPlanTests
     public void Each_kind_of_fault_is_in_some_seeds_and_left_out_by_others()
     {
         var plans = Enumerable.Range(1, 200).Select(seed => FaultPlan.Draw(new Prng((ulong)seed), TimeSpan.FromMinutes(1), 5)).ToList();
-        foreach (var kind in Kinds)
+
+        // Asynchronous mode does not survive a stopped clock, so only a scenario asks for one.
+        foreach (var kind in Kinds.Where(kind => kind.Name != nameof(FaultPlan.Freezes)))
         {
             Assert.Contains(plans, plan => kind.GetValue(plan) is not null);
             Assert.Contains(plans, plan => kind.GetValue(plan) is null);

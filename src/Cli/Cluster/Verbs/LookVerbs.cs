@@ -31,17 +31,22 @@ internal static class LookVerbs
             return unreached;
         }
 
-        if (waits && await Watch.UntilAsync(session, MissingCopy, cancellation) is { } unfinished)
+        ClusterView? view;
+        do
         {
-            return unfinished;
-        }
+            if (waits && await Watch.UntilAsync(session, MissingCopy, cancellation) is { } unfinished)
+            {
+                return unfinished;
+            }
 
-        session.Calls.Hurry();
-        var (view, failure) = await session.LookWholeAsync(cancellation);
-        if (view is null)
-        {
-            return failure;
+            session.Calls.Hurry();
+            (view, var failure) = await session.LookWholeAsync(cancellation);
+            if (view is null)
+            {
+                return failure;
+            }
         }
+        while (waits && MissingCopy(view) is not null); // A node may have been given a copy to fetch in between.
 
         var findings = Check.Of(view);
         var report = session.IsJson ? ClusterJson.Check(view, findings) : ClusterText.Check(view, findings);

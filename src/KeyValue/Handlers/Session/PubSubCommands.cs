@@ -17,10 +17,10 @@ internal sealed class PubSubCommands(Guard guard, PubSubHub hub, PublishLinks li
         new("unsubscribe", context => Unsubscribe(context, SubscriptionKind.Channel, "unsubscribe")),
         new("punsubscribe", context => Unsubscribe(context, SubscriptionKind.Pattern, "punsubscribe")),
         new("sunsubscribe", context => Unsubscribe(context, SubscriptionKind.Shard, "sunsubscribe")),
-        new("publish", Publish),
+        new("publish", context => Publish(context, isOfShard: false)),
         new("trefoil.deliver", context => context.Reply.Integer(hub.Publish(context[1], context[2]))),
         new("trefoil.events", LimitSources),
-        new("spublish", context => context.Reply.Integer(hub.PublishToShard(context[1], context[2]))),
+        new("spublish", context => Publish(context, isOfShard: true)),
         new("pubsub|channels", context => Channels(context, SubscriptionKind.Channel)),
         new("pubsub|shardchannels", context => Channels(context, SubscriptionKind.Shard)),
         new("pubsub|numsub", context => Receivers(context, SubscriptionKind.Channel)),
@@ -104,11 +104,41 @@ internal sealed class PubSubCommands(Guard guard, PubSubHub hub, PublishLinks li
         context.Client.Say(writer.Written);
     }
 
-    /// <summary>Publishes cluster-wide. As in Redis, the reply counts only this node's receivers.</summary>
-    private void Publish(CommandContext context)
+    /// <summary>As in Redis, the reply counts only this node's receivers.</summary>
+    private void Publish(CommandContext context, bool isOfShard)
     {
-        links.Broadcast(context[1], context[2]);
-        context.Reply.Integer(hub.Publish(context[1], context[2]));
+        var (client, messages) = (context.Client, context.Member.Messages);
+        var mayTellOfWrite = context.Locks is not null || client.Running is { Writes: true }
+            || client.NeededLsn > context.Store.ReleasedLsn;
+        if (!messages.IsNeeded || !(mayTellOfWrite || messages.Holds(client.LastMessage)))
+        {
+            context.Reply.Integer(Deliver(context[1], context[2], isOfShard));
+            return;
+        }
+
+        context.Reply.Integer(hub.CountReceivers(context[1], isOfShard));
+        var deliver = Later(context[1].ToArray(), context[2].ToArray(), isOfShard);
+        if (client.Running is { IsSpanning: false } run)
+        {
+            run.Messages.Add(deliver);
+        }
+        else
+        {
+            client.LastMessage = messages.Add(context.Locks, deliver);
+        }
+    }
+
+    private Action Later(byte[] channel, byte[] payload, bool isOfShard) => () => Deliver(channel, payload, isOfShard);
+
+    private int Deliver(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> payload, bool isOfShard)
+    {
+        if (isOfShard)
+        {
+            return hub.PublishToShard(channel, payload);
+        }
+
+        links.Broadcast(channel, payload);
+        return hub.Publish(channel, payload);
     }
 
     private void Channels(CommandContext context, SubscriptionKind kind)

@@ -61,6 +61,10 @@ internal sealed class NetworkLab : IAsyncDisposable
     /// <summary>What one host sends to another is lost, silently; the other way is not touched.</summary>
     public Task CutOneWayAsync(int from, int to) => AddAsync($"ip saddr {AddressOf(from)} ip daddr {AddressOf(to)} drop");
 
+    /// <summary>Drops the TCP connections that one host makes to another. Those that the other makes go on.</summary>
+    public Task DropCallsAsync(int from, int to) =>
+        AddAsync($"ip saddr {AddressOf(from)} ip daddr {AddressOf(to)} tcp dport 1-32767 drop");
+
     /// <summary>Both ways, between every two hosts of different sides.</summary>
     public async Task CutAsync(IReadOnlyList<int> left, IReadOnlyList<int> right)
     {

@@ -88,7 +88,7 @@ public sealed class FieldExpiryTests : IDisposable
         Assert.Equal((1, ":0"), (Cycle(), Run("EXISTS h")));
         Assert.Contains(" expired_fields:3 ", Run("INFO stats"), StringComparison.Ordinal);
         Assert.Equal(0, _node.Keys.Bytes);
-        listener.Client.TakeMail();
+        listener.Server.Member.CommitLog();
         Assert.Equal(
             ["hexpired", "hexpired", "del"],
             listener.Send("").Split("\r\n")

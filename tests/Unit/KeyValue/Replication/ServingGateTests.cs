@@ -72,34 +72,46 @@ public sealed class ServingGateTests
     }
 
     /// <summary>To a machine whose clock stood still during a pause, its lease and promises seem to hold.</summary>
-    [Fact]
-    public void A_confirmed_read_waits_for_a_later_heartbeat_whatever_the_clock_says()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_confirmed_read_waits_for_a_later_answer_whatever_the_clock_says(bool isByLeader)
     {
         using var primary = Copy.Open(new Trefoil.Storage.MemoryDisk());
         var (gate, client, start) = (primary.Server.Gate, primary.Session.Client, 0);
         primary.Lead(new ClusterId(1, 1), 1);
         primary.Server.Member.CommitLog();
-        void AnswerHeartbeat() => gate.PromisedByReplicas(ServingGate.BootTicks() + FailoverTimes.Promise.Ticks);
-        var later = ServingGate.BootTicks() + TimeSpan.TicksPerHour;
-        gate.Lease(later);
-        gate.PromisedByLeader(later);
-        AnswerHeartbeat();
+        gate.Lease(ServingGate.BootTicks() + TimeSpan.TicksPerHour);
+        gate.PromisedByLeader(ServingGate.BootTicks() + FailoverTimes.LeaderPromise.Ticks);
+        gate.PromisedByReplicas(ServingGate.BootTicks() + FailoverTimes.Promise.Ticks);
         var read = "GET a\r\n"u8.ToArray();
         primary.Session.Loop.Run(read, ref start, read.Length);
-        Assert.Equal(5, client.Sendable());
 
         gate.ConfirmsReplies = true;
-        var changed = gate.Changed;
+        var requests = 0;
+        gate.Unconfirmed = () => requests++;
         Assert.Equal([0, 0], [client.Sendable(), client.Sendable()]);
-        Assert.Single(primary.Inputs.OfType<ReplicaInput.HeartbeatAwaited>());
+        gate.RequestConfirmation();
+        gate.RequestConfirmation();
+        Assert.Equal((1, true), (requests, gate.AwaitsConfirmation));
         gate.Drain();
         Assert.Equal(0, client.Sendable());
 
         var asked = ServingGate.BootTicks();
         SpinWait.SpinUntil(() => ServingGate.BootTicks() > asked);
-        AnswerHeartbeat();
-        Assert.True(changed.IsCompleted);
-        Assert.Equal(5, client.Sendable());
+        var now = ServingGate.BootTicks();
+        if (isByLeader)
+        {
+            var changed = gate.Changed;
+            gate.PromisedByLeader(now + FailoverTimes.LeaderPromise.Ticks);
+            Assert.True(changed.IsCompleted);
+        }
+        else
+        {
+            Assert.True(gate.PromisedByReplicas(now + FailoverTimes.Promise.Ticks));
+        }
+
+        Assert.Equal((5, false), (client.Sendable(), gate.AwaitsConfirmation));
     }
 
     [Fact]

@@ -102,6 +102,7 @@ internal sealed class RespSession : IDisposable
 
     private string Run()
     {
+        Server.Member.Messages.DeliverReleased();
         Waits = Loop.Run(_bytes, ref _start, _bytes.Length) == LoopState.Deferred;
         var reply = Encoding.Latin1.GetString(_client.Output.Written);
         _client.Output.Drain(_client.Output.Length);

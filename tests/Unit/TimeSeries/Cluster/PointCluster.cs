@@ -78,6 +78,8 @@ internal sealed class PointCluster : IAsyncDisposable
     /// <summary>Sets the clocks of all nodes forward.</summary>
     public void SetClocks(long ms) => Array.ForEach(_members, member => member.Observe(new(ms, 0, NodeId.None)));
 
+    public void SetClock(int node, long ms) => _members[node].Observe(new(ms, 0, NodeId.None));
+
     public TimeSeriesService Service(int node) => _members[node].Service;
 
     public WriteCoordinator Coordinator(int node) => _members[node].Replication.Coordinator;
@@ -175,7 +177,7 @@ internal sealed class PointCluster : IAsyncDisposable
             var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = Placement });
             Service = new TimeSeriesService(opened.Store, Read, TimeProvider.System, new QueryLimits(), error => throw error, cluster: null, _peers);
             Agreed = new SchemaAnswers(Service, Observe, replaced);
-            _peers.Advise(Service.Queries, Agreed);
+            _peers.Advise(Service.Queries, Agreed, isOrdered: () => false);
         }
 
         public int Number { get; }

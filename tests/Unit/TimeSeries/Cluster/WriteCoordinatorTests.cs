@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Trefoil.Replication.Quorums;
 using Trefoil.Sharding;
 using Trefoil.TimeSeries.Cluster;
@@ -28,6 +29,21 @@ public sealed class WriteCoordinatorTests
         Assert.Equal(2 * 2 * 50, lines.Count); // fields, copies, series
         Assert.All(lines.GroupBy(line => line), line => Assert.Equal(2, line.Count()));
         Assert.Equal(2 * 2 * 300, lines.Sum(line => line.Count(character => character == '=') - 2));
+    }
+
+    [Fact]
+    public async Task A_later_write_wins_although_its_coordinators_clock_is_behind()
+    {
+        await using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 1);
+        await cluster.WriteAsync(0, null, [.. Enumerable.Range(0, 20).Select(i => $"m,host=h{i} v=1 1")]);
+        var host = Enumerable.Range(0, 20).First(i => Regex.IsMatch(cluster.Show(0), $@"host=h{i}\b"));
+        cluster.SetClock(0, 300_000);
+        await cluster.WriteAsync(0, null, $"m,host=h{host} v=888 1");
+
+        var result = await cluster.WriteAsync(1, null, $"m,host=h{host} v=777 1");
+
+        Assert.Equal(1, Assert.IsType<WriteResult.Stored>(result).Written);
+        Assert.Contains("777", cluster.Show(0));
     }
 
     [Fact]
