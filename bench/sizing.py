@@ -111,9 +111,8 @@ def cluster(program: str, *flags: str, count: int = 3) -> Iterator[list[Node]]:
         nodes = [Node(program, Path(folder, str(at)), at, seeds, *flags) for at in bases]
         try:
             wait("readiness", lambda: all(node.is_ready() for node in nodes), deadline, pause)
-            check = [program, "cluster", "check", "--node", f"127.0.0.1:{base}"]
-            wait("three copies", lambda: b"all is well" in subprocess.run(check, capture_output=True).stdout,
-                 deadline, pause)
+            check = [program, "cluster", "check", "--wait", "--node", f"127.0.0.1:{base}"]
+            wait("three copies", lambda: subprocess.run(check, capture_output=True).returncode == 0, deadline, pause)
             if "--shards" in flags:
                 settle = [program, "cluster", "manage", "--node", f"127.0.0.1:{base}"]
                 wait("placement", lambda: subprocess.run(settle, capture_output=True).returncode == 0, deadline, pause)
