@@ -72,7 +72,7 @@ public sealed record ControlConfig
     internal int FoundingLeaseMs { get; init; } = ClusterLease.DefaultMs;
 
     /// <summary>The feature level of every cluster that this node founds.</summary>
-    internal int FoundingLevel { get; init; } = Sharding.FeatureLevel.First;
+    internal int FoundingLevel { get; init; } = Sharding.FeatureLevel.Newest;
 
     /// <summary>Whether the first cluster that this node founds is managed.</summary>
     internal bool IsManaged { get; init; }

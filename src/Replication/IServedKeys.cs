@@ -1,3 +1,5 @@
+using Trefoil.Primitives;
+
 namespace Trefoil.Replication;
 
 /// <summary>The keys that a member serves, as replication controls them. No call may block for long.</summary>
@@ -32,6 +34,9 @@ internal interface IServedKeys
 
     /// <summary>Replies made before this timestamp of the lease clock are fresh.</summary>
     void Promised(long until);
+
+    /// <inheritdoc cref="ReplicaEffect.Partners"/>
+    void PartnersChanged(IReadOnlyList<NodeId> replicas);
 
     /// <summary>Called after every round.</summary>
     void Reported(ReplicaStatus status, TimeSpan now);

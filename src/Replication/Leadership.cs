@@ -67,6 +67,9 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn, ReplicationConfig 
     /// <summary>The last Promised effect; null before the first.</summary>
     public TimeSpan? ToldPromised { get; set; }
 
+    /// <summary>The set behind the last Partners effect; null before the first.</summary>
+    public IReadOnlyList<NodeId>? ToldPartners { get; set; }
+
     public Confirmation Confirmation => field ??= new Confirmation(Followers);
 
     public bool Serving { get; set; }

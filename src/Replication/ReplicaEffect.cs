@@ -24,6 +24,9 @@ public abstract record ReplicaEffect
     /// <summary>Replies that are made before this time are fresh. It may be earlier than the last one.</summary>
     internal sealed record Promised(TimeSpan Until) : ReplicaEffect;
 
+    /// <summary>Any one of these replicas makes a quorum with this primary. They replace the last ones.</summary>
+    internal sealed record Partners(IReadOnlyList<NodeId> Replicas) : ReplicaEffect;
+
     /// <summary>Too few promises hold, so the leader's must take their place. Repeated while that is so.</summary>
     internal sealed record Unpromised : ReplicaEffect;
 

@@ -67,16 +67,16 @@ public abstract record ReplicaInput
     public sealed record Settings(AckKind Ack) : ReplicaInput
     {
         /// <summary>The cluster's feature level lets members record that they acknowledge unsynced records.</summary>
-        internal bool KeepsMark { get; init; }
+        internal bool KeepsMark { get; init; } = true;
 
         /// <summary>The cluster's feature level has promises.</summary>
-        internal bool HasPromises { get; init; }
+        internal bool HasPromises { get; init; } = true;
 
         /// <summary>The cluster's feature level has rewinds and streamed snapshots.</summary>
-        internal bool HasRecovery { get; init; }
+        internal bool HasRecovery { get; init; } = true;
 
         /// <summary>The cluster's feature level has the <see cref="CommitMark"/>.</summary>
-        internal bool MarksCommits { get; init; }
+        internal bool MarksCommits { get; init; } = true;
 
         internal static Settings Of(Topology topology) =>
             new(topology.SettingOf(PortableSettings.AckKey) == "durable" ? AckKind.Durable : AckKind.Received)

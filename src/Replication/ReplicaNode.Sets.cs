@@ -68,6 +68,14 @@ public sealed partial class ReplicaNode
             lead.ToldPromised = until;
             effects.Add(new ReplicaEffect.Promised(until));
         }
+
+        var takesTwo = lead.Proposals.Count == 0 && RequiredAcks.Of(_view!.Mode, _view.ReplicaSet.Count) == 2;
+        var partners = takesTwo ? _view!.ReplicaSet : Array.Empty<NodeId>();
+        if (_config.UsesPromises && !ReferenceEquals(partners, lead.ToldPartners))
+        {
+            lead.ToldPartners = partners;
+            effects.Add(new ReplicaEffect.Partners([.. partners.Where(id => id != Self)]));
+        }
     }
 
     private static void SetServing(Leadership lead, bool on, List<ReplicaEffect> effects)

@@ -145,6 +145,12 @@ internal static class FeatureLevel
     /// <summary>A change of the default policy is fenced, so that a write which overlaps it is not repeated.</summary>
     public const int DefaultFences = 6;
 
+    /// <summary>A replica confirms the reads that it relays.</summary>
+    public const int Endorsements = 6;
+
+    /// <summary>A claim, vote or review that an earlier write would beat gets a later time.</summary>
+    public const int Restamps = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

@@ -1,5 +1,4 @@
 using Trefoil.Primitives;
-using Trefoil.Replication;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Clients;
 using Trefoil.Simulator.Nodes;
@@ -82,14 +81,9 @@ internal sealed class CopyOracle(Simulation world)
         }
 
         var silent = world.Members.FirstOrDefault(node => node.Up && !node.Node.Control.IsOffered && node.Replica.Shard is { } shard && shard.Primary == node.Id
-            && !(node.Keys.Answers && node.Replica.Core.Status().Serving) && !AwaitsOperator(node));
+            && !(node.Keys.Answers && node.Replica.Core.Status().Serving) && !node.Replica.AwaitsOperator);
         return silent is null ? null : $"n{silent.Index} is a primary and does not answer";
     }
-
-    /// <summary>A primary whose replicas are all lost refuses writes until they are replaced or forgotten.</summary>
-    private bool AwaitsOperator(SimulatedMember primary) => primary.Replica.Core.Status().LacksCopies
-        && ShardView.Of(primary.Replica.Topology, primary.Id) is { Members.Count: > 1 } shard
-        && world.Members.All(each => each == primary || each.Node.Gone || !shard.Members.Contains(each.Id));
 
     /// <summary>Finds a slot left open between two live shards or towards a lost node. Skipped once half of the owners
     /// are lost, since nothing is served then.</summary>
@@ -115,7 +109,7 @@ internal sealed class CopyOracle(Simulation world)
     private string? OpenMigration(SimulatedMember node)
     {
         var answering = world.Members.Where(each => each.Keys.Answers && each.Replica.Cluster == node.Replica.Cluster)
-            .Where(each => !AwaitsOperator(each)).Select(each => each.Replica.Shard!.Id).ToList();
+            .Where(each => !each.Replica.AwaitsOperator).Select(each => each.Replica.Shard!.Id).ToList();
         return node.Replica.Topology.Migrations.FirstOrDefault(record => !record.IsClean && answering.Contains(record.Source)
             && (record.State == MigrationState.Running || record.Cleaner == record.Source || answering.Contains(record.Target))) is { } open
             ? $"migration {open.Id} is {open.State} and not clean" : null;

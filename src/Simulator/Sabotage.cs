@@ -34,6 +34,9 @@ internal class Sabotage
     /// <summary>Whether a node concludes that a repair has left it with all the claims of its peer.</summary>
     public virtual bool HasClaims(SimulatedNode node, bool hasAll) => hasAll;
 
+    /// <summary>Whether a coordinator gives a later time to a claim that an owner reports as beaten.</summary>
+    public virtual bool RestampsClaims => true;
+
     public virtual IDisk PointDisk(SimulatedNode node, IDisk disk) => disk;
 
     /// <summary>If true, a point hint counts as the unreachable owner's copy at every consistency level.</summary>

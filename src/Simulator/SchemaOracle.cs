@@ -61,6 +61,7 @@ internal sealed class SchemaOracle(Simulation world)
                 throw new OracleViolation($"n{node.Index} ends without {broken.Name}");
             }
 
+            CheckSums(node);
             using var reader = node.Points.Store.Read();
             if (reader.Databases.FirstOrDefault(database => !MayExist(database.Name)) is { } returned)
             {
@@ -78,12 +79,24 @@ internal sealed class SchemaOracle(Simulation world)
         _ => false,
     };
 
-    private static List<(long TimeNs, string Field)> ValuesIn(TimeSeriesStore store)
+    /// <summary>A maintained sum that is wrong would hide a difference from repair.</summary>
+    private static void CheckSums(SimulatedNode node)
+    {
+        var store = node.Points.Store;
+        var summed = store.Shards().SelectMany(shard => store.SumWindows(shard, ulong.MaxValue, default).Values);
+        var (count, scanned) = (summed.Sum(window => window.Count), ValuesIn(store, except: null).Count);
+        if (count != scanned)
+        {
+            throw new OracleViolation($"n{node.Index} has sums of {count} values, but a scan finds {scanned}");
+        }
+    }
+
+    private static List<(long TimeNs, string Field)> ValuesIn(TimeSeriesStore store, string? except = SimulatedPoints.Database)
     {
         using var reader = store.Read();
         var columns =
             from series in reader.AllSeries()
-            where series.Measurement.Policy.Database.Name != SimulatedPoints.Database
+            where series.Measurement.Policy.Database.Name != except
             from field in series.Measurement.Fields
             select (series, field);
         List<(long, string)> values = [];
@@ -122,6 +135,7 @@ internal sealed class SchemaOracle(Simulation world)
 
     private void Acknowledged(SimulatedNode node, Statement statement)
     {
+        CheckSums(node);
         statement.IsAcknowledged = true;
         statement.SettledAt = world.Now;
 

@@ -57,11 +57,10 @@ public sealed class Simulation
         var settings = Points.Map is TopologyPointMap map ? map.Settings
             : options.TimeSeries ? ShardOperators.Settings : [];
 
-        Setting[] level = options.Shards ? [new(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.Newest))] : [];
         Setting[] rate = Plan.CopyRate > 0 ? [new(MigrationRound.RateSetting, $"{Plan.CopyRate}")] : [];
         Plan = Plan with
         {
-            Control = Plan.Control with { Settings = [.. level, .. Plan.Control.Settings, .. settings, .. rate] },
+            Control = Plan.Control with { Settings = [.. Plan.Control.Settings, .. settings, .. rate] },
         };
         Lifecycle = options.Scenario?.Lifecycle is { } kind ? new ClusterLifecycle(this, kind) : null;
     }

@@ -167,6 +167,7 @@ public sealed class SimulationCounts
         public const string ReadsJudged = "claims and points: unmarked reads judged";
         public const string ReadsMarked = "claims and points: reads marked";
         public const string WritesFenced = "claims and points: writes held by a change of owners";
+        public const string ClaimsRestamped = "claims: writes made again with a later time";
         public const string SchemaChanges = "schema: statements acknowledged";
         public const string SchemaRefusals = "schema: statements refused without effect";
         public const string SchemaDoubts = "schema: statements with an unknown outcome";

@@ -281,7 +281,7 @@ public sealed class AssertionCluster : IDisposable
     {
         var sender = _senders.GetOrAdd(
             (copy.To.Rpc, copy.HintFor), way => new((batch, tags) => StoreOnAsync(way.Peer, batch, tags, way.KeptFor)));
-        var sending = sender.SendAsync(copy.Records, copy.IsTagged ? tag : null);
+        var sending = sender.SendAsync(copy.Records, copy.IsTagged ? tag : null, copy.Overtaken);
         if (!copy.HintFor.IsNone)
         {
             return await sending;

@@ -15,6 +15,9 @@ internal sealed record ClaimCopy(
 {
     /// <summary>The peer is one of the write's recipients, so the copy carries the write's tag.</summary>
     public bool IsTagged { get; init; }
+
+    /// <summary>Takes each record that the peer has a later rival of, and that one's packed time. Any thread.</summary>
+    public required Action<Record, ulong> Overtaken { get; init; }
 }
 
 /// <summary>Decides where one request's records are copied, and when its client gets an answer.</summary>
@@ -36,6 +39,10 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
     /// <summary>The client may be answered: the copies are enough, or there will be no more in time.</summary>
     public bool IsDecided =>
         (IsEnough && !writes.Any(write => write.Counted!.AwaitsOwner)) || (_isStored && (_unanswered == 0 || _isExpired));
+
+    public Overtakings Overtakings { get; private init; } = new();
+
+    public ClusterMap Map => map;
 
     public Ownership SentBy => map.Ownership;
 
@@ -117,7 +124,10 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
 
     /// <summary>The same write by a newer map, for when the <see cref="Fence"/> has found other owners.</summary>
     public ClaimWrite Resend(ClusterMap newer) =>
-        new(newer, AckLevel.Quorum, [.. writes.SelectMany(write => write.Resend(newer.Ownership))], records);
+        new(newer, AckLevel.Quorum, [.. writes.SelectMany(write => write.Resend(newer.Ownership))], records)
+        {
+            Overtakings = Overtakings,
+        };
 
     /// <summary>The <see cref="Fence"/> does not hold, and there is no time left to send the write again.</summary>
     public void GiveUpFence()
@@ -163,6 +173,6 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
         var sent = chosen.Count == writes.Count
             ? records
             : [.. chosen.SelectMany(write => records.GetRange(write.First, write.Count))];
-        return new(peer, hintFor, chosen, sent);
+        return new(peer, hintFor, chosen, sent) { Overtaken = Overtakings.Add };
     }
 }

@@ -12,6 +12,9 @@ public sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>, 
     /// <summary>The same records as they were sent again, after the range's owners had changed.</summary>
     private List<RangeWrite>? _resent;
 
+    /// <summary>The write of its records that got later times.</summary>
+    private RangeWrite? _repeated;
+
     /// <summary>Which range.</summary>
     public RangeDescriptor? Range => range;
 
@@ -31,13 +34,16 @@ public sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>, 
     public IReadOnlyList<NodeId> Copies => Counted?.Copies ?? [];
 
     /// <summary>There are as many as were asked for.</summary>
-    public bool IsEnough => Counted?.IsEnough == true;
+    public bool IsEnough => (_repeated ?? this).Counted?.IsEnough == true;
+
+    /// <summary>Some of its records have a later time than they were made with.</summary>
+    internal bool IsRepeated => _repeated is not null;
 
     /// <summary>
     /// A majority was asked for, but that of the current owners has not confirmed it. Reads may miss it.
     /// </summary>
-    internal bool LacksQuorum =>
-        _resent?.Exists(part => part.LacksQuorum) ?? (IsUnfenced || Counted?.LacksQuorum == true);
+    internal bool LacksQuorum => _repeated?.LacksQuorum == true
+        || (_resent?.Exists(part => part.LacksQuorum) ?? (IsUnfenced || Counted?.LacksQuorum == true));
 
     /// <summary>An owner has a newer map, and there was no time to check or repeat the write by it.</summary>
     internal bool IsUnfenced { get; set; }
@@ -51,6 +57,8 @@ public sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>, 
         .. (range is null ? [] : map.Overlapping(range))
             .Select(part => new RangeWrite(part, make) { First = First, Count = Count }),
     ];
+
+    internal RangeWrite Repeat(List<Record> records) => _repeated = new(range, (_, made) => made.AddRange(records));
 
     internal void Make(Func<HybridTime> clock, List<Record> records)
     {

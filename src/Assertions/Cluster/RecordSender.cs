@@ -19,8 +19,9 @@ internal sealed class RecordSender(StoreCall store)
     /// <summary>
     /// Completes with the peer's map version once all of them are durable there, with null if perhaps not.
     /// </summary>
-    public Task<ulong?> SendAsync(IReadOnlyList<Record> records, WriteTag? tag) =>
-        _calls.SendAsync(new(records, tag), records.Count);
+    /// <remarks>Before that, <paramref name="overtaken"/> gets each record that the peer has a later rival of.</remarks>
+    public Task<ulong?> SendAsync(IReadOnlyList<Record> records, WriteTag? tag, Action<Record, ulong>? overtaken = null) =>
+        _calls.SendAsync(new(records, tag, overtaken), records.Count);
 
     private static async Task<IReadOnlyList<ulong?>> CallAsync(IReadOnlyList<Post> posts, StoreCall store)
     {
@@ -30,6 +31,13 @@ internal sealed class RecordSender(StoreCall store)
         {
             stored[i] = outcome is { Status.IsOk: true }
                 && !outcome.Refused.Any(refused => refused.Index >= first && refused.Index < first + posts[i].Records.Count);
+            foreach (var (index, rival) in outcome?.Overtaken ?? [])
+            {
+                if (index >= first && index < first + posts[i].Records.Count)
+                {
+                    posts[i].Overtaken?.Invoke(posts[i].Records[index - first], rival);
+                }
+            }
         }
 
         // A peer that has refused a record has ignored all tags.
@@ -44,5 +52,5 @@ internal sealed class RecordSender(StoreCall store)
     private static List<WriteTag> TagsOf(IEnumerable<Post> posts) =>
         [.. posts.Select(post => post.Tag).OfType<WriteTag>()];
 
-    private sealed record Post(IReadOnlyList<Record> Records, WriteTag? Tag);
+    private sealed record Post(IReadOnlyList<Record> Records, WriteTag? Tag, Action<Record, ulong>? Overtaken);
 }

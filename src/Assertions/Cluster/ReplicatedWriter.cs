@@ -64,30 +64,79 @@ public sealed class ReplicatedWriter
     {
         ArgumentNullException.ThrowIfNull(map);
         ArgumentNullException.ThrowIfNull(writes);
+        if (level < AckLevel.Quorum || map.IsAlone)
+        {
+            return (await WriteOnceAsync(map, level, writes, within, aborted)).Outcome;
+        }
+
+        var (began, settle) = (_time.GetTimestamp(), _service.Unsettle());
+        try
+        {
+            var (outcome, repeats) = await WriteOnceAsync(map, level, writes, within, aborted);
+            if (repeats.Count > 0)
+            {
+                var left = TimeSpan.FromTicks(Math.Max(0, (within - _time.GetElapsedTime(began)).Ticks));
+                var (again, _) = await WriteOnceAsync(map, level, repeats, left, aborted);
+                outcome = outcome with { IsEnough = outcome.IsEnough && again.IsEnough };
+            }
+
+            return outcome;
+        }
+        finally
+        {
+            settle();
+        }
+    }
+
+    /// <summary>Also returns the writes that must follow at quorum; see <see cref="Overtakings"/>.</summary>
+    private async Task<(WriteOutcome Outcome, List<RangeWrite> Repeats)> WriteOnceAsync(
+        ClusterMap map, AckLevel level, IReadOnlyList<RangeWrite> writes, TimeSpan within, CancellationToken aborted)
+    {
         List<Record> records = [];
+        HybridTime? firstReading = null;
         var storing = _service.WriteAsync((clock, made) =>
         {
             foreach (var write in writes)
             {
-                write.Make(clock, made);
+                write.Make(Read, made);
             }
 
             records = made;
+
+            HybridTime Read()
+            {
+                var reading = clock();
+                firstReading ??= reading;
+                return reading;
+            }
         });
         if (storing.IsCompletedSuccessfully && storing.Result.Result is not PostResult.Stored)
         {
-            return new WriteOutcome(storing.Result.Result, storing.Result.At, IsEnough: false);
+            return (new(storing.Result.Result, storing.Result.At, IsEnough: false), []);
         }
 
         var attempt = Begin(new ClaimWrite(map, level, writes, records));
         var (result, at) = await storing;
         if (result is not PostResult.Stored)
         {
-            return new WriteOutcome(result, at, IsEnough: false);
+            return (new(result, at, IsEnough: false), []);
         }
 
         await ReplicateAsync(attempt, within, aborted);
-        return new WriteOutcome(result, at, attempt.Write.IsEnough);
+        var outcome = new WriteOutcome(result, at, attempt.Write.IsEnough);
+        if (level < AckLevel.Quorum || map.IsAlone || firstReading is not { } first)
+        {
+            return (outcome, []);
+        }
+
+        foreach (var (index, rival) in _service.RivalsOf(records))
+        {
+            attempt.Write.Overtakings.Add(records[index], rival);
+        }
+
+        return (outcome, attempt.Write.Overtakings.Repeat(writes, records, IsNew));
+
+        bool IsNew(Record record) => Rivals.TimeOf(record) is { } time && time.Node == first.Node && time >= first;
     }
 
     private Attempt Begin(ClaimWrite write)

@@ -225,7 +225,8 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
 
         // Known already, or redacted: only the store knows. What was new a moment ago is not looked up again, 10 000 times.
         // A new update may have been replaced before it came, and a history brings its own time and acts.
-        if (refusal is null && (!created || line.History is not null || line.Posted!.Assertion.SetAtMicros is not null))
+        if (refusal is null && (!created || line.Write!.IsRepeated || line.History is not null
+            || line.Posted!.Assertion.SetAtMicros is not null))
         {
             refusal = AssertionEngine.FindPosted(reader, line.Posted!.Id, out known);
         }

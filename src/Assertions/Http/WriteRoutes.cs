@@ -184,7 +184,7 @@ internal sealed class WriteRoutes(AssertionService service, AssertionCluster clu
                 json.WriteBoolean("replaced", true);
             }
 
-            WriteStored(json, write, created ? outcome.At : known!.Ingested, known!.IsRetracted);
+            WriteStored(json, write, created && !write.IsRepeated ? outcome.At : known!.Ingested, known!.IsRetracted);
         });
     }
 

@@ -38,7 +38,7 @@ public static class RecordMerge
     {
         // Bodies of one id are equal, or a hash is broken; even then every node must keep the same one.
         var body = b.Body.Span.SequenceCompareTo(a.Body.Span) > 0 ? b.Body : a.Body;
-        var ingested = b.Ingested < a.Ingested ? b.Ingested : a.Ingested;
+        var ingested = Restamp.Precedes(b.Ingested, a.Ingested) ? b.Ingested : a.Ingested;
         return ingested == a.Ingested && body.Equals(a.Body) ? a : new Record.Claim(a.Id, ingested, body);
     }
 

@@ -26,6 +26,7 @@ internal sealed class RecordCalls(
         }
 
         var (answer, records, latest) = (new StoreRecordsResponse(), new List<Record>(request.Records.Count), default(HybridTime));
+        var indexes = new List<int>(request.Records.Count);
         for (var i = 0; i < request.Records.Count; i++)
         {
             if (Check(request.Records[i].Memory, out var record) is { } invalid)
@@ -35,6 +36,7 @@ internal sealed class RecordCalls(
             }
 
             records.Add(record!);
+            indexes.Add(i);
             latest = TimeRules.TimeOf(record!) is { } at && at > latest ? at : latest;
         }
 
@@ -55,6 +57,10 @@ internal sealed class RecordCalls(
             }
 
             answer.Changed = (uint)stored.Outcomes.Count(outcome => outcome != RecordOutcome.Unchanged);
+            foreach (var (index, rival) in service.RivalsOf(records))
+            {
+                answer.Overtaken[(uint)indexes[index]] = rival;
+            }
         }
 
         answer.Accepted = (uint)records.Count;

@@ -13,6 +13,9 @@ public sealed record StoreOutcome(GrpcStatus Status, int Accepted, IReadOnlyList
 
     /// <summary>That node's map version after it had stored them.</summary>
     internal ulong MapVersion { get; init; }
+
+    /// <summary>The records that one of its own beats, with that one's packed time.</summary>
+    internal IReadOnlyList<(int Index, ulong Rival)> Overtaken { get; init; } = [];
 }
 
 /// <summary>A record that another node did not take.</summary>

@@ -162,6 +162,7 @@ public sealed class SyncClient(RpcClient calls)
             ? new StoreOutcome(answer.Status, (int)answer.Message.Accepted, [.. answer.Message.Errors.Select(error => new RefusedRecord(first + (int)error.Index, error.Code, error.Reason))])
             {
                 MapVersion = answer.Message.MapVersion,
+                Overtaken = [.. answer.Message.Overtaken.Select(each => (first + (int)each.Key, each.Value))],
             }
             : new StoreOutcome(answer.Status, 0, []);
     }
@@ -172,5 +173,6 @@ public sealed class SyncClient(RpcClient calls)
         [.. parts.SelectMany(part => part.Refused)])
     {
         MapVersion = parts.Select(part => part.MapVersion).DefaultIfEmpty().Max(),
+        Overtaken = [.. parts.SelectMany(part => part.Overtaken)],
     };
 }

@@ -17,8 +17,11 @@ namespace Trefoil.Assertions.Http;
 /// <remarks>Disposal closes the group-commit writer, which commits pending writes, and then the store.</remarks>
 public sealed class AssertionService : IDisposable
 {
+    private const long MostSkewMs = 1000;
+
     private readonly Lock _gate = new(); // held while the clock is read, which may wait for the disk
     private readonly Lock _visibleGate = new(); // for readers of _visible that must not wait with it
+    private readonly LinkedList<long> _unsettled = []; // no later than the times of the writes that may be restamped
     private readonly AssertionStore _store;
     private readonly AssertionPump _pump;
     private readonly Func<HybridTime> _clock;
@@ -38,6 +41,9 @@ public sealed class AssertionService : IDisposable
         ArgumentNullException.ThrowIfNull(clock);
         (_store, _clock, _time, Self, WallClock) = (store, clock, time, self, time);
         _visible = _last = clock();
+
+        // What an earlier process has stored may be ahead of this clock.
+        store.Rivals.Note(new(_last.PhysicalMs + MostSkewMs, 0, NodeId.None));
         Indexer = new(store, time);
         store.Contested.NowMs = () => NowMs;
         NoteArrival(store.LastArrival);
@@ -144,17 +150,43 @@ public sealed class AssertionService : IDisposable
     {
         get
         {
-            if (DiskHangs())
+            var throughMs = (DiskHangs() ? Visible : Stored()).PhysicalMs;
+            lock (_visibleGate)
             {
-                return Visible.PhysicalMs - 1;
+                return Math.Min(throughMs, _unsettled.First?.Value ?? throughMs) - 1;
             }
 
-            lock (_gate)
+            HybridTime Stored()
             {
-                return (_inFlight == 0 ? Next() : _visible).PhysicalMs - 1;
+                lock (_gate)
+                {
+                    return _inFlight == 0 ? Next() : _visible;
+                }
             }
         }
     }
+
+    /// <summary>Keeps <see cref="AcceptedThroughMs"/> below a write that begins now, until the result is called.</summary>
+    internal Action Unsettle()
+    {
+        LinkedListNode<long> held;
+        lock (_visibleGate)
+        {
+            held = _unsettled.AddLast(_visible.PhysicalMs);
+        }
+
+        return () =>
+        {
+            lock (_visibleGate)
+            {
+                _unsettled.Remove(held);
+            }
+        };
+    }
+
+    /// <inheritdoc cref="Rivals.Of"/>
+    internal Dictionary<int, ulong> RivalsOf(IReadOnlyList<Record> records) =>
+        Level() >= FeatureLevel.Restamps ? _store.Rivals.Of(records, NowMs) : [];
 
     /// <summary>Opens a single-threaded reader of the committed state; dispose it. <paramref name="only"/> filters the
     /// subjects in its lists and counts, unless it is null.</summary>

@@ -42,6 +42,7 @@ public sealed class AssertionStore : IDisposable
     {
         (_wal, _ordered, _options, _staged, _flushed, _unflushed) = (wal, ordered, options, staged, ordered.FlushedLsn, unflushed);
         Answers = new SyncAnswers(ordered, staged.Ranges);
+        Rivals = new(ordered);
         PurgedAtStart = Removed.PurgedIn(ordered);
         if (PurgedAtStart != Removed)
         {
@@ -126,6 +127,8 @@ public sealed class AssertionStore : IDisposable
         }
     }
 
+    internal Rivals Rivals { get; }
+
     /// <summary>Merges a record and queues it for the WAL. It must be validated (<see cref="RecordRules"/>) and must
     /// not change afterwards.</summary>
     public RecordOutcome Stage(Record record)
@@ -146,6 +149,7 @@ public sealed class AssertionStore : IDisposable
             RecordCodec.Write(_record, _staged.ForLog(record));
             _wal.Append(_record.Written);
             _sinceTrim += _record.Length;
+            Rivals.Note(Rivals.TimeOf(record) ?? default);
         }
 
         _failed = false;

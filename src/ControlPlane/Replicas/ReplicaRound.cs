@@ -202,6 +202,9 @@ internal sealed class ReplicaRound
             case ReplicaEffect.Promised { Until: var until }:
                 _keys.Promised(until == TimeSpan.MaxValue ? long.MaxValue : _port.TimestampOf(until));
                 return true;
+            case ReplicaEffect.Partners partners:
+                _keys.PartnersChanged(partners.Replicas);
+                return true;
             case ReplicaEffect.Serve { On: true } serve:
                 _keys.Open(serve.Epoch);
                 return true;

@@ -1,4 +1,5 @@
 using Trefoil.ControlPlane;
+using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
 
@@ -27,6 +28,9 @@ public sealed record ReplicaCallbacks : IServedKeys
 
     /// <inheritdoc cref="IServedKeys.AwaitsConfirmation"/>
     internal Func<bool> IsUnconfirmed { get; init; } = static () => false;
+
+    /// <inheritdoc cref="IServedKeys.PartnersChanged"/>
+    internal Action<IReadOnlyList<NodeId>> PartnersChanged { get; init; } = static _ => { };
 
     /// <summary>The replies made so far may leave even after <see cref="Deposed"/>.</summary>
     internal Action Drained { get; init; } = static () => { };
@@ -74,6 +78,8 @@ public sealed record ReplicaCallbacks : IServedKeys
     void IServedKeys.Acked(ulong lsn) => Acked(lsn);
 
     void IServedKeys.Promised(long until) => Promised(until);
+
+    void IServedKeys.PartnersChanged(IReadOnlyList<NodeId> replicas) => PartnersChanged(replicas);
 
     void IServedKeys.Reported(ReplicaStatus status, TimeSpan now) => Reported(status, now);
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Primitives;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Replication;
@@ -100,6 +101,9 @@ public sealed class ServingGate
 
     /// <summary>A reply has begun to wait since the last <see cref="RequestConfirmation"/>.</summary>
     internal bool OwesRequest => _owesRequest;
+
+    /// <summary>The replicas of which any one makes a quorum with this primary.</summary>
+    internal IReadOnlyList<NodeId> Partners { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
     /// <summary>Whether promises hold now.</summary>
     internal bool IsFresh => Now < FreshUntil;
@@ -205,6 +209,21 @@ public sealed class ServingGate
         {
             WakeWaiters();
         }
+    }
+
+    /// <summary>Whether the endorsement shows that this primary had no successor when it was given.</summary>
+    internal bool Accepts(Endorsement endorsement)
+    {
+        var (epoch, partners) = (Epoch, Partners);
+        for (var i = 0; i < partners.Count; i++)
+        {
+            if (Endorsement.Of(epoch, partners[i]) == endorsement)
+            {
+                return IsOpen;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Notes a reply that may not leave before <see cref="SendableUntil"/> has passed this time.</summary>

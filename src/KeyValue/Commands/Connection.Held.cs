@@ -9,14 +9,14 @@ public sealed partial class Connection
     /// be sent.</summary>
     internal const int Deposed = -1;
 
-    private (int Bytes, ulong Lsn, long MadeAt, bool IsConfirmedByAck) _held;
+    private (int Bytes, ulong Lsn, long MadeAt, bool IsConfirmed) _held;
     private (long Since, int Replies) _wait; // of the held batch
     private int _laterReplies;
     private ulong _needed;
     private int _term;
 
-    /// <summary>The needed record left for the replicas after the last command had run, so their answer confirms it.</summary>
-    private bool _isConfirmedByAck;
+    /// <summary>The last command was endorsed, or needs a record that left for the replicas after it had run.</summary>
+    private bool _isConfirmed;
 
     /// <summary>The newest LSN that this client's sent or pending replies depend on, for WAIT.</summary>
     internal ulong NeededLsn { get; private set; }
@@ -26,6 +26,9 @@ public sealed partial class Connection
 
     /// <summary>The number of its last message in <see cref="HeldMessages"/>, which later ones must not pass.</summary>
     internal long LastMessage { get; set; }
+
+    /// <summary>An accepted <see cref="Endorsement"/> has followed all the input that was read so far.</summary>
+    internal bool HasEndorsedInput { get; set; }
 
     internal Parking Parking { get; } = new();
 
@@ -39,7 +42,7 @@ public sealed partial class Connection
     {
         NeededLsn = Math.Max(NeededLsn, lsn);
         _needed = Math.Max(_needed, lsn);
-        _isConfirmedByAck = _needed > _member.Store.Log?.CommittedLsn;
+        _isConfirmed = HasEndorsedInput || _needed > _member.Store.Log?.CommittedLsn;
         _laterReplies++;
         if (term != 0 && (_term == 0 || term < _term))
         {
@@ -84,7 +87,7 @@ public sealed partial class Connection
             _wait = default;
         }
 
-        if (_needed <= releasedLsn && now < Limit(_isConfirmedByAck))
+        if (_needed <= releasedLsn && now < Limit(_isConfirmed))
         {
             (_held, _laterReplies) = (default, 0);
             return Output.Length;
@@ -92,17 +95,17 @@ public sealed partial class Connection
 
         if (_held.Bytes == 0)
         {
-            _held = (Output.Length, _needed, now, _isConfirmedByAck);
+            _held = (Output.Length, _needed, now, _isConfirmed);
             (_wait, _laterReplies) = ((_member.Time.GetTimestamp(), _laterReplies), 0);
-            if (_held.Bytes > 0 && now >= Limit(_isConfirmedByAck))
+            if (_held.Bytes > 0 && now >= Limit(_isConfirmed))
             {
                 gate.AwaitConfirmation(now);
             }
         }
 
-        return _held.Lsn <= releasedLsn && _held.MadeAt < Limit(_held.IsConfirmedByAck) ? _held.Bytes : 0;
+        return _held.Lsn <= releasedLsn && _held.MadeAt < Limit(_held.IsConfirmed) ? _held.Bytes : 0;
 
-        long Limit(bool isConfirmedByAck) => isConfirmedByAck ? freshUntil : sendableUntil;
+        long Limit(bool isConfirmed) => isConfirmed ? freshUntil : sendableUntil;
     }
 
     /// <summary>Removes this many sent bytes from the output.</summary>

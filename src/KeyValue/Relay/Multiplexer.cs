@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
@@ -20,6 +21,9 @@ internal enum FrameKind : byte
 
     /// <summary>The sender has forgotten the stream.</summary>
     Close,
+
+    /// <summary>An <see cref="Cluster.Endorsement"/> for all earlier data, in place of the id and the number.</summary>
+    Endorsement,
 }
 
 /// <summary>One end of a connection that carries many streams, each of which behaves like a TCP connection.</summary>
@@ -60,6 +64,12 @@ internal sealed class Multiplexer(Action<MuxStream>? accept = null) : IDisposabl
 
     public bool HasEnded { get; private set; }
 
+    /// <summary>Judges an endorsement as it arrives.</summary>
+    public Func<Endorsement, bool> Accepts { get; init; } = static _ => false;
+
+    /// <summary>How many endorsements it has accepted.</summary>
+    public long Endorsements { get; private set; }
+
     private bool IsCongested => _output.Length >= CongestedBytes;
 
     /// <summary>Only a peer that keeps asking and never reads can cause more output than this.</summary>
@@ -76,6 +86,8 @@ internal sealed class Multiplexer(Action<MuxStream>? accept = null) : IDisposabl
         WriteHeader(_lastId, FrameKind.Open, 0);
         return Add(_lastId);
     }
+
+    public void Endorse(Endorsement endorsement) => WriteHeader(endorsement.Epoch, FrameKind.Endorsement, endorsement.Replica);
 
     /// <summary>Takes the connection's next bytes, however they are cut.</summary>
     /// <exception cref="InvalidDataException">The peer has broken the protocol. The connection must end.</exception>
@@ -207,6 +219,9 @@ internal sealed class Multiplexer(Action<MuxStream>? accept = null) : IDisposabl
             case FrameKind.Close:
                 _streams.Remove(id);
                 stream?.ClosedByPeer();
+                break;
+            case FrameKind.Endorsement:
+                Endorsements += Accepts(new(id, number)) ? 1 : 0;
                 break;
             default:
                 throw new InvalidDataException($"stream {id} has an unexpected frame of kind {(int)kind}");

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Relay;
@@ -41,6 +42,9 @@ internal sealed class MuxConnection : IDisposable
 
     /// <summary>Guards the streams.</summary>
     public Lock Lock { get; } = new();
+
+    /// <summary>Gives this node's endorsement as of now, if it has one.</summary>
+    public Func<Endorsement?>? Endorse { get; init; }
 
     public bool WasConnected => _socket.WasConnected;
 
@@ -230,6 +234,13 @@ internal sealed class MuxConnection : IDisposable
     {
         lock (Lock)
         {
+            // Under the lock, so that the endorsement is newer than all the data before it.
+            var isLastPart = _streams.Output.Length is > 0 and <= RelayLink.ChunkBytes - Multiplexer.HeaderBytes;
+            if (isLastPart && Endorse?.Invoke() is { } endorsement)
+            {
+                _streams.Endorse(endorsement);
+            }
+
             var count = Math.Min(_sending.Length, _streams.Output.Length);
             _streams.Output[..count].CopyTo(_sending);
             _streams.Sent(count);

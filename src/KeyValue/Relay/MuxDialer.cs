@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Cluster;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Relay;
@@ -19,6 +20,9 @@ internal sealed class MuxDialer(
 
     private readonly Lock _lock = new();
     private readonly Dictionary<HostPort, MuxConnection> _connections = [];
+
+    /// <inheritdoc cref="MuxConnection.Endorse"/>
+    public Func<Endorsement?>? Endorse { get; init; }
 
     public IRelaySocket? Dial(HostPort address)
     {
@@ -60,7 +64,7 @@ internal sealed class MuxDialer(
             _connections.Remove(known);
         }
 
-        var connection = _connections[address] = new MuxConnection(socket, time, afterRound);
+        var connection = _connections[address] = new MuxConnection(socket, time, afterRound) { Endorse = Endorse };
         var first = connection.TryOpen()!;
         connection.Start(address);
         return first;

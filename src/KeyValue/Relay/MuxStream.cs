@@ -18,6 +18,7 @@ internal sealed class MuxStream(Multiplexer connection, uint id) : IDisposable
     private long _outputEnd;
     private bool _awaitsRoom;
     private bool _hasOutputEnded;
+    private long _endorsementsBeforeInput;
 
     /// <summary>Called when it may have become readable or writable. The callee must only take note.</summary>
     public Action Changed { get; set; } = static () => { };
@@ -30,6 +31,9 @@ internal sealed class MuxStream(Multiplexer connection, uint id) : IDisposable
 
     /// <summary>All input has been read, and no more will come.</summary>
     public bool IsAtEnd => HasPeerEnded && _input.Length == 0;
+
+    /// <summary>An accepted endorsement has followed all its input.</summary>
+    public bool IsEndorsed => connection.Endorsements > _endorsementsBeforeInput;
 
     /// <summary>A read returns bytes, or finds the end.</summary>
     public bool IsReadable => _input.Length > 0 || HasPeerEnded;
@@ -112,6 +116,7 @@ internal sealed class MuxStream(Multiplexer connection, uint id) : IDisposable
         }
 
         _input.Raw(data);
+        _endorsementsBeforeInput = connection.Endorsements;
         Changed();
     }
 

@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Primitives;
 using Trefoil.Replication;
 
 namespace Trefoil.KeyValue.Replication;
@@ -35,6 +36,8 @@ internal sealed class ServedKeys(ServingGate gate, KeyReplica log, ReplicationVi
             log.Log.ReviewReplies();
         }
     }
+
+    public void PartnersChanged(IReadOnlyList<NodeId> replicas) => gate.Partners = replicas;
 
     public void Reported(ReplicaStatus status, TimeSpan now) => view.Publish(status, now);
 

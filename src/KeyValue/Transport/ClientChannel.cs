@@ -12,6 +12,9 @@ internal abstract class ClientChannel(int descriptor)
     /// <summary>A read or write has failed.</summary>
     public bool IsBroken { get; protected set; }
 
+    /// <summary>A relaying replica has endorsed all the input so far.</summary>
+    public virtual bool IsEndorsed => false;
+
     /// <summary>The epoll events that the client's connection is told of.</summary>
     protected int Interest { get; private set; } = LibC.EpollIn;
 

@@ -430,6 +430,7 @@ internal sealed class EpollConnection : IDisposable
         var count = _channel.Receive(room, out var arrived);
         _server.Statistics.InputBytes += arrived;
         Client.InputBytes += arrived;
+        Client.HasEndorsedInput = _channel.IsEndorsed;
         return Received(count);
     }
 

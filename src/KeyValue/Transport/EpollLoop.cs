@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
@@ -58,7 +59,10 @@ internal sealed class EpollLoop : IDisposable
     {
         (_server, _index, Lock, _acceptor) = (server, index, shared, acceptor);
         _dialer = new(_epoll);
-        _relays = new(server.TcpDialer(_dialer.ConnectAsync), () => server.Primary.SharesLinks, server.Time, AfterRound);
+        _relays = new(server.TcpDialer(_dialer.ConnectAsync), () => server.Primary.SharesLinks, server.Time, AfterRound)
+        {
+            Endorse = () => Endorsement.Of(server.Member),
+        };
         DialRelay = _relays.Dial;
         Muxes = new(server, this, index);
         _held = new(shared, Muxes);

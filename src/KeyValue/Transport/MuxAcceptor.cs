@@ -23,6 +23,8 @@ internal sealed class MuxAcceptor(KeyValueServer server, EpollLoop loop, int loo
     /// <summary>The number of streams that have events.</summary>
     public int Signaled => _signaled.Count;
 
+    public ServingGate Gate => server.Gate;
+
     public bool HasRoom() => _connections.Count < MostConnections;
 
     /// <summary>Takes over a socket that has sent the greeting.</summary>

@@ -27,6 +27,8 @@ internal sealed class MuxChannel : ClientChannel
 
     public EpollConnection? Connection { get; set; }
 
+    public override bool IsEndorsed => _stream.IsEndorsed;
+
     /// <summary>Level-triggered, as with epoll.</summary>
     public int Events
     {

@@ -64,6 +64,7 @@ internal sealed class ShardReplication(
             Acked = keys.Acked,
             RoundEnded = keys.RoundEnded,
             Promised = keys.Promised,
+            PartnersChanged = keys.PartnersChanged,
             IsUnconfirmed = () => keys.AwaitsConfirmation,
             Drained = keys.Drain,
             Opened = keys.Open,

@@ -21,6 +21,8 @@ internal sealed class ClaimTraffic
 
     public ClaimOracle Oracle { get; }
 
+    public OrderOracle Order => field ??= new(_world);
+
     public void Start() => Next();
 
     /// <summary>Records an acknowledgement. The holders have the record on disk; more may be added later.</summary>
@@ -63,6 +65,7 @@ internal sealed class ClaimTraffic
             request.Add(new(more, Encoding.UTF8.GetBytes(about)));
         }
 
+        request.ForEach(sent => Order.Sent(sent.Record));
         if (range.IsOwnedBy(node.Identity.Node))
         {
             node.Claims.After(TimeSpan.Zero, () => node.Claims.Write(level, request));

@@ -100,7 +100,8 @@ internal sealed class ClientTraffic
         while (unread.TryDequeue(out next))
         {
             var slot = slotOf(next);
-            if (_world.Members.Any(each => each.Migrations.Executes(slot) && each.Keys.Server.Member.View.IsUp))
+            if (_world.Members.Any(each => each.Migrations.Executes(slot) && each.Keys.Server.Member.View.IsUp
+                && !each.Replica.AwaitsOperator))
             {
                 return true;
             }

@@ -16,6 +16,9 @@ internal sealed class ClusterLifecycle
     /// <summary>Two nodes join one without seeds, which then loses its disk, once for each further node.</summary>
     public const string Founders = "founders";
 
+    /// <summary>Nodes join a lone one under writes, each without waiting until the last has its copies.</summary>
+    public const string Growth = "growth";
+
     /// <summary>The cluster grows from one node to all and shrinks back, converging at each step.</summary>
     public const string Scaling = "scaling";
 
@@ -46,6 +49,7 @@ internal sealed class ClusterLifecycle
     private readonly bool _isScaling;
     private readonly bool _isOperated;
     private readonly bool _wipesFounder;
+    private readonly bool _grows;
     private readonly bool _isStandalone;
     private readonly bool _hasOutages;
     private readonly bool _isManaged;
@@ -59,13 +63,13 @@ internal sealed class ClusterLifecycle
         var (seed, nodes) = (world.Options.Seed, world.Nodes.Count);
         (_world, _random, _isScaling) = (world, new Prng(seed + (1UL << 45)), kind == Scaling);
         (_isOperated, _hasOutages, HasSickness) = (kind == Operations, kind == Outages, kind == Sickness);
-        _isStandalone = kind is Standalone or Relay or Outages or Sickness or Founders;
-        _wipesFounder = kind == Founders;
+        _isStandalone = kind is Standalone or Relay or Outages or Sickness or Founders or Growth;
+        (_wipesFounder, _grows) = (kind == Founders, kind == Growth);
         IsLarge = kind == Large;
         _shards = world.Options.Scenario?.Shards ?? "";
         _isManaged = _shards.Length > 0 || IsLarge || _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
         _isSharded = _shards.Length > 0 || (!_isStandalone && seed % 2 == 0);
-        _listed = IsLarge ? 3 : _isScaling || _wipesFounder ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
+        _listed = IsLarge ? 3 : _isScaling || _wipesFounder || _grows ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
     }
 
     public bool IsLarge { get; }
@@ -92,7 +96,6 @@ internal sealed class ClusterLifecycle
         IsManaged = _isManaged,
         IsSharded = _isSharded,
         Shards = _shards,
-        FoundingLevel = FeatureLevel.Newest,
     };
 
     public void Elected(SimulatedNode node)
@@ -105,9 +108,10 @@ internal sealed class ClusterLifecycle
 
     public void Run()
     {
-        if (_isScaling || _isOperated || _wipesFounder)
+        Action? script = _isScaling ? Scale : _isOperated ? Operate : _wipesFounder ? WipeFounders : _grows ? Grow : null;
+        if (script is not null)
         {
-            (_isScaling ? (Action)Scale : _isOperated ? Operate : WipeFounders)();
+            script();
             return;
         }
 
@@ -131,6 +135,18 @@ internal sealed class ClusterLifecycle
         }
 
         _world.RunUntil(_world.Now > _world.Options.FaultPhase ? _world.Now : _world.Options.FaultPhase);
+        AwaitLayout();
+    }
+
+    private void Grow()
+    {
+        foreach (var node in _world.Nodes)
+        {
+            node.Start();
+            var longest = TimeSpan.FromSeconds(node.Index == 0 || _random.Chance(0.5) ? 10 : 0.5);
+            _world.RunUntil(_world.Now + _random.Between(TimeSpan.Zero, longest));
+        }
+
         AwaitLayout();
     }
 
@@ -276,7 +292,7 @@ internal sealed class ClusterLifecycle
             : Leader!.Control.Raft!.Configuration is var voters
                 && (voters.IsJoint || voters.Incoming.Count < VoterController.TargetCount(nodes.Count))
                 ? "the voters are incomplete"
-            : (IsLarge || _isOperated || _hasOutages) && LacksCopies(topology, RangeKind.Assertions)
+            : (IsLarge || _isOperated || _hasOutages || _grows) && LacksCopies(topology, RangeKind.Assertions)
                 ? "claims lack copies"
             : _world.Points.FollowsTopology && LacksCopies(topology, RangeKind.TimeSeries) ? "points lack copies"
             : _isManaged ? PlacementOracle.Problem(topology, ShardsFor(topology))

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.Simulator.Nodes;
 using Trefoil.Wire.Resp;
 
@@ -89,10 +90,11 @@ internal sealed class VirtualConnection
     }
 
     /// <summary>Queues raw bytes. Their replies go to <see cref="Unasked"/>.</summary>
-    public void Send(byte[] bytes) => _up.Send(() =>
+    public void Send(byte[] bytes, Endorsement? endorsement = null) => _up.Send(() =>
     {
         if (_server is { } server)
         {
+            server.TakeEndorsement(endorsement);
             Connections.Arrive(server, bytes);
         }
     });

@@ -1,3 +1,4 @@
+using Trefoil.Primitives;
 using Trefoil.Replication;
 
 namespace Trefoil.Simulator.Nodes;
@@ -24,6 +25,8 @@ internal abstract class PassingKeys(IServedKeys keys) : IServedKeys
     public virtual void Acked(ulong lsn) => keys.Acked(lsn);
 
     public virtual void Promised(long until) => keys.Promised(until);
+
+    public void PartnersChanged(IReadOnlyList<NodeId> replicas) => keys.PartnersChanged(replicas);
 
     public virtual void Reported(ReplicaStatus status, TimeSpan now) => keys.Reported(status, now);
 }

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Dispatch;
@@ -36,6 +37,9 @@ internal sealed class ServerConnection : IDisposable
 
     /// <summary>True if it has replies that may not be sent yet.</summary>
     public bool IsHeld => !IsClosed && Client.Output.Length > 0;
+
+    /// <summary>Takes the endorsement that comes with the next bytes, if any does.</summary>
+    public void TakeEndorsement(Endorsement? endorsement) => Client.HasEndorsedInput = endorsement is { } given && _server.Gate.Accepts(given);
 
     /// <summary>Receives client bytes. They are buffered in order while commands may not run.</summary>
     public void Arrive(byte[] bytes)

@@ -33,6 +33,11 @@ internal sealed class SimulatedClaimWrite
         _tag = node.Claims.Barriers.Round.NewTag(write.SentBy, write.Recipients);
     }
 
+    /// <summary>The records of the first attempt; empty once some have got later times.</summary>
+    private List<Record> Records { get; init; } = [];
+
+    private TimeSpan Began { get; init; }
+
     /// <summary>Writes the records whose ranges this node owns, if the level can be reached for all of them.</summary>
     public static void Begin(SimulatedNode node, AckLevel level, IEnumerable<SentRecord> request)
     {
@@ -53,7 +58,7 @@ internal sealed class SimulatedClaimWrite
         List<Record> records = [];
         parts.ForEach(part => part.Write.Make(static () => default, records));
         var claimWrite = new ClaimWrite(map, level, parts.ConvertAll(part => part.Write), records);
-        new SimulatedClaimWrite(node, parts, claimWrite, level).Start(records);
+        new SimulatedClaimWrite(node, parts, claimWrite, level) { Records = records, Began = node.World.Now }.Start(records);
     }
 
     private void Start(List<Record> records)
@@ -88,7 +93,8 @@ internal sealed class SimulatedClaimWrite
     {
         if (verdict == FenceVerdict.OwnersChanged)
         {
-            new SimulatedClaimWrite(_node, _parts, _write.Resend(_node.Claims.Map), _level).Start([]);
+            var resent = _write.Resend(_node.Claims.Map);
+            new SimulatedClaimWrite(_node, _parts, resent, _level) { Records = Records, Began = Began }.Start([]);
             return;
         }
 
@@ -97,13 +103,49 @@ internal sealed class SimulatedClaimWrite
             _write.GiveUpFence();
         }
 
+        if (_level >= AckLevel.Quorum && _world.Sabotage.RestampsClaims && Repeat())
+        {
+            return;
+        }
+
         foreach (var part in _parts.Where(part => part.Write.IsEnough))
         {
             part.Records.ForEach(sent => _world.Claims.Acknowledged(sent.Record, sent.Subject, part.Holders));
             if (_level >= AckLevel.Quorum && !part.Write.LacksQuorum)
             {
                 part.Records.ForEach(sent => Promise(sent, part.Write.Range!.Shard));
+                part.Records.ForEach(sent => _world.Claims.Order.Acknowledged(_node, sent, Began));
             }
+        }
+    }
+
+    /// <summary>Writes the overtaken records again. Its clients hear only of those.</summary>
+    private bool Repeat()
+    {
+        ReportRivals(_node, Records, _write.Overtakings.Add);
+        var sent = _parts.SelectMany(part => part.Records).ToList();
+        var repeats = _write.Overtakings.Repeat(
+            _parts.ConvertAll(part => part.Write), Records, record => sent.Exists(each => ReferenceEquals(each.Record, record)));
+        List<Record> records = [];
+        repeats.ForEach(write => write.Make(static () => default, records));
+        var parts = repeats.ConvertAll(write => new Part(
+            write, records.GetRange(write.First, write.Count).ConvertAll(WithSubject)));
+        if (parts.Count > 0)
+        {
+            _world.Counts.Add(SimulationCounts.Progress.ClaimsRestamped);
+            new SimulatedClaimWrite(_node, parts, new(_write.Map, _level, repeats, records), _level) { Began = Began }.Start(records);
+        }
+
+        return parts.Count > 0;
+
+        SentRecord WithSubject(Record record) => sent.Find(each => each.Record.Key == record.Key)! with { Record = record };
+    }
+
+    private static void ReportRivals(SimulatedNode owner, IReadOnlyList<Record> records, Action<Record, ulong> overtaken)
+    {
+        foreach (var (index, rival) in owner.Claims.Store.Rivals.Of(records, owner.Clock.WallMs))
+        {
+            overtaken(records[index], rival);
         }
     }
 
@@ -131,7 +173,11 @@ internal sealed class SimulatedClaimWrite
             }
 
             Perform(_write.Answered(copy, isStored ? version : null));
-        }, copy.HintFor, () => version = peer.Claims.Barriers.Stored(copy.IsTagged ? _tag : null));
+        }, copy.HintFor, () =>
+        {
+            version = peer.Claims.Barriers.Stored(copy.IsTagged ? _tag : null);
+            ReportRivals(peer, copy.HintFor.IsNone ? copy.Records : [], copy.Overtaken);
+        });
     }
 
     /// <summary>The records of one range.</summary>

@@ -1,5 +1,6 @@
 #pragma warning disable RS0030 // The relay waits for its sockets with tasks; they complete in events of the world.
 using System.Globalization;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Relay;
 using Trefoil.Primitives;
 using Trefoil.Simulator.Clients;
@@ -67,7 +68,7 @@ internal sealed class VirtualRelaySocket(SimulatedMember from) : IRelaySocket
 
     public ValueTask<int> WriteAsync(ReadOnlyMemory<byte> bytes)
     {
-        _connection!.Send(bytes.ToArray());
+        _connection!.Send(bytes.ToArray(), Endorsement.Of(from.Keys.Server.Member));
         return new(bytes.Length);
     }
 

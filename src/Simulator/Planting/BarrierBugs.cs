@@ -5,6 +5,12 @@ namespace Trefoil.Simulator.Planting;
 /// <summary>Bugs in the read barriers of claims and points.</summary>
 internal static class BarrierBugs
 {
+    /// <summary>A claim keeps the time of its coordinator's clock, even if an acknowledged one is later.</summary>
+    internal sealed class KeepsEarlyTime : Sabotage
+    {
+        public override bool RestampsClaims => false;
+    }
+
     /// <summary>An owner counts a peer that has stopped answering as one without new writes.</summary>
     internal sealed class AsksTooFew : Sabotage
     {

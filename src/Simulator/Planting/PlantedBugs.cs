@@ -95,7 +95,7 @@ public static class PlantedBugs
             Scenario = "reads",
         },
         new("refused-change-applied", "a node applies a change of the schema that it has refused",
-            "the coordinator, in scenario `schema`", "`ReadOracle`: no acknowledged point is hidden", 20, 8)
+            "the coordinator, in scenario `schema`", "`ReadOracle`: no acknowledged point is hidden", 20, 2)
         {
             Plant = _ => new SchemaBugs.AppliesRefused(),
             Scenario = "schema",
@@ -107,10 +107,16 @@ public static class PlantedBugs
             Scenario = "schema",
         },
         new("schema-unconfirmed", "a read is planned with a schema that lacks an answered change",
-            "the coordinator, in scenario `schema`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 2)
+            "the coordinator, in scenario `schema`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 4)
         {
             Plant = _ => new SchemaBugs.PlansUnconfirmed(),
             Scenario = "schema",
+        },
+        new("later-claim-loses", "a claim from a clock that is behind loses to an acknowledged one",
+            "the coordinator, in scenario `skew`", "`OrderOracle`: a later write has a later time", 10, 3)
+        {
+            Plant = _ => new BarrierBugs.KeepsEarlyTime(),
+            Scenario = "skew",
         },
         new("founds-again", "an empty node founds a cluster although members call its address",
             "inbox of the control plane, in scenario `founders`", "`ClusterLifecycle`: a cluster is founded once", 10, 1)

@@ -30,6 +30,7 @@ public sealed class ScenarioReader
     [
         ClusterLifecycle.Founding, ClusterLifecycle.Scaling, ClusterLifecycle.Operations, ClusterLifecycle.Standalone,
         ClusterLifecycle.Relay, ClusterLifecycle.Outages, ClusterLifecycle.Sickness, ClusterLifecycle.Founders,
+        ClusterLifecycle.Growth,
     ];
 
     private const long MostSeconds = 10_000 * 3600L;

@@ -73,12 +73,8 @@ internal sealed partial class ExampleShell : IDisposable
             """);
     }
 
-    private void Wrap(string program, string script)
-    {
-        var path = PathOf($"bin/{program}");
-        File.WriteAllText(path, $"#!/usr/bin/env bash\nPATH=${{PATH#*:}}\n{script}\n");
-        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-    }
+    private void Wrap(string program, string script) =>
+        Executables.Install(PathOf($"bin/{program}"), $"#!/usr/bin/env bash\nPATH=${{PATH#*:}}\n{script}\n");
 
     private string MapPorts(string text) =>
         DocumentedPorts().Replace(text, match => $"{_ports[match.Value]}");

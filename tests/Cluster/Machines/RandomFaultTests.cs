@@ -35,7 +35,7 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
     private static IEnumerable<string> TagsOf(Topology topology) => Enumerable.Range(0, 1000).Select(n => $"register{n}")
         .DistinctBy(tag => topology.OwnerOf(RegisterLoad.SlotOf(tag))!.Id);
 
-    private static async Task AwaitWritesAsync(List<RegisterLoad> loads, IEnumerable<int> nodes)
+    internal static async Task AwaitWritesAsync(List<RegisterLoad> loads, IEnumerable<int> nodes)
     {
         var since = Stopwatch.GetTimestamp();
         await Eventually.Equals("the nodes whose clients cannot write to every shard", "", () => Task.FromResult(

@@ -45,7 +45,8 @@ public sealed class WipedFounderTests
         Task AssertRefusedAsync() => Task.WhenAll(wiped.Select(async node =>
         {
             await node.LogsAsync("time series: HTTP");
-            Assert.StartsWith("CLUSTERDOWN This node has not joined", await RespCall.LocalAsync(node.Port, "GET", "a"));
+            Assert.StartsWith("CLUSTERDOWN", await RespCall.LocalAsync(node.Port, "GET", "a"));
+            Assert.StartsWith("CLUSTERDOWN This node has not joined", await RespCall.LocalAsync(node.Port, "SET", "a", "2"));
             Assert.Equal("503", await StatusAsync($"{node.Api}/readyz"));
         }));
     }

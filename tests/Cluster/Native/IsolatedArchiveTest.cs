@@ -16,14 +16,13 @@ public abstract class IsolatedArchiveTest : IAsyncLifetime
         var probe = await Tool.RunAsync("unshare", "--map-root-user", "--mount", "true");
         Assert.SkipWhen(probe.ExitCode != 0, "mount namespaces are not permitted here: " + probe.Error.Trim());
         var dotnet = Path.GetFullPath("../../../..", typeof(object).Assembly.Location);
-        await File.WriteAllTextAsync(Isolated, $"""
+        Executables.Install(Isolated, $"""
             #!/bin/sh
             cd "{Folder}" && exec unshare --map-root-user --mount sh -ec '
                 mount -t tmpfs none "{dotnet}"
                 mount -t tmpfs none "{PackedSamples.Root}"
                 exec "$0" "$@"' "{Tool.Trefoil}" "$@"
             """);
-        File.SetUnixFileMode(Isolated, UnixFileMode.UserRead | UnixFileMode.UserExecute);
     }
 
     public ValueTask DisposeAsync()

@@ -26,10 +26,9 @@ public sealed class LauncherTests : IDisposable
     {
         Directory.CreateDirectory(Path.Combine(_directory, "src"));
         Directory.CreateDirectory(Path.Combine(_directory, "bin"));
-        File.Copy(Path.Combine(RepositoryRoot(), "trefoil"), Path.Combine(_directory, "trefoil"));
+        CopyProgram("trefoil");
         File.WriteAllText(Path.Combine(_directory, "src", "x.cs"), "");
-        File.WriteAllText(Path.Combine(_directory, "bin", "dotnet"), FakeDotnet);
-        File.SetUnixFileMode(Path.Combine(_directory, "bin", "dotnet"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        Executables.Install(Path.Combine(_directory, "bin", "dotnet"), FakeDotnet);
     }
 
     private string Log => Path.Combine(_directory, "builds");
@@ -144,14 +143,14 @@ public sealed class LauncherTests : IDisposable
     {
         Directory.CreateDirectory(Path.Combine(_directory, "ui", "src"));
         Directory.CreateDirectory(Path.Combine(_directory, "build"));
-        File.Copy(Path.Combine(RepositoryRoot(), "build", "ui.sh"), Path.Combine(_directory, "build", "ui.sh"));
+        CopyProgram("build/ui.sh");
     }
 
-    private void AddProgram(string name, string script)
-    {
-        File.WriteAllText(Path.Combine(_directory, "bin", name), $"#!/bin/sh\n{script}\n");
-        File.SetUnixFileMode(Path.Combine(_directory, "bin", name), UnixFileMode.UserRead | UnixFileMode.UserExecute);
-    }
+    private void AddProgram(string name, string script) =>
+        Executables.Install(Path.Combine(_directory, "bin", name), $"#!/bin/sh\n{script}\n");
+
+    private void CopyProgram(string path) =>
+        Executables.Install(Path.Combine(_directory, path), File.ReadAllText(Path.Combine(RepositoryRoot(), path)));
 
     private Task<ToolResult> RunAsync(params string[] arguments) =>
         Tool.RunAsync("/usr/bin/env", ["-i", $"PATH={Path.Combine(_directory, "bin")}:{CoreTools()}", $"FAKE_LOG={Log}",

@@ -121,7 +121,7 @@ public sealed class MemberTests
         var machine = new TopologyMachine();
         var own = bench[2].Core.Topology;
         Assert.True(machine.TryRestore(SnapshotOf(bench, 0)));
-        var came = new NodeRecord { Id = new NodeId(8, 8), Endpoints = new NodeEndpoints("10.0.0.9", RpcPort: 7002) };
+        var came = new NodeRecord { Id = new(8, 8), Endpoints = new("10.0.0.9", RpcPort: 7002), MemberId = FeatureLevel.Newest };
         machine.Apply(own.Version + 1, new TopologyCommand.RemoveNode(new RequestId(came.Id, 1), ControlBench.IdOf(1), 0));
         machine.Apply(own.Version + 2, new TopologyCommand.AddNode(new RequestId(came.Id, 2), came, []));
         bench.Deliver(2, 0, own.ClusterId, new ControlMessage.Full(machine.Snapshot()));

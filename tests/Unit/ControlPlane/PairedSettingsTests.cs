@@ -8,7 +8,7 @@ namespace Trefoil.Unit.ControlPlane;
 public sealed class PairedSettingsTests
 {
     private readonly ControlBench _bench = ControlBench.Of(
-        2, new() { FoundingLevel = FeatureLevel.Newest, Settings = [new(ShardRules.ModeSetting, "quorum")] });
+        2, new() { Settings = [new(ShardRules.ModeSetting, "quorum")] });
 
     [Theory]
     [InlineData(0)]

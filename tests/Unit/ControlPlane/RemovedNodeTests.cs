@@ -8,7 +8,7 @@ namespace Trefoil.Unit.ControlPlane;
 public sealed class RemovedNodeTests
 {
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(5);
-    private readonly ControlBench _bench = ControlBench.Of(3, new ControlConfig { FoundingLevel = FeatureLevel.Newest });
+    private readonly ControlBench _bench = ControlBench.Of(3);
 
     public RemovedNodeTests()
     {

@@ -77,7 +77,7 @@ internal sealed partial class ModelLog
 
         if (!ok)
         {
-            return new ReplicaInput.SnapshotMade(job.Transfer, false, 0, 0, 0);
+            return job.IsStream ? new ReplicaInput.Appended() : new ReplicaInput.SnapshotMade(job.Transfer, false, 0, 0, 0);
         }
 
         _slots.AsSpan(registers / 2).CopyTo(job.Slots.AsSpan(registers / 2));
@@ -93,11 +93,18 @@ internal sealed partial class ModelLog
         }
 
         _snapshots.Add((job.Transfer, writer.ToArray()));
-        return new ReplicaInput.SnapshotMade(job.Transfer, true, job.CoveredLsn, consistent, writer.Length);
+        return job.IsStream
+            ? new ReplicaInput.Appended()
+            : new ReplicaInput.SnapshotMade(job.Transfer, true, job.CoveredLsn, consistent, writer.Length);
     }
 
     private bool Install(Job job)
     {
+        if (job.IsRewind)
+        {
+            return CutAfter(job.CoveredLsn);
+        }
+
         if (_incoming.Transfer != job.Transfer)
         {
             return false;
@@ -123,5 +130,10 @@ internal sealed partial class ModelLog
         return true;
     }
 
-    private sealed record Job(ulong Transfer, bool IsInstall, Register[] Slots, ulong CoveredLsn, EpochHistory History);
+    private sealed record Job(ulong Transfer, bool IsInstall, Register[] Slots, ulong CoveredLsn, EpochHistory History)
+    {
+        public bool IsRewind { get; init; }
+
+        public bool IsStream { get; init; }
+    }
 }

@@ -200,7 +200,7 @@ internal sealed partial class ModelLog(int registers = ModelLog.Slots) : IReplic
             // The rename is the commit point: finished at the next start, or forgotten.
             if (random.Chance(0.5) && Install(job))
             {
-                kept = LastLsn;
+                kept = job.IsRewind ? Math.Min(kept, LastLsn) : LastLsn;
             }
         }
 

@@ -258,10 +258,11 @@ public sealed class OneLogTests
             bench.Pass(20, jobs: false);
         }
 
+        bench.Take<ReplicaEffect.Note>(0);
         bench.Hand(1, bench.Logs[1].FinishJob(ok: false));
         bench.Pass(2000);
 
-        Assert.Equal(2, bench.Take<ReplicaEffect.Note>(0).Count(note => note.Detail.Contains("sending all keys", StringComparison.Ordinal)));
+        Assert.Single(bench.Take<ReplicaEffect.Note>(0), note => note.Detail.Contains("sending all keys", StringComparison.Ordinal));
         AssertEqual(bench, 1, 0);
     }
 

@@ -6,7 +6,8 @@ namespace Trefoil.Unit.Replication;
 /// <summary>correctness.md, 1: a member knows whether it still has all that it acknowledged.</summary>
 public sealed class OwnCopyTests
 {
-    private readonly ReplicaBench _bench = new(3);
+    /// <summary>It begins below the feature level of marks, which <see cref="Configure"/> raises.</summary>
+    private readonly ReplicaBench _bench = new(3, settings: new(AckKind.Received) { KeepsMark = false });
 
     [Fact]
     public void Members_are_marked_while_unsynced_records_count_and_only_at_the_feature_level()
@@ -94,7 +95,7 @@ public sealed class OwnCopyTests
     {
         for (var node = 0; node < _bench.Nodes.Count; node++)
         {
-            _bench.Hand(node, new ReplicaInput.Settings(ack) { KeepsMark = true });
+            _bench.Hand(node, new ReplicaInput.Settings(ack));
         }
 
         _bench.Settle();

@@ -10,14 +10,18 @@ internal sealed class ReplicaBench
 {
     private readonly Queue<(int To, ReplicaInput Input, int Bytes)> _wire = new();
     private readonly Func<int, IReplicatedLog>? _realLog;
+    private readonly ReplicaInput.Settings _settings;
     private uint _boots;
     private ulong _value;
 
     /// <summary><paramref name="realLog"/> gives a node's log in place of its model.</summary>
-    public ReplicaBench(int nodes, ReplicationConfig? config = null, Func<int, IReplicatedLog>? realLog = null)
+    public ReplicaBench(
+        int nodes, ReplicationConfig? config = null, Func<int, IReplicatedLog>? realLog = null,
+        ReplicaInput.Settings? settings = null)
     {
         _realLog = realLog;
         Config = config ?? new ReplicationConfig();
+        _settings = settings ?? new(Config.Ack);
         for (var i = 0; i < nodes; i++)
         {
             Logs.Add(new ModelLog());
@@ -67,6 +71,7 @@ internal sealed class ReplicaBench
         var config = Config with { Incarnation = incarnation ?? _boots };
         Nodes[node] = new ReplicaNode(Id(node), config, _realLog?.Invoke(node) ?? Logs[node], Now);
         Effects[node].Clear();
+        Hand(node, _settings);
         Hand(node, knows ?? new ReplicaInput.ShardChanged(Cluster, null, ReplicationMode.Quorum, 0));
     }
 

@@ -52,6 +52,7 @@ internal sealed class ShardMember(ShardWorld world, int index)
         (_stalledUntil, _wakeAt, ServingEpoch, Paused, Acked, LeaseUntil) = (default, TimeSpan.MaxValue, 0, false, 0, default);
         _core = new ReplicaNode(
             Id, world.Plan.Config with { Incarnation = ++_boots, Ack = world.Plan.Ack }, Log, world.Now);
+        _core.Handle(world.Now, new ReplicaInput.Settings(world.Plan.Ack), _effects);
         _saved ??= first!;
         View = null;
         Show(_saved);

@@ -37,6 +37,8 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
     /// <summary>Further flags of a managed cluster's nodes.</summary>
     private string[] Flags { get; set; } = [];
 
+    private Func<int, string[]> Variables { get; set; } = _ => [];
+
     public IReadOnlyList<HostPort> Addresses => [.. Enumerable.Range(1, _plan.Nodes).Select(i => new HostPort(NetworkLab.AddressOf(i), Port))];
 
     public Func<Socket> MakeSocket => () => Lab.Tcp(0);
@@ -61,6 +63,14 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
             {
                 cluster._disks.Add(await LoopDisk.CreateAsync(Path.Combine(cluster.NodeDirectory(node), "data")));
             }
+        });
+
+    /// <summary>Three managed nodes, each with the environment variables that <paramref name="variables"/> gives it.</summary>
+    public static Task<NetworkCluster> ManagedUpAsync(Func<int, string[]> variables, params string[] flags) =>
+        UpAsync(new ShardPlan(3, 2), Managed, isRedis: false, _ => Task.CompletedTask, cluster =>
+        {
+            (cluster.Variables, cluster.Flags) = (variables, flags);
+            return Task.CompletedTask;
         });
 
     /// <summary>Six redis-servers in their place.</summary>
@@ -141,7 +151,7 @@ internal sealed class NetworkCluster : TestCluster, IFailoverCluster
         ]
         : Name == Managed ?
         [
-            Tool.Trefoil, "start", "--data-dir", Path.Combine(directory, "data"), "--bind", "0.0.0.0", "--insecure",
+            "env", .. Variables(node), Tool.Trefoil, "start", "--data-dir", Path.Combine(directory, "data"), "--bind", "0.0.0.0", "--insecure",
             "--seeds", string.Join(',', Addresses), "--stop-with-stdin", .. Flags,
         ]
         :

@@ -41,6 +41,9 @@ internal sealed class ServedCluster : IAsyncDisposable
     /// <summary>The feature level of all nodes.</summary>
     public int Level { get; set; } = FeatureLevel.Newest;
 
+    /// <summary>What is added to each node's hybrid clock, by its number. Otherwise they count from 1970.</summary>
+    public long[] ClockMs { get; } = new long[16];
+
     /// <summary>Called when a node is about to store another node's records. It may block.</summary>
     public Action? Storing { get; set; }
 
@@ -141,7 +144,7 @@ internal sealed class ServedCluster : IAsyncDisposable
     private async Task<Node> StartAsync(int number)
     {
         var (self, ticks) = (Member(number), 0);
-        var service = LoneService.Open(TimeProvider.System, () => new HybridTime(1 + Interlocked.Increment(ref ticks), 0, self), self, level: () => Level);
+        var service = LoneService.Open(TimeProvider.System, () => new HybridTime(ClockMs[number] + 1 + Interlocked.Increment(ref ticks), 0, self), self, level: () => Level);
         var node = new Node(service, Ranges.Topology);
         node.Cluster = new AssertionCluster(
             service,

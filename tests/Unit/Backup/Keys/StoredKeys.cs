@@ -10,7 +10,7 @@ internal sealed class StoredKeys : ISnapshotWriter, IRestoreSource, IDisposable
     private readonly ConcurrentDictionary<string, Part> _parts = [];
     private ReadOnlyMemory<byte> _cursor;
 
-    public IReadOnlyList<SnapshotPart> Parts => [.. _parts.OrderBy(part => part.Key, StringComparer.Ordinal)
+    public IReadOnlyList<SnapshotPart> Parts => [.. _parts.ToArray().OrderBy(part => part.Key, StringComparer.Ordinal)
         .Select(part => new SnapshotPart(part.Key, part.Value.Items, 0, part.Value.Note))];
 
     public IEnumerable<byte[]> Records => Parts.SelectMany(part => _parts[part.Name].Records);

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Relay;
 using Trefoil.Primitives;
 using Xunit;
@@ -112,6 +113,28 @@ public sealed class MultiplexerTests : IDisposable
         Carry(_relay, _primary);
 
         Assert.Throws<InvalidDataException>(() => _primary.Receive(Convert.FromHexString("010000000100000178")));
+    }
+
+    [Fact]
+    public void Only_an_accepted_endorsement_counts_and_only_for_the_data_before_it()
+    {
+        MuxStream? accepted = null;
+        using var primary = new Multiplexer(stream => accepted = stream) { Accepts = endorsement => endorsement == new Endorsement(7, 0xABCDEF) };
+        var client = _relay.Open();
+
+        Assert.Equal([false, true, false], [Send(new(6, 0xABCDEF)), Send(new(7, 0xABCDEF)), Send(null)]);
+
+        bool Send(Endorsement? endorsement)
+        {
+            client.Write("GET k\r\n"u8);
+            if (endorsement is { } given)
+            {
+                _relay.Endorse(given);
+            }
+
+            Carry(_relay, primary);
+            return accepted!.IsEndorsed;
+        }
     }
 
     [Fact]

@@ -21,10 +21,9 @@ internal sealed class KeyShard : IDisposable
     {
         _open = disk => Copy.Open(disk, backlogBytes: 40_000, adjust: options =>
             (adjust?.Invoke(options) ?? options) with { SegmentBytes = SegmentBytes });
-        Settings = new ReplicaInput.Settings(AckKind.Received) { HasPromises = true, HasRecovery = hasRecovery };
+        var settings = new ReplicaInput.Settings(AckKind.Received) { HasRecovery = hasRecovery };
         Copies = [.. Enumerable.Range(0, 3).Select(_ => _open(new MemoryDisk()))];
-        Bench = new ReplicaBench(3, new ReplicationConfig { UsesPromises = true }, node => Copies[node].Replica) { Loses = Carry };
-        Copies.Index().ToList().ForEach(each => Bench.Hand(each.Index, Settings));
+        Bench = new ReplicaBench(3, new() { UsesPromises = true }, node => Copies[node].Replica, settings) { Loses = Carry };
         Bench.Commit(view => view with { MinCopies = 2 });
         Elect(0, 0, 1, 2);
     }
@@ -44,8 +43,6 @@ internal sealed class KeyShard : IDisposable
     public long[] Received { get; } = new long[3];
 
     public ReplicaStatus this[int node] => Bench.Nodes[node].Status();
-
-    private ReplicaInput.Settings Settings { get; }
 
     public void Elect(int winner, params int[] set)
     {
@@ -85,7 +82,6 @@ internal sealed class KeyShard : IDisposable
         Copies[node].Dispose();
         Copies[node] = _open(new MemoryDisk());
         Bench.Boot(node);
-        Bench.Hand(node, Settings);
         Bench.SetReplicaSet([.. Enumerable.Range(0, 3).Where(other => other != node)]);
         Received[node] = 0;
     }

@@ -54,7 +54,8 @@ public sealed class RecoveryTests
 
         shard.Bench.SetReplicaSet(0, 1, 2);
         shard.Pass(200);
-        Assert.All(shard.Copies[..2], copy => Assert.Single(copy.Disk.List(KeyStorageOptions.LogDirectory)));
+        Assert.All(shard.Copies[..2], copy => Assert.Single(
+            copy.Disk.List(KeyStorageOptions.LogDirectory), name => name.EndsWith(".wal", StringComparison.Ordinal)));
     }
 
     [Theory]

@@ -1,8 +1,8 @@
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
-using Trefoil.Replication;
 using Trefoil.Sharding;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;
@@ -112,6 +112,19 @@ public sealed class ServingGateTests
         }
 
         Assert.Equal((5, false), (client.Sendable(), gate.AwaitsConfirmation));
+    }
+
+    [Fact]
+    public void An_endorsement_must_come_from_a_partner_in_this_epoch()
+    {
+        NodeId partner = new(0, 1), other = new(0, 2);
+        var gate = new ServingGate { Partners = [partner] };
+        gate.Open(5);
+        Endorsement[] endorsements = [Endorsement.Of(5, partner), Endorsement.Of(6, partner), Endorsement.Of(5, other)];
+
+        Assert.Equal([true, false, false], endorsements.Select(gate.Accepts));
+        gate.Depose();
+        Assert.DoesNotContain(endorsements, gate.Accepts);
     }
 
     [Fact]
