@@ -156,7 +156,8 @@ internal sealed class Meetings(
         else if (local.Now >= meeting.Deadline)
         {
             Fail(meeting, $"ERR {other.ControlAddress} did not finish joining with this node in time, "
-                + "and may still join; check that its rpc_port is reachable, and see CLUSTER NODES");
+                + "and may still join; check that its rpc_port is reachable and its cluster has a majority, "
+                + "and see CLUSTER NODES");
         }
         else if (local.HasLostTopology)
         {

@@ -48,6 +48,9 @@ internal readonly record struct LogNeeds(ulong Absent, ulong Connected, ulong Ac
 
     /// <summary>To be stored with the log. The default keeps the previous one.</summary>
     public CommitMark Commit { get; init; }
+
+    /// <summary>The mark does not wait for further records to carry it.</summary>
+    public bool IsCommitUrgent { get; init; }
 }
 
 /// <summary>The records of a replica's log that its primary lacks.</summary>

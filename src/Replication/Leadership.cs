@@ -64,6 +64,8 @@ internal sealed class Leadership(ulong epoch, ulong epochLsn, ReplicationConfig 
     /// <summary>The last Acked effect; null before the first.</summary>
     public ulong? ToldAcked { get; set; }
 
+    public TimeSpan AckedAt { get; set; }
+
     /// <summary>The last Promised effect; null before the first.</summary>
     public TimeSpan? ToldPromised { get; set; }
 

@@ -57,7 +57,7 @@ public abstract record ReplicaInput
         public static readonly TimeSpan Duration = TimeSpan.FromSeconds(1);
     }
 
-    /// <summary>A reply waits until a quorum has answered a later heartbeat. Repeat it after each tick while it does.</summary>
+    /// <summary>A reply waits for the answer to a later heartbeat. Repeat it after each tick while it does.</summary>
     internal sealed record HeartbeatAwaited : ReplicaInput
     {
         public static HeartbeatAwaited Instance { get; } = new();

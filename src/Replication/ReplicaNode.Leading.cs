@@ -270,7 +270,8 @@ public sealed partial class ReplicaNode
     private void Confirm(Leadership lead, List<ReplicaEffect> effects)
     {
         var promised = lead.ToldPromised ?? TimeSpan.Zero;
-        foreach (var follower in lead.Confirmation.Ask(_view!.ReplicaSet, _view.Mode, promised - FailoverTimes.Promise, _now))
+        var answered = promised - FailoverTimes.Promise;
+        foreach (var follower in lead.Confirmation.Ask(_view!.ReplicaSet, _view.Mode, answered, _now))
         {
             SendHeartbeat(lead, follower, effects);
         }

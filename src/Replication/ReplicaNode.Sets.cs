@@ -48,6 +48,7 @@ public sealed partial class ReplicaNode
         if (told != lead.ToldAcked)
         {
             lead.ToldAcked = told;
+            AnnounceAfterPause(lead, effects);
             effects.Add(new ReplicaEffect.Acked(told));
         }
 
@@ -59,6 +60,22 @@ public sealed partial class ReplicaNode
         }
 
         lead.ReadsOnly = readsOnly;
+    }
+
+    /// <summary>Replicas learn at once that the first write after a pause is acknowledged, and can then prove its loss.</summary>
+    private void AnnounceAfterPause(Leadership lead, List<ReplicaEffect> effects)
+    {
+        var endsPause = _now - lead.AckedAt >= _config.Housekeeping * 2;
+        lead.AckedAt = _now;
+        if (!endsPause || !_marksCommits)
+        {
+            return;
+        }
+
+        foreach (var follower in lead.Followers.Where(each => each.Counts && each.Received >= lead.ToldAcked))
+        {
+            SendHeartbeat(lead, follower, effects);
+        }
     }
 
     private void CountPromises(Leadership lead, List<ReplicaEffect> effects)

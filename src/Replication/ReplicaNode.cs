@@ -36,6 +36,7 @@ public sealed partial class ReplicaNode
     private SyncCounts _syncs;
     private bool _hasRecovery;
     private bool _marksCommits;
+    private (ulong Lsn, TimeSpan NextAt) _urgentMark;
     private ulong _knownAcked; // this log's records up to here were acknowledged, in whichever epoch
 
     /// <summary>Starts as a follower of nobody: whatever it was before, the first view says what it is now.</summary>
@@ -171,9 +172,22 @@ public sealed partial class ReplicaNode
         if (due)
         {
             RetryAsking(effects);
+        }
+
+        KeepLog(due);
+    }
+
+    /// <summary>A replica whose whole log is acknowledged stores that at once, but only once per housekeeping.</summary>
+    private void KeepLog(bool due)
+    {
+        var isNews = _follow is not null && _knownAcked == _log.LastLsn && _knownAcked != _urgentMark.Lsn;
+        var isUrgent = isNews && _now >= _urgentMark.NextAt;
+        _urgentMark = isUrgent ? (_knownAcked, _now + _config.Housekeeping) : _urgentMark;
+        if (due || isUrgent)
+        {
             var isMarked = _marksCommits && _view is { Members.Count: > 1 };
             var commit = isMarked ? CommitMark.Of(_cluster, _view!.Id, _knownAcked) : default;
-            _log.Recovery?.Keep(Needs() with { Commit = commit });
+            _log.Recovery?.Keep(Needs() with { Commit = commit, IsCommitUrgent = isUrgent });
         }
     }
 

@@ -25,9 +25,9 @@ internal sealed class OrderOracle(Simulation world)
             return;
         }
 
-        foreach (var (earlier, subject, at) in _acknowledged.Where(each => each.At < began && each.Claim.Ingested > claim.Ingested))
+        foreach (var (earlier, subject, at) in _acknowledged.Where(each => each.At < began))
         {
-            if (subject.AsSpan().SequenceEqual(sent.Subject) && _sent[earlier.Key] == 1)
+            if (earlier.Ingested > claim.Ingested && subject.AsSpan().SequenceEqual(sent.Subject) && _sent[earlier.Key] == 1)
             {
                 throw new OracleViolation($"n{node.Index} acknowledges {claim.Id}, which loses to {earlier.Id} of {at}");
             }

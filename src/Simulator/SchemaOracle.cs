@@ -91,7 +91,8 @@ internal sealed class SchemaOracle(Simulation world)
         }
     }
 
-    private static List<(long TimeNs, string Field)> ValuesIn(TimeSeriesStore store, string? except = SimulatedPoints.Database)
+    private static List<(long TimeNs, string Field)> ValuesIn(
+        TimeSeriesStore store, string? except = SimulatedPoints.Database)
     {
         using var reader = store.Read();
         var columns =

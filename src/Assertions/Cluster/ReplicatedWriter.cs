@@ -116,6 +116,11 @@ public sealed class ReplicatedWriter
         }
 
         var attempt = Begin(new ClaimWrite(map, level, writes, records));
+        foreach (var (index, rival) in _service.RivalsOf(records))
+        {
+            attempt.Write.Overtakings.Add(records[index], rival);
+        }
+
         var (result, at) = await storing;
         if (result is not PostResult.Stored)
         {
@@ -127,11 +132,6 @@ public sealed class ReplicatedWriter
         if (level < AckLevel.Quorum || map.IsAlone || firstReading is not { } first)
         {
             return (outcome, []);
-        }
-
-        foreach (var (index, rival) in _service.RivalsOf(records))
-        {
-            attempt.Write.Overtakings.Add(records[index], rival);
         }
 
         return (outcome, attempt.Write.Overtakings.Repeat(writes, records, IsNew));

@@ -11,7 +11,7 @@ public abstract record Record(AssertionId Id)
 
     /// <summary>The claim itself. State: the earliest acceptance by any node, and the body.</summary>
     /// <param name="Id">The hash of the body.</param>
-    /// <param name="Ingested">When it was first accepted: a min register, but see <see cref="Restamp"/>. It orders everything.</param>
+    /// <param name="Ingested">When it was first accepted, but see <see cref="Restamp"/>. It orders everything.</param>
     /// <param name="Body">The canonical body; empty once it was redacted.</param>
     public sealed record Claim(AssertionId Id, HybridTime Ingested, ReadOnlyMemory<byte> Body) : Record(Id)
     {

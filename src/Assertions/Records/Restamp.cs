@@ -11,7 +11,7 @@ internal static class Restamp
 {
     private const uint Mark = 0x72657374;
 
-    /// <summary>The records that were overtaken, by their index, each just after the packed time that has beaten it.</summary>
+    /// <summary>The overtaken records by their index, each just after the packed time that has beaten it.</summary>
     public static Dictionary<int, Record> Of(IReadOnlyList<Record> records, IReadOnlyDictionary<int, ulong> overtaken)
     {
         Dictionary<int, Record> moved = [];
@@ -28,7 +28,7 @@ internal static class Restamp
         return moved;
     }
 
-    /// <summary>Orders the times of one claim by their first readings. A new time precedes the one that it replaces.</summary>
+    /// <summary>Orders the times of a claim by their first readings. A new time precedes the one it replaces.</summary>
     public static bool Precedes(HybridTime one, HybridTime other) =>
         OrderOf(one).CompareTo(OrderOf(other)) is not 0 and var order ? order < 0 : one < other;
 

@@ -50,17 +50,19 @@ internal sealed class RecordCalls(
         else if (records.Count > 0)
         {
             observe(latest);
-            var result = await service.Pump.PostAsync(records);
+            var storing = service.Pump.PostAsync(records);
+            foreach (var (index, rival) in service.RivalsOf(records))
+            {
+                answer.Overtaken[(uint)indexes[index]] = rival;
+            }
+
+            var result = await storing;
             if (result is not PostResult.Stored stored)
             {
                 return NotTaken(result);
             }
 
             answer.Changed = (uint)stored.Outcomes.Count(outcome => outcome != RecordOutcome.Unchanged);
-            foreach (var (index, rival) in service.RivalsOf(records))
-            {
-                answer.Overtaken[(uint)indexes[index]] = rival;
-            }
         }
 
         answer.Accepted = (uint)records.Count;

@@ -35,7 +35,7 @@ internal sealed class Rivals(IOrderedStore store)
         }
     }
 
-    /// <summary>By the index of each beaten record, the packed time of its latest rival. The records are stored.</summary>
+    /// <summary>By the index of each beaten record, the packed time of its latest rival.</summary>
     public Dictionary<int, ulong> Of(IReadOnlyList<Record> records, long nowMs)
     {
         Dictionary<int, ulong> overtaken = [];
@@ -77,7 +77,7 @@ internal sealed class Rivals(IOrderedStore store)
         private readonly RecordLookup _acts = new(snapshot);
         private readonly ByteWriter _key = new();
 
-        /// <summary>A write's claims come in the order of their times, so the first of each key finds the rivals of all.</summary>
+        /// <summary>A write's claims come in the order of time, so a key's first finds the rivals of all.</summary>
         private readonly Dictionary<(ulong Key, NodeId Node), HybridTime> _found = [];
 
         public HybridTime LatestRivalOf(Record record)

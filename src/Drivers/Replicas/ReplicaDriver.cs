@@ -79,7 +79,7 @@ public sealed class ReplicaDriver : IDisposable, IReplicaPort
         }
     }
 
-    /// <summary>The log has grown, more of it is durable, or a reply awaits a heartbeat. Any thread; it never waits.</summary>
+    /// <summary>The log has grown or is synced, or a reply awaits a heartbeat. Any thread; it never waits.</summary>
     public void LogGrew()
     {
         if (_roundLock.IsHeldByCurrentThread)

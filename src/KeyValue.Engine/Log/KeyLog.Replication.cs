@@ -304,7 +304,7 @@ internal sealed partial class KeyLog
             if (wal is not null && needs.Commit != default)
             {
                 wal.Mark = needs.Commit.Bits;
-                _isMarkDue = wal.Mark != _writtenMark && LastLsn == _lsnAtLastMark;
+                _isMarkDue = wal.Mark != _writtenMark && (needs.IsCommitUrgent || LastLsn == _lsnAtLastMark);
                 _lsnAtLastMark = LastLsn;
             }
         }

@@ -103,7 +103,11 @@ public sealed class ServingGate
     internal bool OwesRequest => _owesRequest;
 
     /// <summary>The replicas of which any one makes a quorum with this primary.</summary>
-    internal IReadOnlyList<NodeId> Partners { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+    internal IReadOnlyList<NodeId> Partners
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = [];
 
     /// <summary>Whether promises hold now.</summary>
     internal bool IsFresh => Now < FreshUntil;
@@ -239,7 +243,7 @@ public sealed class ServingGate
         }
     }
 
-    /// <summary>A transport calls it without any lock, after trying its connections. Their replies share a request.</summary>
+    /// <summary>A transport calls it without a lock, after trying all its connections, which share the request.</summary>
     internal void RequestConfirmation()
     {
         if (_owesRequest)

@@ -116,7 +116,8 @@ internal sealed class PubSubHub
         lock (_lock)
         {
             var names = Of(isOfShard ? SubscriptionKind.Shard : SubscriptionKind.Channel);
-            var count = names.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(channel, out var named) ? named.Count(Hears) : 0;
+            names.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(channel, out var named);
+            var count = named?.Count(Hears) ?? 0;
             foreach (var (pattern, receivers) in Of(SubscriptionKind.Pattern))
             {
                 count += !isOfShard && GlobPattern.IsMatch(pattern, channel) ? receivers.Count(Hears) : 0;

@@ -87,7 +87,8 @@ internal sealed class Multiplexer(Action<MuxStream>? accept = null) : IDisposabl
         return Add(_lastId);
     }
 
-    public void Endorse(Endorsement endorsement) => WriteHeader(endorsement.Epoch, FrameKind.Endorsement, endorsement.Replica);
+    public void Endorse(Endorsement endorsement) =>
+        WriteHeader(endorsement.Epoch, FrameKind.Endorsement, endorsement.Replica);
 
     /// <summary>Takes the connection's next bytes, however they are cut.</summary>
     /// <exception cref="InvalidDataException">The peer has broken the protocol. The connection must end.</exception>

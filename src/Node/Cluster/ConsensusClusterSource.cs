@@ -92,7 +92,7 @@ public sealed class ConsensusClusterSource : IClusterSource
     {
         { AssignedSlots: > 0 } => null,
         { Machines.Count: <= 1 } when MustJoin =>
-            "This node has not joined a cluster yet. Start all of its seeds",
+            "This node has not joined a cluster yet. Start all of its seeds, or see its log",
         { Machines.Count: 0 } when _offered =>
             "This node has not joined the cluster that expects it yet. Start a majority of that cluster's nodes",
         var topology when topology.IsUnopened() => "The cluster is forming. Try again in a moment",

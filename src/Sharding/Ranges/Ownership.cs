@@ -73,7 +73,7 @@ internal sealed class Ownership
             Cluster = topology.ClusterId,
             SchemaIndex = kind == RangeKind.TimeSeries ? topology.Schema.Index : 0,
             SchemaPeers = kind == RangeKind.TimeSeries && topology.MinCopies() > 1
-                ? [.. topology.Machines.Where(node => node.Id != self && topology.HasPointsOn(node)).Select(node => node.Id)]
+                ? [.. topology.Machines.Where(topology.HasPointsOn).Select(node => node.Id).Where(id => id != self)]
                 : [],
             HasCommonSet = kind == RangeKind.Assertions,
             ReplaceAfter = RangeSettings.Of(topology, kind).ReplaceAfter,

@@ -69,7 +69,9 @@ internal sealed class ClusterLifecycle
         _shards = world.Options.Scenario?.Shards ?? "";
         _isManaged = _shards.Length > 0 || IsLarge || _isScaling || _isOperated || _isStandalone || seed % 3 != 0;
         _isSharded = _shards.Length > 0 || (!_isStandalone && seed % 2 == 0);
-        _listed = IsLarge ? 3 : _isScaling || _wipesFounder || _grows ? 1 : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
+        _listed = IsLarge ? 3
+            : _isScaling || _wipesFounder || _grows ? 1
+            : _random.Chance(0.7) ? nodes : 1 + _random.Below(nodes);
     }
 
     public bool IsLarge { get; }
@@ -201,7 +203,8 @@ internal sealed class ClusterLifecycle
         foreach (var next in _world.Nodes.Skip(FoundedNodes))
         {
             Wipe(founder, next);
-            _world.RunUntil(_world.Now + _random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(_random.Chance(0.5) ? 1 : 30)));
+            var longest = TimeSpan.FromSeconds(_random.Chance(0.5) ? 1 : 30);
+            _world.RunUntil(_world.Now + _random.Between(TimeSpan.Zero, longest));
             Present[_random.Below(Present.Count)].Pause(_world.Now + TimeSpan.FromSeconds(_random.Chance(0.5) ? 4 : 0));
             (founder = next).Start();
             Await(_ => founder.Identity.Cluster.IsNone ? $"n{founder.Index} is in no cluster" : null);

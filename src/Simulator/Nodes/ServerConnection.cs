@@ -39,7 +39,8 @@ internal sealed class ServerConnection : IDisposable
     public bool IsHeld => !IsClosed && Client.Output.Length > 0;
 
     /// <summary>Takes the endorsement that comes with the next bytes, if any does.</summary>
-    public void TakeEndorsement(Endorsement? endorsement) => Client.HasEndorsedInput = endorsement is { } given && _server.Gate.Accepts(given);
+    public void TakeEndorsement(Endorsement? endorsement) =>
+        Client.HasEndorsedInput = endorsement is { } given && _server.Gate.Accepts(given);
 
     /// <summary>Receives client bytes. They are buffered in order while commands may not run.</summary>
     public void Arrive(byte[] bytes)

@@ -58,7 +58,8 @@ internal sealed class SimulatedClaimWrite
         List<Record> records = [];
         parts.ForEach(part => part.Write.Make(static () => default, records));
         var claimWrite = new ClaimWrite(map, level, parts.ConvertAll(part => part.Write), records);
-        new SimulatedClaimWrite(node, parts, claimWrite, level) { Records = records, Began = node.World.Now }.Start(records);
+        new SimulatedClaimWrite(node, parts, claimWrite, level) { Records = records, Began = node.World.Now }
+            .Start(records);
     }
 
     private void Start(List<Record> records)
@@ -125,7 +126,8 @@ internal sealed class SimulatedClaimWrite
         ReportRivals(_node, Records, _write.Overtakings.Add);
         var sent = _parts.SelectMany(part => part.Records).ToList();
         var repeats = _write.Overtakings.Repeat(
-            _parts.ConvertAll(part => part.Write), Records, record => sent.Exists(each => ReferenceEquals(each.Record, record)));
+            _parts.ConvertAll(part => part.Write), Records,
+            isNew: record => sent.Exists(each => ReferenceEquals(each.Record, record)));
         List<Record> records = [];
         repeats.ForEach(write => write.Make(static () => default, records));
         var parts = repeats.ConvertAll(write => new Part(
@@ -133,7 +135,8 @@ internal sealed class SimulatedClaimWrite
         if (parts.Count > 0)
         {
             _world.Counts.Add(SimulationCounts.Progress.ClaimsRestamped);
-            new SimulatedClaimWrite(_node, parts, new(_write.Map, _level, repeats, records), _level) { Began = Began }.Start(records);
+            var again = new ClaimWrite(_write.Map, _level, repeats, records);
+            new SimulatedClaimWrite(_node, parts, again, _level) { Began = Began }.Start(records);
         }
 
         return parts.Count > 0;

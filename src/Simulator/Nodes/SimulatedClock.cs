@@ -5,8 +5,8 @@ namespace Trefoil.Simulator.Nodes;
 /// <summary>One machine's clocks. A node's decisions must never use world time.</summary>
 /// <remarks>
 /// <para>There are two clocks, as in production. CLOCK_BOOTTIME starts at a boot long before the run, drifts slightly,
-/// stops only by <see cref="Stop"/>, and never goes back, even across crashes. The wall clock is also stepped forwards and backwards, as by
-/// operators and NTP.</para>
+/// stops only by <see cref="Stop"/>, and never goes back, even across crashes. The wall clock is also stepped
+/// forwards and backwards, as by operators and NTP.</para>
 /// <para>Leases tolerate a 10 % difference between two clocks (correctness.md, 3). With rates within
 /// ±<see cref="MaxDriftPpm"/>, two clocks differ by at most 8.4 %.</para></remarks>
 internal sealed class SimulatedClock

@@ -35,7 +35,8 @@ internal sealed class SimulatedReplica(SimulatedMember member, Simulation world,
         && (status.Syncing || status.Followers.Any(follower => follower.State == FollowerState.SendSnapshot));
 
     /// <summary>A primary whose replicas are all lost waits until they are replaced or forgotten.</summary>
-    public bool AwaitsOperator => Core.Status().LacksCopies && ShardView.Of(Topology, member.Id) is { Members.Count: > 1 } shard
+    public bool AwaitsOperator => Core.Status().LacksCopies
+        && ShardView.Of(Topology, member.Id) is { Members.Count: > 1 } shard
         && world.Members.All(each => each == member || each.Node.Gone || !shard.Members.Contains(each.Id));
 
     TimeSpan IReplicaPort.Now => _node.Clock.Now;

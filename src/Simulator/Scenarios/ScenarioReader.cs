@@ -86,9 +86,9 @@ public sealed class ScenarioReader
             Regressions = [.. (root.Tables("regression", _errors) ?? []).Select(RegressionOf)],
         };
         if (scenario.ChangesSchema
-            && scenario is not { Points: true, TimeSeries: true, Lifecycle: ClusterLifecycle.Operations })
+            && scenario is not { Points: true, TimeSeries: true, Lifecycle: not null })
         {
-            Complain(root, "schema", "'schema' needs points = true, timeseries = true and lifecycle = \"operations\"");
+            Complain(root, "schema", "'schema' needs points = true, timeseries = true and a lifecycle");
         }
 
         return _errors.Count == 0

@@ -43,7 +43,7 @@ public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<Ch
     /// <summary>Fetches the peers' schema. Returns whether a majority replied and whether one is required.</summary>
     internal Func<Task<(bool HasMajority, bool NeedsMajority)>>? CatchUp { get; set; }
 
-    /// <summary>See <see cref="BarrierDriver.PassSchemaAsync"/>. It waits longer if strict, and is null without a schema log.</summary>
+    /// <summary>See <see cref="BarrierDriver.PassSchemaAsync"/>. Longer if strict; null without a schema log.</summary>
     internal Func<bool, Task<bool>?> Confirm { get; set; } = static _ => null;
 
     /// <summary>For writes and remote reads too.</summary>

@@ -31,12 +31,14 @@ public sealed class MisledNodeTests(ITestOutputHelper output)
         Assert.Equal("OK", cluster.Say(old, "SET", "k", "old"));
         using var client = cluster.MakeSocket();
         await client.ConnectAsync(cluster.At(old).Host, cluster.At(old).Port, TestContext.Current.CancellationToken);
-        var (reply, other) = (new byte[100], (old % 3) + 1);
+        var reply = new byte[100];
         client.Send("PING\r\n"u8);
         client.Receive(reply);
 
         var resume = await clocks.PauseAsync(cluster, old);
-        await Eventually.Equals("a write", "OK", () => Task.FromResult(cluster.Say(other, "SET", "k", "new")), TestCluster.DefaultDeadline);
+        await Eventually.True(
+            "a write at the new primary", () => All.Any(node => node != old && cluster.Say(node, "SET", "k", "new") == "OK"),
+            TestCluster.DefaultDeadline);
         client.Send("GET k\r\n"u8);
         await resume();
 

@@ -38,8 +38,9 @@ public sealed class WipedFounderTests
         await Task.WhenAll(wiped.Select(node => node.LogsAsync($"Start {survivor.Address}, or shorten seeds")));
         await AssertRefusedAsync();
         survivor.Start();
-        await Eventually.Equals("its cluster", $"{cluster}", async () => $"{(await survivor.TopologyAsync()).ClusterId}", Deadline);
+        await survivor.LogsAsync("ready:");
 
+        Assert.Equal(cluster, (await survivor.TopologyAsync()).ClusterId);
         await AssertRefusedAsync();
 
         Task AssertRefusedAsync() => Task.WhenAll(wiped.Select(async node =>

@@ -70,7 +70,8 @@ public sealed class DefaultPolicyTests
     {
         for (var n = 1; n <= 3; n++)
         {
-            await AwaitCompleteAsync(() => healthy.QueryAsync($"CREATE RETENTION POLICY p{n} ON d DURATION INF REPLICATION 1 DEFAULT"));
+            var change = $"CREATE RETENTION POLICY p{n} ON d DURATION INF REPLICATION 1 DEFAULT";
+            await AwaitCompleteAsync(() => healthy.QueryAsync(change));
             await Eventually.See(
                 "a write", "a quorum", () => healthy.WriteAsync($"m v={n}i 0"), isDone => isDone, TestCluster.DefaultDeadline);
 

@@ -14,7 +14,7 @@ public sealed class SimulateTests
     [InlineData("sim --seeds 0", "sim: --seeds must be 1 to 10000000, --nodes 1 to 32, --hours 0 to 10000, --threads 1 to 256.")]
     [InlineData("sim --nodes 33", "sim: --seeds must be 1 to 10000000, --nodes 1 to 32, --hours 0 to 10000, --threads 1 to 256.")]
     [InlineData("sim --seeds 2 --trace", "sim: --trace needs --seed and cannot be combined with --seeds or --twice.")]
-    [InlineData("sim --scenario clam", "sim: 'clam' is neither a file nor a scenario. Scenarios: all-layers, calm, churn, clocks, copying, disks, founders, founding, growth, machine-operations, machines, moves, operations, outages, partitions, ranges, reads, relay, scaling, schema, sickness, skew, standalone, stopped-clocks, time-series.")]
+    [InlineData("sim --scenario clam", "sim: 'clam' is neither a file nor a scenario. Scenarios: all-layers, calm, churn, clocks, copying, disks, founders, founding, growth, machine-operations, machines, moves, operations, outages, partitions, policies, ranges, reads, relay, scaling, schema, sickness, skew, standalone, stopped-clocks, time-series.")]
     public async Task A_wrong_command_line_is_refused_and_runs_nothing(string line, string expected) =>
         Assert.Equal((2, "", $"trefoil: {expected}\n"), await RunAsync(line));
 

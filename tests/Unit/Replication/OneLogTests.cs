@@ -30,6 +30,19 @@ public sealed class OneLogTests
     }
 
     [Fact]
+    public void A_replica_can_prove_at_once_that_a_write_after_a_pause_was_acknowledged()
+    {
+        var bench = new ReplicaBench(2);
+        bench.Elect(0, 0, 1);
+        bench.Pass(1010);
+
+        var lsn = bench.Write(0);
+        bench.Settle();
+
+        Assert.Equal(lsn, bench.Logs[1].CommitMark.Lsn);
+    }
+
+    [Fact]
     public void A_replica_whose_old_directory_has_a_lower_boot_epoch_catches_up()
     {
         var bench = new ReplicaBench(3);

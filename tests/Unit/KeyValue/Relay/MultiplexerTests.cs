@@ -119,7 +119,10 @@ public sealed class MultiplexerTests : IDisposable
     public void Only_an_accepted_endorsement_counts_and_only_for_the_data_before_it()
     {
         MuxStream? accepted = null;
-        using var primary = new Multiplexer(stream => accepted = stream) { Accepts = endorsement => endorsement == new Endorsement(7, 0xABCDEF) };
+        using var primary = new Multiplexer(stream => accepted = stream)
+        {
+            Accepts = endorsement => endorsement == new Endorsement(7, 0xABCDEF),
+        };
         var client = _relay.Open();
 
         Assert.Equal([false, true, false], [Send(new(6, 0xABCDEF)), Send(new(7, 0xABCDEF)), Send(null)]);
