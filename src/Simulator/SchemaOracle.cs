@@ -85,7 +85,7 @@ internal sealed class SchemaOracle(Simulation world)
         var store = node.Points.Store;
         var summed = store.Shards().SelectMany(shard => store.SumWindows(shard, ulong.MaxValue, default).Values);
         var (count, scanned) = (summed.Sum(window => window.Count), ValuesIn(store, except: null).Count);
-        if (count != scanned)
+        if (count != scanned && node.Points.IsCommitted)
         {
             throw new OracleViolation($"n{node.Index} has sums of {count} values, but a scan finds {scanned}");
         }
@@ -136,7 +136,7 @@ internal sealed class SchemaOracle(Simulation world)
 
     private void Acknowledged(SimulatedNode node, Statement statement)
     {
-        CheckSums(node);
+        world.Nodes.Where(each => each.Up).ToList().ForEach(CheckSums);
         statement.IsAcknowledged = true;
         statement.SettledAt = world.Now;
 

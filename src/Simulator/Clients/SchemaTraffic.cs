@@ -90,7 +90,22 @@ internal sealed class SchemaTraffic(Simulation world)
         }
         else
         {
-            node.Points.Schema!.Change(change, Oracle.Begin(node, change));
+            var ended = Oracle.Begin(node, change);
+            node.Points.Schema!.Change(change, result =>
+            {
+                ended(result);
+                ReadAfter(change);
+            });
+        }
+    }
+
+    /// <summary>A node lacks a new policy only for a moment, so all read at once.</summary>
+    private void ReadAfter(StoreChange change)
+    {
+        foreach (var node in world.Nodes.Where(node => node.Up && change is StoreChange.CreatePolicy))
+        {
+            var shard = _random.Below(4);
+            node.Points.After(TimeSpan.Zero, () => node.Points.Barriers.Read(new(map => [.. map.OfShard(shard)])));
         }
     }
 }

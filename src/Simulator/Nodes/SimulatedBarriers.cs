@@ -67,7 +67,7 @@ internal sealed class SimulatedBarriers(SimulatedNode node, RangeKind kind, Prng
             if (search.IsDone)
             {
                 World.Reads.End(node, read, search, scope.IsByNode);
-                ConfirmSchema(read, search, judgeSchema);
+                ConfirmSchema(search, judgeSchema);
             }
             else if (armedFor != search.NextStep)
             {
@@ -85,7 +85,14 @@ internal sealed class SimulatedBarriers(SimulatedNode node, RangeKind kind, Prng
         }
     }
 
-    private void ConfirmSchema(JudgedRead read, ReaderSearch search, Action? confirmed)
+    /// <summary>Reports whether this node has every change of the schema that was acknowledged so far.</summary>
+    public void PassSchema(Action<bool> passed) => Run(round =>
+    {
+        round.Begin(BarrierRequest.ForSchema(round.Map.Self, ReadWait), (BarrierResult result) => passed(result.HasSchema));
+        return true;
+    });
+
+    private void ConfirmSchema(ReaderSearch search, Action? confirmed)
     {
         if (confirmed is null || !search.IsComplete || node.Points.Schema?.View.IsOrdered != true)
         {
@@ -98,9 +105,9 @@ internal sealed class SimulatedBarriers(SimulatedNode node, RangeKind kind, Prng
             return;
         }
 
-        PassHere(BarrierRequest.ForSchema(Round.Map.Self, ReadWait), read, result =>
+        PassSchema(hasSchema =>
         {
-            if (result.HasSchema)
+            if (hasSchema)
             {
                 confirmed();
             }

@@ -281,6 +281,9 @@ internal sealed class SimulatedPoints
         }
     }
 
+    /// <summary>A drop that is staged shows in the catalog at once, but in the sums only after its commit.</summary>
+    public bool IsCommitted => _staged.Count == 0;
+
     private void Sync()
     {
         Store.Commit();

@@ -19,27 +19,39 @@ internal sealed class TypedWrite(SimulatedNode node, SchemaOracle oracle, TypedP
 
     private SimulatedPoints Points => node.Points;
 
-    public void Begin(bool hasRegistered = false)
+    /// <param name="registeredIn">The policy for which its field has been agreed.</param>
+    /// <param name="hasConfirmed">It has passed a barrier for the schema.</param>
+    public void Begin(string? registeredIn = null, bool hasConfirmed = false)
     {
         if (Points.Store.Find(point.Database, "", out _) is not { } target)
         {
             return;
         }
 
-        _schemaFence ??= new(Points.Store, target, "");
-        if (hasRegistered || new NewFields(target).Find(point.ToBatch()) is not [_, ..] fields)
+        var (policy, types) = (target.Settings.Name, new NewFields(target));
+        _schemaFence = (policy == registeredIn ? _schemaFence : null) ?? new(Points.Store, target, "");
+        if (types.Find(point.ToBatch()) is [_, ..] fields && policy != registeredIn)
         {
-            Send(target.Settings.Name);
-            return;
-        }
-
-        Points.Schema!.Change(new StoreChange.KeepFields(point.Database, target.Settings.Name, fields), result =>
-        {
-            if (result is ChangeResult.Done)
+            Points.Schema!.Change(new StoreChange.KeepFields(point.Database, policy, fields), result =>
             {
-                Begin(hasRegistered: true);
-            }
-        });
+                if (result is ChangeResult.Done)
+                {
+                    Begin(registeredIn: policy, hasConfirmed);
+                }
+            });
+        }
+        else if (types.Conflicts.Count == 0)
+        {
+            Send(policy);
+        }
+        else if (!hasConfirmed)
+        {
+            Points.Barriers.PassSchema(_ => Points.After(TimeSpan.Zero, () => Begin(registeredIn, hasConfirmed: true)));
+        }
+        else if (!isRepeated)
+        {
+            oracle.Refused(node, point);
+        }
     }
 
     private void Send(string policy)

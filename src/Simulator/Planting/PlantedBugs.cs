@@ -107,10 +107,10 @@ public static class PlantedBugs
             Scenario = "schema",
         },
         new("schema-unconfirmed", "a read is planned with a schema that lacks an answered change",
-            "the coordinator, in scenario `policies`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 4)
+            "the coordinator, in scenario `schema`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 4)
         {
             Plant = _ => new SchemaBugs.PlansUnconfirmed(),
-            Scenario = "policies",
+            Scenario = "schema",
         },
         new("later-claim-loses", "a claim from a clock that is behind loses to an acknowledged one",
             "the coordinator, in scenario `skew`", "`OrderOracle`: a later write has a later time", 10, 3)

@@ -132,7 +132,9 @@ public sealed class WriteCoordinator
             return PendingWrite.Of(missing!);
         }
 
-        var fence = request.Fence ?? new(_service.Store, target, request.NamedPolicy);
+        // The default policy may have changed while the fields were agreed for the old one.
+        var isSamePolicy = request.Policy == target.Settings.Name;
+        var fence = (isSamePolicy ? request.Fence : null) ?? new(_service.Store, target, request.NamedPolicy);
         if (request.IsFromSource)
         {
             var groups = GroupsOf(_router());
@@ -149,11 +151,18 @@ public sealed class WriteCoordinator
             Policy = target.Settings.Name,
             Fence = fence,
             HasAcceptedTypes = mayMeetOtherTypes,
-            Conflicts = mayMeetOtherTypes ? types.Conflicts : [],
+            Conflicts = mayMeetOtherTypes || request.HasConfirmedTypes ? types.Conflicts : [],
         };
-        return fields.Count == 0 || fields.Count >= fieldsTried
-            ? Admit(request, hasNewFields: fields.Count > 0 || types.HasExcess)
-            : Register(request, fields);
+        if (fields.Count > 0 && (fields.Count < fieldsTried || !isSamePolicy))
+        {
+            return Register(request, fields);
+        }
+
+        // An owner that lacks the field would store such a point. This node refuses it, unless it has missed a drop.
+        var hasDoubtfulConflicts = types.Conflicts.Count > request.Conflicts.Count;
+        return hasDoubtfulConflicts && _service.Queries.Confirm(false) is { } confirming
+            ? PendingWrite.After(confirming, _ => Prepare(request with { HasConfirmedTypes = true }, fieldsTried))
+            : Admit(request, hasNewFields: fields.Count > 0 || types.HasExcess);
     }
 
     private PendingWrite Register(Request request, IReadOnlyList<NewField> fields)
@@ -436,6 +445,9 @@ public sealed class WriteCoordinator
 
         /// <summary>It comes from a standby's source, with its <see cref="Version"/>.</summary>
         public bool IsFromSource { get; init; }
+
+        /// <summary>It has passed a barrier for the schema, so this node knows the types of its fields.</summary>
+        public bool HasConfirmedTypes { get; init; }
 
         /// <summary>It is made again, because its schema was outdated.</summary>
         public bool IsRepeated { get; init; }
