@@ -96,7 +96,8 @@ internal sealed class CopyOracle(Simulation world)
             return null;
         }
 
-        bool Answers(NodeId id) => world.Members.Any(each => each.Id == id && each.Keys.Answers && each.Replica.Cluster == node.Replica.Cluster);
+        bool Answers(NodeId id) => world.Members.Any(each =>
+            each.Id == id && each.Keys.Answers && each.Replica.Cluster == node.Replica.Cluster && !each.Replica.AwaitsOperator);
         bool IsGone(NodeId id) => world.Members.Any(each => each.Id == id && each.Node.Gone);
         foreach (var mark in topology.Marks.Where(mark => Answers(mark.Holder) && (Answers(mark.Peer) || IsGone(mark.Peer))))
         {

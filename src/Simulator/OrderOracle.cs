@@ -12,7 +12,7 @@ internal sealed class OrderOracle(Simulation world)
     private readonly List<(Record.Claim Claim, byte[] Subject, TimeSpan At)> _acknowledged = [];
     private readonly Dictionary<RecordKey, int> _sent = [];
 
-    private bool Judges => world.Plan is { ClockJumps: null, ClockDriftPpm: 0 } && world.Plan.WallOffset <= MostOffset
+    public bool Judges => world.Plan is { ClockJumps: null, ClockDriftPpm: 0 } && world.Plan.WallOffset <= MostOffset
         && world.Lifecycle is { HasSickness: false } && !world.Nodes.Any(node => node.Gone);
 
     public void Sent(Record record) => _sent[record.Key] = _sent.GetValueOrDefault(record.Key) + 1;

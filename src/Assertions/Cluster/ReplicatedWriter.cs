@@ -94,6 +94,8 @@ public sealed class ReplicatedWriter
     {
         List<Record> records = [];
         HybridTime? firstReading = null;
+        Dictionary<int, ulong> rivals = [];
+        var mayRepeat = level >= AckLevel.Quorum && !map.IsAlone;
         var storing = _service.WriteAsync((clock, made) =>
         {
             foreach (var write in writes)
@@ -102,6 +104,7 @@ public sealed class ReplicatedWriter
             }
 
             records = made;
+            rivals = mayRepeat ? _service.RivalsOf(made) : rivals;
 
             HybridTime Read()
             {
@@ -116,7 +119,7 @@ public sealed class ReplicatedWriter
         }
 
         var attempt = Begin(new ClaimWrite(map, level, writes, records));
-        foreach (var (index, rival) in _service.RivalsOf(records))
+        foreach (var (index, rival) in rivals)
         {
             attempt.Write.Overtakings.Add(records[index], rival);
         }
@@ -129,7 +132,7 @@ public sealed class ReplicatedWriter
 
         await ReplicateAsync(attempt, within, aborted);
         var outcome = new WriteOutcome(result, at, attempt.Write.IsEnough);
-        if (level < AckLevel.Quorum || map.IsAlone || firstReading is not { } first)
+        if (!mayRepeat || firstReading is not { } first)
         {
             return (outcome, []);
         }

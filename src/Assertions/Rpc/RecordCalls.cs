@@ -50,13 +50,12 @@ internal sealed class RecordCalls(
         else if (records.Count > 0)
         {
             observe(latest);
-            var storing = service.Pump.PostAsync(records);
             foreach (var (index, rival) in service.RivalsOf(records))
             {
                 answer.Overtaken[(uint)indexes[index]] = rival;
             }
 
-            var result = await storing;
+            var result = await service.Pump.PostAsync(records);
             if (result is not PostResult.Stored stored)
             {
                 return NotTaken(result);

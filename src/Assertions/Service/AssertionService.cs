@@ -41,9 +41,7 @@ public sealed class AssertionService : IDisposable
         ArgumentNullException.ThrowIfNull(clock);
         (_store, _clock, _time, Self, WallClock) = (store, clock, time, self, time);
         _visible = _last = clock();
-
-        // What an earlier process has stored may be ahead of this clock.
-        store.Rivals.Note(new(_last.PhysicalMs + MostSkewMs, 0, NodeId.None));
+        store.Rivals.UnknownThrough = (_last with { PhysicalMs = _last.PhysicalMs + MostSkewMs }).Packed;
         Indexer = new(store, time);
         store.Contested.NowMs = () => NowMs;
         NoteArrival(store.LastArrival);

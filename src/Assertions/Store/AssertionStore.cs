@@ -149,7 +149,7 @@ public sealed class AssertionStore : IDisposable
             RecordCodec.Write(_record, _staged.ForLog(record));
             _wal.Append(_record.Written);
             _sinceTrim += _record.Length;
-            Rivals.Note(Rivals.TimeOf(record) ?? default);
+            Rivals.Note(record);
         }
 
         _failed = false;

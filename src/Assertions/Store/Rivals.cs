@@ -5,15 +5,16 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.Assertions.Store;
 
 /// <summary>Finds the records of a client's write that stored ones beat by a later time from another node.</summary>
-/// <remarks>Thread-safe. It reads the store only if it has any such time, which is rare while the clocks agree.</remarks>
+/// <remarks>Any thread may ask. A table of the latest times by hash spares nearly all reads of the store.</remarks>
 internal sealed class Rivals(IOrderedStore store)
 {
     /// <summary>Older records are repaired or imported, and no client waits for their order.</summary>
     private const long RecentMs = 60_000;
 
-    private readonly Lock _lock = new();
-    private HybridTime _latest;
-    private HybridTime _latestOfAnother;
+    private readonly ulong[] _latest = new ulong[1 << 16];
+
+    /// <summary>Records that an earlier process has stored may have any packed time up to this one.</summary>
+    public ulong UnknownThrough { get; set; }
 
     /// <summary>The time by which a record is ordered against its rivals; null if it has none.</summary>
     public static HybridTime? TimeOf(Record record) => record switch
@@ -24,14 +25,13 @@ internal sealed class Rivals(IOrderedStore store)
         _ => null,
     };
 
-    /// <summary>The store has, or may have, a record with this time.</summary>
-    public void Note(HybridTime at)
+    /// <summary>The store's writer calls it before the record is visible.</summary>
+    public void Note(Record record)
     {
-        lock (_lock)
+        if (TimeOf(record) is { } at)
         {
-            var (later, earlier) = at > _latest ? (at, _latest) : (_latest, at);
-            _latestOfAnother = earlier.Node != later.Node && earlier > _latestOfAnother ? earlier : _latestOfAnother;
-            _latest = later;
+            ref var latest = ref LatestOf(record);
+            Volatile.Write(ref latest, Math.Max(latest, at.Packed));
         }
     }
 
@@ -58,18 +58,23 @@ internal sealed class Rivals(IOrderedStore store)
         return overtaken;
     }
 
-    private bool MayBeBeaten(Record record, long nowMs)
+    /// <summary>The same for all rivals.</summary>
+    private static ulong HashOf(Record record)
     {
-        if (TimeOf(record) is not { } at || at.PhysicalMs < nowMs - RecentMs)
+        if (record is not Record.Claim claim)
         {
-            return false;
+            return (uint)record.Id.GetHashCode();
         }
 
-        lock (_lock)
-        {
-            return (_latest.Node == at.Node ? _latestOfAnother : _latest) > at;
-        }
+        var fields = ClaimFields.Read(claim.Body.Span);
+        return (Hash64.Of(fields.Subject) * 31) + Hash64.Of(fields.Predicate);
     }
+
+    private ref ulong LatestOf(Record record) => ref _latest[(ushort)HashOf(record)];
+
+    /// <summary>An equal packed time may be the record's own, or a rival's that wins by its node's id.</summary>
+    private bool MayBeBeaten(Record record, long nowMs) => TimeOf(record) is { } at && at.PhysicalMs >= nowMs - RecentMs
+        && Math.Max(UnknownThrough, Volatile.Read(ref LatestOf(record))) >= at.Packed;
 
     private sealed class Search(OrderedSnapshot snapshot) : IDisposable
     {
@@ -88,8 +93,7 @@ internal sealed class Rivals(IOrderedStore store)
                 return stored.Node == TimeOf(record)!.Value.Node ? default : stored;
             }
 
-            var fields = ClaimFields.Read(claim.Body.Span);
-            var key = (Hash64.Of(StoreKeys.SubjectStart(_key, fields.Subject, fields.Predicate, 0)), claim.Ingested.Node);
+            var key = (HashOf(claim), claim.Ingested.Node);
             if (!_found.TryGetValue(key, out var latest))
             {
                 var (plain, update) = (LatestAfter(claim, amongUpdates: false), LatestAfter(claim, amongUpdates: true));

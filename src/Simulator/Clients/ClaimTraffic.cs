@@ -32,6 +32,13 @@ internal sealed class ClaimTraffic
         _world.Counts.Add(SimulationCounts.Progress.ClaimsReplicated, holders.Count > 1 ? 1 : 0);
         _world.Note("claim", holders[0].Index, -1, (ulong)holders.Count, $"{record.Key.Kind} of {record.Id} on {Encoding.UTF8.GetString(subject)} acknowledged");
         Oracle.Acknowledged(record, subject, holders);
+
+        // A skew matters only to a claim that follows a rival closely.
+        var followsUp = Order.Judges && _world.Plan.WallOffset > TimeSpan.Zero && !_world.IsHealing && _random.Chance(0.5);
+        if (followsUp && _world.Nodes[_random.Below(_world.Nodes.Count)] is { Up: true } node)
+        {
+            node.Claims.After(TimeSpan.FromMilliseconds(1), () => Post(node, Encoding.UTF8.GetString(subject)));
+        }
     }
 
     private void Next() => _world.Queue.At(_world.Now + _random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(400)), () =>
@@ -47,9 +54,9 @@ internal sealed class ClaimTraffic
         }
     });
 
-    private void Post(SimulatedNode node)
+    private void Post(SimulatedNode node, string? wanted = null)
     {
-        var (record, text) = Draw(new HybridTime(node.Clock.WallMs, 0, node.Identity.Node));
+        var (record, text) = Draw(new HybridTime(node.Clock.WallMs, 0, node.Identity.Node), wanted);
         var level = _random.Below(10) switch { 0 => AckLevel.Local, 1 => AckLevel.All, < 5 => AckLevel.One, _ => AckLevel.Quorum };
         var (subject, topology) = (Encoding.UTF8.GetBytes(text), node.Control.Topology);
         if (topology.Ranges.ShardCount == 0 || topology.Ranges.Find(subject) is not { Owners.Count: > 0 } range)
@@ -76,9 +83,9 @@ internal sealed class ClaimTraffic
         }
     }
 
-    private (Record Record, string Subject) Draw(HybridTime at)
+    private (Record Record, string Subject) Draw(HybridTime at, string? wanted = null)
     {
-        if (_claims.Count > 0 && _random.Chance(0.3))
+        if (wanted is null && _claims.Count > 0 && _random.Chance(0.3))
         {
             var (known, about) = _claims[_random.Below(_claims.Count)];
             var agent = new byte[AgentKey.Size];
@@ -86,7 +93,7 @@ internal sealed class ClaimTraffic
             return (new Record.Vote(known, AgentKey.Read(agent), (_random.Below(3) - 1) * 1_000_000, at), about);
         }
 
-        var subject = $"{(char)('a' + _random.Below(Letters))}{(char)('a' + (13 * _random.Below(2)))}";
+        var subject = wanted ?? $"{(char)('a' + _random.Below(Letters))}{(char)('a' + (13 * _random.Below(2)))}";
         var body = AssertionCodec.Encode(new Assertion
         {
             Subject = ConceptPath.Of(subject),

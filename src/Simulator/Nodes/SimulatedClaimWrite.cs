@@ -146,6 +146,7 @@ internal sealed class SimulatedClaimWrite
 
     private static void ReportRivals(SimulatedNode owner, IReadOnlyList<Record> records, Action<Record, ulong> overtaken)
     {
+        owner.Claims.Store.Rivals.UnknownThrough = owner.Life > 1 ? ulong.MaxValue : 0;
         foreach (var (index, rival) in owner.Claims.Store.Rivals.Of(records, owner.Clock.WallMs))
         {
             overtaken(records[index], rival);

@@ -34,7 +34,7 @@ public static class PlantedBugs
         new("snapshot-cut", "the last part of a replica's snapshot is cut short", "messages of replication", "`Healing`: copies are level after healing", 10, 4) { Plant = _ => new ReplicationBugs.SnapshotCutShort() },
         new("thaw-by-clock", "a source lets its clients in again by its clock", "slots", "`CopyOracle`: one server per slot", 10, 10) { Plant = world => new MigrationBugs.ThawByClock(world) },
         new("no-freeze", "slots are not frozen before they change hands", "slots", "`CopyOracle`: one server per slot", 24, 10) { Plant = _ => new MigrationBugs.NoFreeze() },
-        new("no-changes", "what is written after a slot was copied does not follow it", "slots", "`RegisterHistory`, `Collection`", 30, 4) { Plant = _ => new MigrationBugs.NoChanges() },
+        new("no-changes", "what is written after a slot was copied does not follow it", "slots", "`RegisterHistory`, `Collection`", 30, 12) { Plant = _ => new MigrationBugs.NoChanges() },
         new("complete-in-another-epoch", "what one attempt copied is taken for the next one's",
             "slots, in scenario `moves`", "`RegisterHistory`, `Collection`", 20, 14)
         {
@@ -69,7 +69,7 @@ public static class PlantedBugs
         new("lower-epoch", "a member that is fenced goes on to take records of the lower epoch", "replica driver", "`Healing`: every primary answers after healing", 10, 10) { Plant = _ => new ReplicationBugs.NotFenced() },
         new("deposed-answers", "replies of a term that is over leave all the same",
             "connections, in scenario `partitions`",
-            "`RegisterHistory`, `Collection`", 260, 14)
+            "`RegisterHistory`, `Collection`", 260, 142)
         {
             Plant = _ => new KeyBugs.AnswersWhenDeposed(),
             Scenario = "partitions",
@@ -101,13 +101,13 @@ public static class PlantedBugs
             Scenario = "schema",
         },
         new("deletion-forgotten-early", "a node forgets deletions that an absent member lacks",
-            "the schema's position, in scenario `schema`", "`ReadOracle`: nothing deleted returns", 20, 4)
+            "the schema's position, in scenario `schema`", "`ReadOracle`: nothing deleted returns", 20, 15)
         {
             Plant = _ => new SchemaBugs.ForgetsEarly(),
             Scenario = "schema",
         },
         new("schema-unconfirmed", "a read is planned with a schema that lacks an answered change",
-            "the coordinator, in scenario `schema`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 4)
+            "the coordinator, in scenario `schema`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 1)
         {
             Plant = _ => new SchemaBugs.PlansUnconfirmed(),
             Scenario = "schema",
@@ -231,14 +231,14 @@ public static class PlantedBugs
             Scenario = "clocks",
         },
         new("rewind-only-log", "a rewind cuts the log and leaves the keys as they are",
-            "log of a copy, in scenario `partitions`", "`CopyOracle`: copies at one record are equal", 40, 14)
+            "log of a copy, in scenario `partitions`", "`CopyOracle`: copies at one record are equal", 40, 36)
         {
             Plant = _ => new RecoveryBugs.RewindsOnlyTheLog(),
             Scenario = "partitions",
         },
         new("reads-unacknowledged", "a primary without a second copy serves records that were never acknowledged",
             "messages of replication, in scenario `standalone`",
-            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 5)
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 52)
         {
             Plant = _ => new RecoveryBugs.AllIsAcknowledged(),
             Scenario = "standalone",
@@ -251,7 +251,7 @@ public static class PlantedBugs
         },
         new("point-page-cut", "a page of a bulk copy lacks its last batch",
             "answers to comparisons, in scenario `operations`",
-            "`PointOracle`: a shard is dropped once its owners have it", 10, 2)
+            "`PointOracle`: a shard is dropped once its owners have it, or `ReadOracle`", 10, 2)
         {
             Plant = _ => new RecoveryBugs.PageCutShort(),
             Scenario = "operations",
