@@ -124,8 +124,9 @@ def confirm(options: Namespace, programs: Programs) -> Result:
             for case, runs in measured.items():
                 what = f"{route}: GET -c {case.clients} -P {case.pipeline}, 1000/s"
                 rates = medians(runs, "rps", 1000)
-                peer = "valkey" if route == "primary" else "unconfirmed"
-                bar = CONFIRMED_BARS.get((case.pipeline, case.clients), 0) if route == "primary" else CONFIRMED_RELAY_BAR
+                is_direct = route == "primary"
+                peer = "valkey" if is_direct else "unconfirmed"
+                bar = CONFIRMED_BARS.get((case.pipeline, case.clients), 0) if is_direct else CONFIRMED_RELAY_BAR
                 ratio = rates["trefoil"] / rates[peer]
                 result.rows.append(Row(what, rates, ratio, f">= {bar} x {peer}", ratio >= bar))
                 result.runs[what] = runs
