@@ -107,6 +107,15 @@ def paths(options: Namespace, programs: Programs) -> Result:
     return result
 
 
+def add_cluster(routes: dict[str, list[Server]], stack: ExitStack, options: Namespace, name: str, *flags: str) -> None:
+    """Starts three nodes, and adds the route to their primary and that through a relay."""
+    nodes = stack.enter_context(cluster(options.program, "--save", "", *flags))
+    primary = as_server(nodes, name)
+    relay = next(node.ports["resp"] for node in nodes if node.ports["resp"] != primary.port)
+    routes["primary"].append(primary)
+    routes["relay"].append(replace(primary, port=relay))
+
+
 def confirm(options: Namespace, programs: Programs) -> Result:
     """GETs of three default nodes, of three with confirm_reads = false, and of Valkey."""
     result = Result()
@@ -114,11 +123,7 @@ def confirm(options: Namespace, programs: Programs) -> Result:
     with ExitStack() as stack:
         routes: dict[str, list[Server]] = {"primary": [valkey_with_replicas(programs, stack, "everysec")], "relay": []}
         for name, value in (("trefoil", "true"), ("unconfirmed", "false")):
-            nodes = stack.enter_context(cluster(options.program, "--save", "", "--confirm-reads", value))
-            primary = as_server(nodes, name)
-            relay = next(node.ports["resp"] for node in nodes if node.ports["resp"] != primary.port)
-            routes["primary"].append(primary)
-            routes["relay"].append(replace(primary, port=relay))
+            add_cluster(routes, stack, options, name, "--confirm-reads", value)
         for route, servers in routes.items():
             measured = compare(servers, cases, 64, options.rounds or ROUNDS, options.scale, RUN_SECONDS)
             for case, runs in measured.items():
@@ -140,11 +145,7 @@ def receipts(options: Namespace, _programs: Programs) -> Result:
     with ExitStack() as stack:
         routes: dict[str, list[Server]] = {"relay": [], "primary": []}
         for level in ("4", "3"):
-            nodes = stack.enter_context(cluster(options.program, "--save", "", "--feature-level", level))
-            primary = replace(as_server(nodes), name=f"level {level}")
-            relay = next(node.ports["resp"] for node in nodes if node.ports["resp"] != primary.port)
-            routes["primary"].append(primary)
-            routes["relay"].append(replace(primary, port=relay))
+            add_cluster(routes, stack, options, f"level {level}", "--feature-level", level)
         for route, servers in routes.items():
             measured = compare(servers, cases, 64, options.rounds or ROUNDS, options.scale, RUN_SECONDS)
             for case, runs in measured.items():

@@ -148,7 +148,7 @@ internal static class FeatureLevel
     /// <summary>A replica confirms the reads that it relays.</summary>
     public const int Endorsements = 6;
 
-    /// <summary>A claim, vote or review that an earlier write would beat gets a later time.</summary>
+    /// <summary>A point, claim, vote or review that an earlier write would beat gets a later time.</summary>
     public const int Restamps = 6;
 
     /// <summary>The highest level that this build supports.</summary>

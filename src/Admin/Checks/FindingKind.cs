@@ -103,7 +103,8 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
         "Remove [the setting](consistency.md#reads-of-claims-and-points), or accept the risk.");
 
     public static readonly FindingKind ReadsUnconfirmed = new(
-        Severity.Warning, "reads-unconfirmed", "A node has `confirm_reads = false`, so it trusts its clock.",
+        Severity.Warning, "reads-unconfirmed",
+        "A node trusts its clock: `confirm_reads` is false, or is set in a mode without it.",
         "Remove the setting, unless the machine is [never paused](consistency.md#paused-virtual-machines).");
 
     public static readonly FindingKind TwoNodes = new(

@@ -15,9 +15,6 @@ namespace Trefoil.Assertions.Http;
 internal readonly record struct FeedPosition(
     NodeId Node, ulong After, long SentThroughMs, ulong ReplayEnd, ulong Share = FeedShare.Everything)
 {
-    /// <summary>More than the clocks of two nodes that take writes can differ.</summary>
-    private const long SkewMs = 1000;
-
     /// <summary>An arrival that only the node itself can tell.</summary>
     private const ulong Unknown = ulong.MaxValue;
 
@@ -26,7 +23,7 @@ internal readonly record struct FeedPosition(
     /// <summary>It is behind whatever its node has when it is first asked.</summary>
     public bool IsNow => After == Unknown && ReplayEnd == Unknown;
 
-    public static FeedPosition Now(long nowMs) => new(NodeId.None, Unknown, nowMs - SkewMs, Unknown);
+    public static FeedPosition Now(long nowMs) => new(NodeId.None, Unknown, nowMs - AssertionService.SkewMs, Unknown);
 
     /// <summary>The position of a node that has sent nothing itself yet.</summary>
     public static FeedPosition Replaying(long sentThroughMs) => new(NodeId.None, Unknown, sentThroughMs, 0);
@@ -74,7 +71,8 @@ internal readonly record struct FeedPosition(
 
     /// <summary>The last arrival that this node had so early that every node's clock was before
     /// <see cref="SentThroughMs"/>.</summary>
-    public ulong LastEarlyArrival(ArrivalTimes times) => After < ReplayEnd ? times.StoredBy(SentThroughMs - SkewMs) : 0;
+    public ulong LastEarlyArrival(ArrivalTimes times) =>
+        After < ReplayEnd ? times.StoredBy(SentThroughMs - AssertionService.SkewMs) : 0;
 
     /// <summary>Whether another node has sent the record of the last arrival.</summary>
     /// <param name="record">A signature has no time, and may be much younger than its claim.</param>

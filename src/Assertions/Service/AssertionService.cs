@@ -17,7 +17,8 @@ namespace Trefoil.Assertions.Http;
 /// <remarks>Disposal closes the group-commit writer, which commits pending writes, and then the store.</remarks>
 public sealed class AssertionService : IDisposable
 {
-    private const long MostSkewMs = 1000;
+    /// <summary>More than the clocks of two nodes that take writes can differ.</summary>
+    internal const long SkewMs = 1000;
 
     private readonly Lock _gate = new(); // held while the clock is read, which may wait for the disk
     private readonly Lock _visibleGate = new(); // for readers of _visible that must not wait with it
@@ -41,7 +42,7 @@ public sealed class AssertionService : IDisposable
         ArgumentNullException.ThrowIfNull(clock);
         (_store, _clock, _time, Self, WallClock) = (store, clock, time, self, time);
         _visible = _last = clock();
-        store.Rivals.UnknownThrough = (_last with { PhysicalMs = _last.PhysicalMs + MostSkewMs }).Packed;
+        store.Rivals.UnknownThrough = (_last with { PhysicalMs = _last.PhysicalMs + SkewMs }).Packed;
         Indexer = new(store, time);
         store.Contested.NowMs = () => NowMs;
         NoteArrival(store.LastArrival);

@@ -7,11 +7,21 @@ namespace Trefoil.KeyValue.Cluster;
 /// </remarks>
 internal sealed class HeldMessages(ShardMember member)
 {
+    /// <summary>Beyond it, further messages are dropped, as on a link to a slow node.</summary>
+    private const long MaxBytes = 32 << 20;
+
+    /// <summary>What a message costs besides its text.</summary>
+    private const int Overhead = 160;
+
     private readonly Lock _lock = new();
     private readonly Queue<(Message Message, object? Monitor)> _open = [];
     private readonly Queue<(Message Message, ulong Lsn)> _waiting = [];
     private long _added;
     private long _ended;
+    private long _bytes;
+
+    /// <summary>Raised for each message that is given up.</summary>
+    public event Action? Dropped;
 
     /// <summary>Whether this member writes records that may still be undone.</summary>
     public bool IsNeeded => member.Store.Log is { IsFollowing: false };
@@ -23,11 +33,20 @@ internal sealed class HeldMessages(ShardMember member)
 
     /// <param name="monitor">What the caller keeps locked until its writes are in the log; null if they are.</param>
     /// <param name="deliver">Sends the message, on any thread.</param>
-    public long Add(object? monitor, Action deliver)
+    /// <param name="length">The bytes of its channel and payload.</param>
+    public long Add(object? monitor, Action deliver, int length)
     {
         lock (_lock)
         {
-            _open.Enqueue((new(deliver, member.Gate.Term, member.Time.GetTimestamp()), monitor));
+            if (_bytes >= MaxBytes)
+            {
+                Dropped?.Invoke();
+                return _added;
+            }
+
+            var message = new Message(deliver, member.Gate.Term, member.Time.GetTimestamp(), (long)length + Overhead);
+            _bytes += message.Bytes;
+            _open.Enqueue((message, monitor));
             return Interlocked.Increment(ref _added);
         }
     }
@@ -96,13 +115,10 @@ internal sealed class HeldMessages(ShardMember member)
     private void End(bool isDelivered)
     {
         var (message, _) = _waiting.Dequeue();
-        if (isDelivered)
-        {
-            message.Deliver();
-        }
-
+        _bytes -= message.Bytes;
+        (isDelivered ? message.Deliver : Dropped)?.Invoke();
         Interlocked.Increment(ref _ended);
     }
 
-    private readonly record struct Message(Action Deliver, int Term, long MadeAt);
+    private readonly record struct Message(Action Deliver, int Term, long MadeAt, long Bytes);
 }

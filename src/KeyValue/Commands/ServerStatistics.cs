@@ -53,7 +53,7 @@ public sealed class ServerStatistics(TimeProvider time)
 
     internal long ErrorReplies { get; private set; }
 
-    /// <summary>Published messages dropped because the other node was unreachable or read too slowly.</summary>
+    /// <summary>Published messages dropped because another node was unreachable or too slow.</summary>
     internal long DroppedPublishes => Volatile.Read(ref _droppedPublishes);
 
     /// <summary>Error replies by their first word.</summary>

@@ -68,7 +68,7 @@ internal sealed class TransactionRun(Transaction transaction, int slot)
     public int Next { get; set; }
 
     /// <summary>What it has published, unless it is spanning: no lock is held until its last write.</summary>
-    public List<Action> Messages { get; } = [];
+    public List<(Action Deliver, int Length)> Messages { get; } = [];
 
     public bool IsDone => Next == Commands.Count;
 }

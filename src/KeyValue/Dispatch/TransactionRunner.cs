@@ -95,9 +95,9 @@ internal sealed class TransactionRunner(
             }
         }
 
-        foreach (var deliver in run.Messages)
+        foreach (var (deliver, length) in run.Messages)
         {
-            context.Client.LastMessage = member.Messages.Add(monitor: null, deliver);
+            context.Client.LastMessage = member.Messages.Add(monitor: null, deliver, length);
         }
 
         context.Client.Running = null;

@@ -81,7 +81,7 @@ internal sealed class KeyEventPublisher
     }
 
     private void Hold(object? monitor, KeyEvents selected, int database, byte[] name, byte[] key) =>
-        _member.Messages.Add(monitor, () => Publish(selected, database, name, key));
+        _member.Messages.Add(monitor, () => Publish(selected, database, name, key), name.Length + key.Length);
 
     private void Publish(KeyEvents selected, int database, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {

@@ -64,6 +64,7 @@ public sealed class KeyValueServer : IDisposable
         Guard = new(member, Clients, Monitors, PubSub, access);
         Tracking = new(member, Clients, Guard.MayRead);
         Publishes = new(member, Statistics, access);
+        member.Messages.Dropped += () => Statistics.Dropped(1);
         Events = new(Member, PubSub);
         Primary = WatchPrimary();
         Handover = new(member);

@@ -163,7 +163,7 @@ public static class ConfigKeys
             0, 600_000, c => c.FoundingWaitMs, (c, v) => c with { FoundingWaitMs = v }),
         new Flagged(
             "confirm_reads", "Confirm each read of keys with a replica (false = trust the clock, which a pause can stop).",
-            c => c.ConfirmReads, (c, v) => c with { ConfirmReads = v }),
+            c => c.ConfirmReads ?? true, (c, v) => c with { ConfirmReads = v }),
     ];
 
     private static ConfigKey[] Http() =>

@@ -94,7 +94,8 @@ public sealed record NodeConfig
     public int FoundingWaitMs { get; init; } = ControlConfig.DefaultFoundingWaitMs;
 
     /// <summary>As a primary, it confirms each reply with its replicas instead of relying on its clock.</summary>
-    internal bool ConfirmReads { get; init; } = true;
+    /// <remarks>Unless it is set, reads are confirmed wherever the cluster's mode allows it.</remarks>
+    internal bool? ConfirmReads { get; init; }
 
     /// <summary>A read of claims or points that cannot be confirmed is marked instead of refused.</summary>
     internal bool AllowsStaleReads { get; init; }

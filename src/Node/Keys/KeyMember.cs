@@ -123,7 +123,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         var (control, name, log) = (node.Control!, node.Config.ClusterName, node.Log);
         var migrations = SlotMigrations.Start(server, start.Hosted, control, name, log, Fatal);
         stops.Push(Shutdown.Step(migrations.Dispose));
-        server.Gate.ConfirmsReplies = node.Config.ConfirmReads;
+        server.Gate.ConfirmsReplies = node.Config.ConfirmReads ?? true;
         var replication = ShardReplication.Start(server, start, control, name, log, migrations, Fatal);
         control.Roles[start.Hosted] = replication;
         stops.Push(Shutdown.Step(() =>

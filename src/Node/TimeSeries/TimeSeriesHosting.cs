@@ -292,6 +292,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         Placement = _staticPeers?.Router.Placement,
         KeepsPlacement = _staticPeers is null,
         UsesGroups = () => Level() >= FeatureLevel.RangeCopies,
+        ReportsRivals = () => Level() >= FeatureLevel.Restamps,
         UsesPartitions = () => Level() >= FeatureLevel.TimePartitions,
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         Hold = _hold,

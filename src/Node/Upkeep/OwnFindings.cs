@@ -16,8 +16,6 @@ internal sealed class OwnFindings(NodeContext node)
         + "returned with old files. This one may have the only copy of some writes: keep its data directory, and start it "
         + "with an empty one";
 
-    private const string ReadsUnconfirmed = "confirm_reads is off, so a primary that was paused can serve stale keys";
-
     private const string StaleReads = "stale_reads is on, so a read of claims or points can miss acknowledged writes";
 
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(5);
@@ -48,13 +46,12 @@ internal sealed class OwnFindings(NodeContext node)
 
         var clock = status.Clock.Problem;
         var isExplained = clock is not null || status.Disk.Stall is not null || status.Damage.Any;
-        var trustsClock = !node.Config.ConfirmReads && node.Control is not null && node.Cluster.Topology.Machines.Count > 1;
         (FindingKind Kind, string? Text)[] own =
         [
             (FindingKind.WritesMayBeLost, node.Control?.Control.Status.HasDiverged == true ? Diverged : null),
             (FindingKind.ClockWrong, clock),
             (FindingKind.NodeUnready, isExplained ? null : string.Join("; ", node.Api.NotReady())),
-            (FindingKind.ReadsUnconfirmed, trustsClock ? ReadsUnconfirmed : null),
+            (FindingKind.ReadsUnconfirmed, UnconfirmedReads()),
             (FindingKind.WritesUnsynced, UnsyncedWrites()),
             (FindingKind.StaleReads, node.Config.AllowsStaleReads ? StaleReads : null),
             (FindingKind.CertificateEnding, CertificateEnding(RenewWithin)),
@@ -63,6 +60,24 @@ internal sealed class OwnFindings(NodeContext node)
         ];
         return own.Where(found => !string.IsNullOrEmpty(found.Text)).Select(found => new Finding(found.Kind, found.Text!))
             .Concat(Lags()).Concat(models.SelectMany(model => model.Findings()));
+    }
+
+    /// <summary>No other node can take over from a lone one, or in a static cluster.</summary>
+    private string? UnconfirmedReads()
+    {
+        var topology = node.Cluster.Topology;
+        var canFailOver = node.Control is not null && topology.Machines.Count > 1;
+        var cause = node.Config.ConfirmReads switch
+        {
+            false => "is off",
+            true when topology.WantedMode == ReplicationMode.Asynchronous => "has no effect in asynchronous mode",
+            true when FeatureLevel.Of(topology) < FeatureLevel.Promises =>
+                $"has no effect below feature level {FeatureLevel.Promises}",
+            _ => null,
+        };
+        return canFailOver && cause is not null
+            ? $"confirm_reads {cause}, so a primary that was paused can serve stale keys"
+            : null;
     }
 
     private string? UnsyncedWrites() =>

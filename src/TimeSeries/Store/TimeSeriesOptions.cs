@@ -46,6 +46,9 @@ public sealed record TimeSeriesOptions
     /// Any thread.</summary>
     internal Func<bool> UsesGroups { get; init; } = static () => false;
 
+    /// <summary>The same for <see cref="WriteResult.Stored.LostTo"/>.</summary>
+    internal Func<bool> ReportsRivals { get; init; } = static () => true;
+
     /// <summary>The same for each <see cref="Blocks.Partition"/>, and for <see cref="StoredSums"/>.</summary>
     internal Func<bool> UsesPartitions { get; init; } = static () => false;
 

@@ -38,13 +38,16 @@ public sealed class FindingTests
         await AwaitWarningAsync(nodes[0], "node-unready");
     }
 
-    [Fact]
-    public async Task A_node_that_does_not_confirm_reads_is_found()
+    [Theory]
+    [InlineData("false", "quorum")]
+    [InlineData("true", "asynchronous")]
+    public async Task A_node_that_does_not_confirm_reads_is_found(string confirms, string mode)
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3);
-        nodes[0].Flags = [.. nodes[0].Flags, "--confirm-reads", "false"];
+        nodes[0].Flags = [.. nodes[0].Flags, "--confirm-reads", confirms];
 
         await SeededNodes.StartAsync(nodes.All);
+        Assert.Equal("OK", await nodes[0].CallAsync("CONFIG", "SET", "replication-mode", mode));
 
         await AwaitWarningAsync(nodes[1], "reads-unconfirmed");
     }

@@ -38,6 +38,21 @@ public sealed class TimingTests
         Assert.StartsWith("lease_ms needs feature_level 2", Timing.Problem(new() { LeaseMs = 3000, FeatureLevel = 1 }));
 
     [Fact]
+    public void Confirmed_reads_are_refused_where_nothing_would_confirm_them()
+    {
+        var quorum = new NodeConfig { ConfirmReads = true, ReplicationMode = "quorum" };
+        NodeConfig[] others =
+        [
+            quorum with { ReplicationMode = "asynchronous" }, quorum with { FeatureLevel = 2 },
+            quorum with { ClusterFile = "cluster.toml" },
+        ];
+
+        Assert.Null(Timing.Problem(quorum));
+        Assert.All(others, config => Assert.StartsWith("confirm_reads needs", Timing.Problem(config)));
+        Assert.All(others, config => Assert.Null(Timing.Problem(config with { ConfirmReads = null })));
+    }
+
+    [Fact]
     public void A_static_cluster_refuses_timing_that_it_would_ignore()
     {
         var plain = new NodeConfig { ClusterFile = "cluster.toml" };

@@ -118,13 +118,14 @@ internal sealed class PubSubCommands(Guard guard, PubSubHub hub, PublishLinks li
 
         context.Reply.Integer(hub.CountReceivers(context[1], isOfShard));
         var deliver = Later(context[1].ToArray(), context[2].ToArray(), isOfShard);
+        var length = context[1].Length + context[2].Length;
         if (client.Running is { IsSpanning: false } run)
         {
-            run.Messages.Add(deliver);
+            run.Messages.Add((deliver, length));
         }
         else
         {
-            client.LastMessage = messages.Add(context.Locks, deliver);
+            client.LastMessage = messages.Add(context.Locks, deliver, length);
         }
     }
 

@@ -66,6 +66,20 @@ public sealed class HeldMessagesTests : IDisposable
         Assert.Matches("(?s)first.*second", Heard());
     }
 
+    [Fact]
+    public void Messages_beyond_the_limit_are_dropped_and_counted_until_the_write_is_acknowledged()
+    {
+        _subscriber.Call("PUNSUBSCRIBE *");
+        var publish = RespSession.Encode("PUBLISH", "news", new string('x', 1 << 20));
+
+        _primary.Session.Send("SET k 1\r\n" + string.Concat(Enumerable.Repeat(publish, 35)));
+        Acknowledge();
+        Heard();
+        _primary.Session.Send("SET k 2\r\n" + publish);
+
+        Assert.Equal(3, _primary.Server.Statistics.DroppedPublishes);
+    }
+
     public void Dispose()
     {
         _subscriber.Dispose();
