@@ -61,7 +61,7 @@ public sealed class ConsensusClusterSource : IClusterSource
     public bool AcceptsWrites => RefusalReason is null;
 
     /// <inheritdoc/>
-    public string? RefusalReason => _offered ? Joining : NotJoined is { } reason ? $"CLUSTERDOWN {reason}" : null;
+    public string? RefusalReason => NotJoined is { } reason ? $"CLUSTERDOWN {reason}" : _offered ? Joining : null;
 
     /// <summary>Raised on the SWIM thread when a member is suspected, and again when it is declared dead.</summary>
     internal event Action? PeerLost;
