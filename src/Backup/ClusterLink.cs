@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Net;
+using System.Net.Http.Headers;
 using System.Text.Json;
 using Trefoil.Backup.Models;
 using Trefoil.Primitives;
@@ -25,6 +27,9 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
     /// <summary>How long <see cref="RetryAsync"/> keeps trying: longer than a failover or a node restart.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>It is set whenever the topology is read.</summary>
+    public ClusterClock Clock { get; } = new(time);
+
     public async Task<Topology> TopologyAsync(CancellationToken cancellation)
     {
         HostPort[] members = _known is null ? [seed]
@@ -32,13 +37,12 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
         BackupFailure? first = null;
 
         // Any one member may be cut off with an old topology, so two are asked.
-        var answers = 0;
-        foreach (var member in members.TakeWhile(_ => answers < 2))
+        List<NodeTime> answers = [];
+        foreach (var member in members.TakeWhile(_ => answers.Count < 2))
         {
             try
             {
-                await LearnAsync(member, cancellation);
-                answers++;
+                answers.Add(await LearnAsync(member, cancellation));
             }
             catch (BackupFailure failure) when (failure.IsTransient)
             {
@@ -47,11 +51,13 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
             }
         }
 
-        return answers > 0 ? _known! : throw first!;
+        Clock.Set(answers.Count > 0 ? answers : throw first!);
+        return _known!;
     }
 
-    public Task<byte[]> CallAsync(NodeRecord node, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation) =>
-        PostAsync(AddressOf(node), path, body, cancellation);
+    public async Task<byte[]> CallAsync(
+        NodeRecord node, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation) =>
+        (await PostAsync(AddressOf(node), path, body, cancellation)).Body;
 
     public async Task<T> RetryAsync<T>(Func<Topology, Task<T>> step, CancellationToken cancellation)
     {
@@ -97,21 +103,21 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
     private HostPort AddressOf(NodeRecord node) =>
         node.MachineId == _alone ? seed : (_known?.MachineOf(node) ?? node).ApiAddress();
 
-    private async Task LearnAsync(HostPort member, CancellationToken cancellation)
+    private async Task<NodeTime> LearnAsync(HostPort member, CancellationToken cancellation)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(_known is null ? Patience : LookPatience);
-        byte[] bytes;
+        (byte[] Body, NodeTime? Time) answer;
         try
         {
-            bytes = await PostAsync(member, TopologyPath, default, patience.Token);
+            answer = await PostAsync(member, TopologyPath, default, patience.Token);
         }
         catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
         {
             throw new BackupFailure($"{member} does not answer.", error) { IsTransient = true };
         }
 
-        if (!Topology.TryDecode(bytes, out var topology))
+        if (!Topology.TryDecode(answer.Body, out var topology) || answer.Time is not { } told)
         {
             throw new BackupFailure($"{member} sent a topology that this program cannot read. Use the node's version of trefoil.");
         }
@@ -131,9 +137,23 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
             _alone = _known is null && topology.Machines is [var only] ? only.Id : _alone;
             _known = _known is null || topology.Version >= _known.Version ? topology : _known;
         }
+
+        return told;
     }
 
-    private async Task<byte[]> PostAsync(HostPort member, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation)
+    /// <summary>A node of release 0.5 has only the header <c>Date</c>, which is up to two seconds old.</summary>
+    private NodeTime? TimeOf(HttpResponseHeaders headers)
+    {
+        var words = headers.TryGetValues(NodeTimeHeader.Name, out var values) ? values.First().Split(' ') : [];
+        return words is [var number, var trust] && long.TryParse(number, CultureInfo.InvariantCulture, out var ms)
+                ? new(ms, ms, trust == NodeTimeHeader.Confirmed, time.GetTimestamp())
+            : headers.Date?.ToUnixTimeMilliseconds() is { } dateMs
+                ? new(dateMs, dateMs + 2000, IsConfirmed: false, time.GetTimestamp())
+            : null;
+    }
+
+    private async Task<(byte[] Body, NodeTime? Time)> PostAsync(
+        HostPort member, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation)
     {
         var client = _clients.GetOrAdd(member, address => connect(new UriBuilder("http", address.Host, address.Port).Uri));
         try
@@ -141,7 +161,7 @@ internal sealed class ClusterLink(HostPort seed, Func<Uri, HttpClient> connect, 
             using var content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = new("application/octet-stream") } };
             using var response = await client.PostAsync(new Uri(path, UriKind.Relative), content, cancellation);
             var answer = await response.Content.ReadAsByteArrayAsync(cancellation);
-            return response.IsSuccessStatusCode ? answer
+            return response.IsSuccessStatusCode ? (answer, TimeOf(response.Headers))
                 : throw new BackupFailure($"{member} refused {path} with {(int)response.StatusCode}: {DetailOf(answer)}")
                 {
                     Status = (int)response.StatusCode,

@@ -15,6 +15,9 @@ internal static class PortableSettings
     /// <summary>The cluster setting that names an unfinished restore.</summary>
     public const string RestoreKey = "restore";
 
+    /// <summary>The cluster setting that names the cluster which this one was restored from.</summary>
+    public const string OriginKey = "origin";
+
     public const string AckKey = "replication_ack";
 
     private const byte Format = 1;

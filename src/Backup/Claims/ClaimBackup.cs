@@ -56,6 +56,7 @@ internal sealed class ClaimBackup(IClusterLink link, TimeProvider time) : IModel
                     : new ClaimEntry(read.Record is Record.Claim claim ? RecordMerge.Redacted(claim) : read.Record, default);
                 buffer.Clear();
                 entry.Write(buffer);
+                part.Describe("", entry.Subject.Span);
                 await part.AddAsync(buffer.WrittenMemory, entry.Items, cancellation);
             }
 

@@ -9,6 +9,13 @@ internal interface IClusterState
     /// <summary>Sets the mark, a line of at most 1000 bytes, or clears it.</summary>
     Task WriteRestoreMarkAsync(string? mark, CancellationToken cancellation);
 
+    /// <summary>Notes which cluster this one was restored from. A static cluster forgets it.</summary>
+    Task WriteOriginAsync(Lineage origin, CancellationToken cancellation);
+
+    /// <summary>Tells the nodes of a backup in a repository, or with 0 only asks. Returns the latest begin that one of
+    /// them was told since its start. It does not fail if some or all are unreachable.</summary>
+    Task<long> NoteBackupAsync(ulong repository, long beginMs, CancellationToken cancellation);
+
     /// <summary>Tells the nodes, for their metrics. It does not fail if some or all are unreachable.</summary>
     Task ReportAsync(BackupReport report, CancellationToken cancellation);
 }

@@ -51,6 +51,9 @@ internal sealed record ChangeBatch(
 {
     /// <summary>A node did not answer, and may have changes that no client saw acknowledged.</summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>The cluster's lineage at <see cref="ThroughMs"/>. Only the model of the settings gives it.</summary>
+    public Lineage? Lineage { get; init; }
 }
 
 /// <summary>Changes between these Unix times may be missing. Only a backup that begins later covers them.</summary>

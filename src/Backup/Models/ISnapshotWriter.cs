@@ -23,6 +23,11 @@ internal interface ISnapshotWriter
 /// </remarks>
 internal interface IPartWriter : IAsyncDisposable
 {
+    /// <summary>Names the database and measurement of the next record, or with no database its subject.</summary>
+    void Describe(string database, ReadOnlySpan<byte> name)
+    {
+    }
+
     /// <summary>Copies a record that holds so many items. Waits for the rate limit and for uploads.</summary>
     ValueTask AddAsync(ReadOnlyMemory<byte> record, long items, CancellationToken cancellation);
 

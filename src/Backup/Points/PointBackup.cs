@@ -59,6 +59,7 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
                     foreach (var (record, points) in page.Records)
                     {
                         sum.Add(read.TryRead(record) ? read.Sum() : throw Unreadable("A node's answer"));
+                        part.Describe(read.Name.Database, read.Name.Measurement);
                         await part.AddAsync(record, points, ended);
                     }
                 }

@@ -8,6 +8,21 @@ namespace Trefoil.Backup.Repository;
 internal sealed record ArchiveHistory(
     long Newest, SegmentHeader? Head, IReadOnlyList<(string Model, TrackGap Gap)> Gaps, IReadOnlyList<string> Problems)
 {
+    public static ArchiveHistory None { get; } = new(0, null, [], []);
+
+    /// <summary>Newest first. Segments of releases up to 0.5 have none.</summary>
+    public IReadOnlyList<Term> Terms { get; init; } = [];
+
+    /// <summary>When the newest segment was stored, by the store's clock.</summary>
+    public DateTimeOffset StoredAt { get; init; }
+
+    /// <summary>The periods in which the cluster took its own writes, so that the archive's times are theirs.</summary>
+    public IEnumerable<(long FromMs, long ToMs)> OwnPeriods() => Terms.Count == 0
+        ? Head is { IsPassive: true } ? [] : [(0, long.MaxValue)]
+        : Terms.Where(term => !term.Lineage.Follows).Select(term => (term.FromMs, term == Terms[0] ? long.MaxValue : term.ToMs));
+
+    public bool WasOwn(long atMs) => OwnPeriods().Any(period => period.FromMs <= atMs && atMs <= period.ToMs);
+
     public long ThroughMs(IEnumerable<string> models) =>
         models.Select(model => Head?.TrackOf(model)?.ThroughMs ?? 0).DefaultIfEmpty().Min();
 

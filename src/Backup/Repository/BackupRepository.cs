@@ -1,3 +1,4 @@
+using System.Text;
 using Trefoil.Backup.Stores;
 using Trefoil.Primitives;
 
@@ -19,6 +20,7 @@ internal sealed class BackupRepository(
 
     private readonly Lock _gate = new();
     private readonly RepositoryGuard _guard = new(store, key);
+    private readonly IdentifiedStore _identified = new(store, time);
     private volatile bool _hasAnswered;
     private int _isDown;
 
@@ -26,11 +28,18 @@ internal sealed class BackupRepository(
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>For steps that must not be repeated. It neither encrypts nor authenticates.</summary>
-    public IObjectStore Store => store;
+    public IdentifiedStore Store => _identified;
 
+    public string Location => store.Location;
+
+    /// <inheritdoc cref="IObjectStore.HasKeptDeleted"/>
+    public bool HasKeptDeleted => store.HasKeptDeleted;
+
+    /// <summary>For pauses and deadlines. Its date is never used: that is the cluster's or the store's.</summary>
     public TimeProvider Time => time;
 
-    public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>As <see cref="IdAsync"/>, once something was listed. Null for a repository that has none yet.</summary>
+    public ulong? KnownId => _identified.Id is { } id ? Hash64.Of(Encoding.UTF8.GetBytes(id)) : null;
 
     /// <summary>Enters the choice of chunk boundaries; 0 for a plain repository.</summary>
     public ulong BoundarySalt => _guard.Cipher?.BoundarySalt ?? 0;
@@ -59,8 +68,34 @@ internal sealed class BackupRepository(
         var isMark = content.IsEmpty && Layout.IsMark(name);
         await GuardAsync(isMark ? Intent.Mark : Intent.Write, cancellation);
         var stored = !isMark && _guard.Cipher is { } cipher ? cipher.Seal(name, content.Span) : content;
-        return await RetryAsync(() => store.CreateAsync(name, stored, cancellation), cancellation);
+        return await RetryAsync(() => _identified.CreateAsync(name, stored, cancellation), cancellation);
     }
+
+    public async Task ReplaceAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation)
+    {
+        await GuardAsync(Intent.Write, cancellation);
+        var stored = _guard.Cipher is { } cipher ? cipher.Seal(name, content.Span) : content;
+        await RetryAsync(() => _identified.ReplaceAsync(name, stored, cancellation), cancellation);
+    }
+
+    /// <summary>The size in the store of a chunk whose <see cref="Envelope"/> has this length.</summary>
+    public long StoredBytes(int length) => key is null ? length : length + ObjectSeal.Overhead;
+
+    /// <summary>The repository's id as a number, which nodes keep. An empty repository is begun.</summary>
+    public async Task<ulong> IdAsync(CancellationToken cancellation)
+    {
+        await GuardAsync(Intent.Mark, cancellation);
+        await RetryAsync(() => _identified.EnsureAsync(cancellation), cancellation);
+        return KnownId!.Value;
+    }
+
+    /// <inheritdoc cref="IdentifiedStore.ConfirmAsync"/>
+    public Task ConfirmAsync(CancellationToken cancellation) =>
+        RetryAsync(() => _identified.ConfirmAsync(cancellation), cancellation);
+
+    /// <inheritdoc cref="IObjectStore.NowAsync"/>
+    public Task<DateTimeOffset> StoreTimeAsync(CancellationToken cancellation) =>
+        RetryAsync(() => store.NowAsync(cancellation), cancellation);
 
     /// <summary>False if the name has different content. An attempt with a lost reply may have stored ours.</summary>
     public async Task<bool> ClaimAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation)
@@ -76,8 +111,16 @@ internal sealed class BackupRepository(
         }
     }
 
-    public async Task<byte[]> ReadAsync(string name, CancellationToken cancellation) =>
-        await TryReadAsync(name, cancellation) ?? throw Faults.Missing(Where(name));
+    public async Task<byte[]> ReadAsync(string name, CancellationToken cancellation)
+    {
+        if (await TryReadAsync(name, cancellation) is { } content)
+        {
+            return content;
+        }
+
+        await ConfirmAsync(cancellation);
+        return await TryReadAsync(name, cancellation) ?? throw Faults.Missing(Where(name));
+    }
 
     /// <summary>Null if there is no such object.</summary>
     public async Task<byte[]?> TryReadAsync(string name, CancellationToken cancellation)
@@ -99,20 +142,19 @@ internal sealed class BackupRepository(
     public async Task<List<StoredObject>> ListAsync(string folder, CancellationToken cancellation)
     {
         await OpenAsync(cancellation);
-        return await RetryAsync(
-            () => store.ListAsync(folder, cancellation).ToListAsync(cancellation).AsTask(), cancellation);
+        return await RetryAsync(() => _identified.ListAsync(folder, cancellation), cancellation);
     }
 
     public async Task DeleteAsync(string name, CancellationToken cancellation)
     {
         await OpenAsync(cancellation);
-        await RetryAsync(() => store.DeleteAsync(name, cancellation), cancellation);
+        await RetryAsync(() => _identified.DeleteAsync(name, cancellation), cancellation);
     }
 
     /// <summary>The hash that names a chunk.</summary>
     public string HashOf(ReadOnlySpan<byte> chunk) => _guard.Cipher?.HashOf(chunk) ?? Envelope.HashOf(chunk);
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>In ordinal order.</summary>
     public async Task<List<string>> BackupIdsAsync(CancellationToken cancellation) =>
     [
         .. (await ListAsync(Layout.Backups, cancellation))
@@ -129,9 +171,6 @@ internal sealed class BackupRepository(
             : throw new BackupFailure($"{store.Location} has no backup {id}. 'trefoil backup list' shows those that it has.");
     }
 
-    public async Task<HashSet<string>> ChunkHashesAsync(CancellationToken cancellation) =>
-        [.. (await ListAsync(Layout.Chunks, cancellation)).Select(stored => Layout.HashOf(stored.Name)).OfType<string>()];
-
     public async Task<Manifest> ReadManifestAsync(string id, CancellationToken cancellation)
     {
         var name = Layout.Manifest(id);
@@ -139,42 +178,36 @@ internal sealed class BackupRepository(
         return manifest.Id == id ? manifest : throw Faults.Damaged(Where(name), "it is the manifest of another backup");
     }
 
-    /// <summary>The backups that can be read, oldest first. The others go to <paramref name="unreadable"/>.</summary>
-    public async Task<List<BackupSummary>> ReadBackupsAsync(
-        IEnumerable<string> ids, Action<string, BackupFailure> unreadable, Action<Manifest>? each,
-        CancellationToken cancellation)
+    /// <summary>The cluster's newest backup that can be read. It reads no other manifest if that has a receipt.</summary>
+    public async Task<Manifest?> NewestBackupAsync(string cluster, CancellationToken cancellation)
     {
-        List<BackupSummary> backups = [];
-        foreach (var id in ids)
+        var receipts = await Receipt.ListAsync(this, cancellation);
+        var own = receipts.Where(receipt => receipt.ClusterId == cluster).Select(receipt => receipt.BackupId);
+        var others = (await BackupIdsAsync(cancellation)).Except(receipts.Select(receipt => receipt.BackupId));
+        foreach (var id in others.Concat(own).Reverse())
         {
             try
             {
-                var manifest = await ReadManifestAsync(id, cancellation);
-                each?.Invoke(manifest);
-                backups.Add(manifest.Summary());
+                if (await ReadManifestAsync(id, cancellation) is var manifest && manifest.ClusterId == cluster)
+                {
+                    return manifest;
+                }
             }
             catch (BackupFailure failure) when (!Faults.IsOutage(failure))
             {
-                unreadable(id, failure);
-            }
-        }
-
-        return [.. backups.OrderBy(backup => backup.BeginMs)];
-    }
-
-    /// <summary>The cluster's newest backup that can be read.</summary>
-    public async Task<BackupSummary?> NewestBackupAsync(string cluster, CancellationToken cancellation)
-    {
-        foreach (var id in Enumerable.Reverse(await BackupIdsAsync(cancellation)))
-        {
-            if (await ReadBackupsAsync([id], (_, _) => { }, null, cancellation) is [var backup]
-                && backup.ClusterId == cluster)
-            {
-                return backup;
+                // An earlier one will do.
             }
         }
 
         return null;
+    }
+
+    /// <summary>Reads and checks a chunk, and returns its size in the store.</summary>
+    public async Task<long> CheckChunkAsync(string hash, CancellationToken cancellation)
+    {
+        var stored = await ReadAsync(Layout.Chunk(hash), cancellation);
+        OpenChunk(hash, stored);
+        return StoredBytes(stored.Length);
     }
 
     /// <summary>The chunk's run of <see cref="Records"/>.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Trefoil.Backup.Stores;
 
 namespace Trefoil.Backup.Repository;
 
@@ -23,16 +24,11 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
 
     public static long FirstNeeded(long newest) => Math.Max(1, newest - LeadSegments);
 
+    /// <summary>A segment that existed when a backup began; 0 if none is known to have.</summary>
+    public static long SeenBy(BackupSummary? backup) => backup?.FirstSegment > 1 ? backup.FirstSegment + LeadSegments : 0;
+
     /// <summary>The newest segment's number, or 0. It takes two short listings, unless the markers are lost.</summary>
-    public async Task<long> NewestAsync(CancellationToken cancellation)
-    {
-        var markers = await repository.ListAsync($"{Layout.Index}{cluster}/", cancellation);
-        var block = markers.Max(stored => Layout.MarkerOf(stored.Name)?.Number);
-        var newest = block is null ? 0 : await NewestInAsync(Layout.Block(cluster, block.Value), cancellation);
-        return newest == 0 || (newest + 1) % Layout.BlockSegments == 0
-            ? await NewestInAsync($"{Layout.Archive}{cluster}/", cancellation)
-            : newest;
-    }
+    public async Task<long> NewestAsync(CancellationToken cancellation) => NumberOf(await FindNewestAsync(cancellation));
 
     /// <summary>The newest intact header at or before a segment, and its checksum. Damage on the way is noted.</summary>
     public async Task<(SegmentHeader? Header, string? Checksum)> HeaderAsync(
@@ -54,13 +50,13 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
         return default;
     }
 
-    /// <summary>The newest header and the gaps that end after a time. It reads one segment for each gap.</summary>
+    /// <summary>The newest header, and the gaps and terms that end after a time. It reads one segment for each.</summary>
     public async Task<ArchiveHistory> HistoryAsync(long sinceMs, CancellationToken cancellation)
     {
         List<string> problems = [];
         List<(string, TrackGap)> gaps = [];
-        var newest = await NewestAsync(cancellation);
-        var (head, _) = await HeaderAsync(newest, problems, cancellation);
+        var newest = await FindNewestAsync(cancellation);
+        var (head, _) = await HeaderAsync(NumberOf(newest), problems, cancellation);
         foreach (var track in head?.Tracks ?? [])
         {
             for (var (gap, before) = (track.Gap, long.MaxValue); gap is not null && gap.Sequence < before;)
@@ -72,12 +68,21 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
             }
         }
 
-        return new(newest, head, gaps, [.. problems.Distinct()]);
+        List<Term> terms = [];
+        for (var term = head?.Term; term is not null && term.Sequence < (terms.LastOrDefault()?.Sequence ?? long.MaxValue);)
+        {
+            terms.Add(term);
+            var before = term.FromMs <= sinceMs ? null : (await HeaderAsync(term.Sequence - 1, problems, cancellation)).Header;
+            term = before?.Term;
+        }
+
+        return new(NumberOf(newest), head, gaps, [.. problems.Distinct()]) { Terms = terms, StoredAt = newest.Modified };
     }
 
     /// <summary>Reads and checks segments in order, and that each continues the one before. It leaves out the damaged.</summary>
     public async IAsyncEnumerable<(Segment Segment, int Bytes)> ScanAsync(
-        IEnumerable<long> sequences, Action<BackupFailure> damaged, [EnumeratorCancellation] CancellationToken cancellation)
+        IEnumerable<long> sequences, Action<string, BackupFailure> damaged,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         (long Sequence, string? Checksum) last = default;
         var reads = ReadAhead.Over(
@@ -85,6 +90,7 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
             (sequence, stop) => repository.ReadAsync(Layout.Segment(cluster, sequence), stop), cancellation);
         await foreach (var (sequence, read) in reads)
         {
+            var name = Layout.Segment(cluster, sequence);
             Segment segment;
             byte[] stored;
             try
@@ -94,15 +100,14 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
             }
             catch (BackupFailure failure) when (!Faults.IsOutage(failure))
             {
-                damaged(failure);
+                damaged(name, failure);
                 continue;
             }
 
             if (last.Sequence == sequence - 1 && last.Checksum is not null && segment.Header.Previous is { } previous
                 && previous != last.Checksum)
             {
-                var where = repository.Where(Layout.Segment(cluster, sequence));
-                damaged(Faults.Damaged(where, "it does not continue the segment before it"));
+                damaged(name, Faults.Damaged(repository.Where(name), "it does not continue the segment before it"));
             }
 
             last = (sequence, Envelope.ChecksumOf(stored));
@@ -110,6 +115,18 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
         }
     }
 
-    private async Task<long> NewestInAsync(string folder, CancellationToken cancellation) =>
-        (await repository.ListAsync(folder, cancellation)).Max(stored => Layout.SegmentOf(stored.Name)?.Number) ?? 0;
+    private static long NumberOf(StoredObject segment) => Layout.SegmentOf(segment.Name ?? "")?.Number ?? 0;
+
+    private async Task<StoredObject> FindNewestAsync(CancellationToken cancellation)
+    {
+        var markers = await repository.ListAsync($"{Layout.Index}{cluster}/", cancellation);
+        var block = markers.Max(stored => Layout.MarkerOf(stored.Name)?.Number);
+        var newest = block is null ? default : await NewestInAsync(Layout.Block(cluster, block.Value), cancellation);
+        return NumberOf(newest) == 0 || (NumberOf(newest) + 1) % Layout.BlockSegments == 0
+            ? await NewestInAsync($"{Layout.Archive}{cluster}/", cancellation)
+            : newest;
+    }
+
+    private async Task<StoredObject> NewestInAsync(string folder, CancellationToken cancellation) =>
+        (await repository.ListAsync(folder, cancellation)).Prepend(default).MaxBy(NumberOf);
 }

@@ -12,6 +12,11 @@ internal static class Layout
     public const string Index = "index/";
     public const string Locks = "locks/";
     public const string Keys = "encryption/";
+    public const string Identity = "identity/";
+    public const string Receipts = "receipts/";
+
+    /// <summary>Below it, the name of each object that a verify has found damaged.</summary>
+    public const string Findings = "damaged/";
 
     /// <summary>
     /// Marks an encrypted repository. Releases up to 0.4 take it for a prune that runs until the year 9999, and so
@@ -40,9 +45,9 @@ internal static class Layout
     /// <summary>An empty object that says that a block was begun, so that the newest is found with a short listing.</summary>
     public static string Marker(string cluster, long block) => $"{Index}{cluster}/{block:D9}";
 
-    /// <summary>Leases and markers are never read: their names say everything.</summary>
+    /// <summary>These objects are never read: their names say everything.</summary>
     public static bool IsMark(string name) =>
-        name.StartsWith(Locks, StringComparison.Ordinal) || name.StartsWith(Index, StringComparison.Ordinal);
+        name[..(name.IndexOf('/') + 1)] is Locks or Index or Identity or Receipts or Findings;
 
     public static bool IsHash(string? text) => IsHex(text, 64);
 

@@ -6,15 +6,16 @@ namespace Trefoil.Backup.Repository;
 /// <remarks>
 /// A lease is an empty object, <c>locks/KIND-HOLDER-EXPIRY</c>, so a full disk can still be pruned. Each side creates
 /// its own before it lists the others, so at least one sees the other. A prune then gives up, and the others wait.
+/// A lease ends two minutes after the time that the store gave its object. Only releases up to 0.5 read the expiry.
 /// </remarks>
 internal sealed class Lease : IAsyncDisposable
 {
     public const string Prune = "prune";
 
-    private const long TermMs = 120_000;
+    private static readonly TimeSpan Term = TimeSpan.FromMinutes(2);
 
-    /// <summary>The holder gives up this long before the expiry, for differences between clocks.</summary>
-    private const long MarginMs = 30_000;
+    /// <summary>The holder gives up this long before the end, for requests that are under way.</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Renewal = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan ReleasePatience = TimeSpan.FromSeconds(10);
@@ -24,14 +25,14 @@ internal sealed class Lease : IAsyncDisposable
     private readonly List<string> _names = [];
     private readonly CancellationTokenSource _stop = new();
     private Task _renewing = Task.CompletedTask;
-    private long _heldUntilMs;
+    private volatile Stamp? _renewed;
 
     private Lease(BackupRepository repository, string kind) =>
         (_repository, _prefix) =
             (repository, $"{Layout.Locks}{kind}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}-");
 
     /// <summary>How much longer it is certain to be held. Once that has run out, it stays so.</summary>
-    public TimeSpan Remaining => TimeSpan.FromMilliseconds(Volatile.Read(ref _heldUntilMs) - _repository.NowMs);
+    public TimeSpan Remaining => _renewed is { } renewed ? Term - Margin - renewed.Age : TimeSpan.Zero;
 
     public bool IsHeld => Remaining > TimeSpan.Zero;
 
@@ -45,22 +46,14 @@ internal sealed class Lease : IAsyncDisposable
     public static Task<Lease> TryTakeAsync(BackupRepository repository, string kind, CancellationToken cancellation) =>
         TakeAsync(repository, kind, isNeeded: false, cancellation);
 
-    /// <summary>The leases of a repository, also those that have expired.</summary>
-    public static async Task<List<(string Name, string Kind, long ExpiryMs)>> ListAsync(
-        BackupRepository repository, CancellationToken cancellation)
+    /// <summary>The leases of a repository that fit, also those that have ended, with the time that each has left.</summary>
+    public static async Task<List<(string Name, TimeSpan Left)>> ListAsync(
+        BackupRepository repository, Func<string, bool> fits, CancellationToken cancellation)
     {
-        List<(string, string, long)> leases = [];
-        foreach (var stored in await repository.ListAsync(Layout.Locks, cancellation))
-        {
-            if (stored.Name != Layout.Fence
-                && stored.Name[Layout.Locks.Length..].Split('-') is [var kind, _, var last]
-                && Layout.Number(last) is { } expiry)
-            {
-                leases.Add((stored.Name, kind, expiry));
-            }
-        }
-
-        return leases;
+        var leases = (await repository.ListAsync(Layout.Locks, cancellation))
+            .FindAll(stored => KindOf(stored.Name) is not null && fits(stored.Name));
+        var now = leases.Count == 0 ? default : await repository.StoreTimeAsync(cancellation);
+        return leases.ConvertAll(stored => (stored.Name, stored.Modified + Term - now));
     }
 
     public async ValueTask DisposeAsync()
@@ -71,6 +64,10 @@ internal sealed class Lease : IAsyncDisposable
         using var patience = new CancellationTokenSource(ReleasePatience, _repository.Time);
         await DeleteAsync(keep: 0, patience.Token);
     }
+
+    private static string? KindOf(string name) =>
+        name != Layout.Fence && name[Layout.Locks.Length..].Split('-') is [var kind, _, var last]
+        && Layout.Number(last) is not null ? kind : null;
 
     private static async Task<Lease> TakeAsync(
         BackupRepository repository, string kind, bool isNeeded, CancellationToken cancellation)
@@ -91,7 +88,7 @@ internal sealed class Lease : IAsyncDisposable
 
     private async Task BeginAsync(bool isNeeded, CancellationToken cancellation)
     {
-        var expiry = NextName();
+        var stamp = NextName();
         try
         {
             await (isNeeded ? _repository.CreateAsync(_names[^1], default, cancellation)
@@ -102,7 +99,7 @@ internal sealed class Lease : IAsyncDisposable
             return;
         }
 
-        _heldUntilMs = expiry - MarginMs;
+        _renewed = stamp;
         _renewing = RenewAsync(_stop.Token);
     }
 
@@ -110,18 +107,15 @@ internal sealed class Lease : IAsyncDisposable
     {
         for (var isFirst = true; ; isFirst = false)
         {
-            var now = _repository.NowMs;
-            var (name, kind, expiry) = (await ListAsync(_repository, cancellation))
-                .Where(other => other.ExpiryMs > now && (isPrune || other.Kind == Prune))
-                .Where(other => !other.Name.StartsWith(_prefix, StringComparison.Ordinal))
-                .OrderBy(other => other.ExpiryMs).LastOrDefault();
-            if (name is null)
+            var others = await ListAsync(_repository, Conflicts, cancellation);
+            var (name, left) = others.OrderBy(other => other.Left).LastOrDefault();
+            if (left <= TimeSpan.Zero)
             {
                 return;
             }
 
-            var busy = $"A {kind} is running in {_repository.Store.Location}. "
-                + $"If it was killed, its lease ends at {UnixTime.Text(expiry)}.";
+            var busy = $"A {KindOf(name)} is running in {_repository.Location}. "
+                + $"If it was killed, its lease ends in {Math.Ceiling(left.TotalSeconds):0} s.";
             if (isPrune)
             {
                 throw new BackupFailure($"{busy} Nothing was removed; prune again later.") { IsTransient = true };
@@ -134,13 +128,15 @@ internal sealed class Lease : IAsyncDisposable
 
             await Task.Delay(TimeSpan.FromSeconds(1), _repository.Time, cancellation);
         }
+
+        bool Conflicts(string name) =>
+            (isPrune || KindOf(name) == Prune) && !name.StartsWith(_prefix, StringComparison.Ordinal);
     }
 
-    private long NextName()
+    private Stamp NextName()
     {
-        var expiry = _repository.NowMs + TermMs;
-        _names.Add($"{_prefix}{expiry}");
-        return expiry;
+        _names.Add($"{_prefix}{(_repository.Time.GetUtcNow() + Term).ToUnixTimeMilliseconds()}");
+        return new(_repository.Time);
     }
 
     private async Task RenewAsync(CancellationToken stop)
@@ -150,9 +146,9 @@ internal sealed class Lease : IAsyncDisposable
             await Task.Delay(Renewal, _repository.Time, stop);
             try
             {
-                var expiry = NextName();
+                var stamp = NextName();
                 await _repository.Store.CreateAsync(_names[^1], default, stop);
-                Volatile.Write(ref _heldUntilMs, IsHeld ? expiry - MarginMs : 0);
+                _renewed = IsHeld ? stamp : null;
 
                 // The one before stays, since a listing that is under way may miss the new one.
                 await DeleteAsync(keep: 2, stop);
@@ -177,5 +173,14 @@ internal sealed class Lease : IAsyncDisposable
         {
             // It expires, and a prune removes it.
         }
+    }
+
+    /// <summary>A moment on this machine. Only the wall clock counts the time for which the machine sleeps.</summary>
+    private sealed class Stamp(TimeProvider time)
+    {
+        private readonly long _timestamp = time.GetTimestamp();
+        private readonly DateTimeOffset _wall = time.GetUtcNow();
+
+        public TimeSpan Age => new[] { time.GetElapsedTime(_timestamp), time.GetUtcNow() - _wall }.Max();
     }
 }

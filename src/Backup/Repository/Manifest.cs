@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Trefoil.Backup.Models;
 
 namespace Trefoil.Backup.Repository;
 
@@ -15,6 +16,15 @@ internal sealed record Manifest(
     IReadOnlyList<ManifestModel> Models)
 {
     public const int CurrentFormat = 1;
+
+    /// <summary>Higher than that of every backup that was complete when this one began. 0 up to release 0.5.</summary>
+    public long Order { get; init; }
+
+    /// <summary>The highest id of those backups. It tells whether one without an order came before or after.</summary>
+    public string? After { get; init; }
+
+    /// <summary>That of the cluster when the backup began. Null up to release 0.5.</summary>
+    public Lineage? Lineage { get; init; }
 
     public static Manifest Decode(byte[] stored, string where)
     {
@@ -47,14 +57,24 @@ internal sealed record Manifest(
 
     public IEnumerable<string> Chunks() => Models.SelectMany(model => model.Chunks()).Distinct();
 
+    /// <summary>The size in the store of each chunk, by its hash; null where it was not recorded.</summary>
+    public Dictionary<string, long?> ChunkSizes() => Models.SelectMany(model => model.Parts)
+        .SelectMany(part => part.Chunks.Select((hash, index) => KeyValuePair.Create(hash, part.Sizes?[index])))
+        .DistinctBy(chunk => chunk.Key).ToDictionary();
+
     public BackupSummary Summary() => new(
         Id, ClusterName, ClusterId, BeginMs, EndMs, FirstSegment,
         [.. Models.Select(model => new ModelSummary(
             model.Name, model.Parts.Sum(part => part.Items), model.Parts.Sum(part => part.Bytes)))],
-        Chunks().Count());
+        Chunks().Count())
+    {
+        Order = Order,
+        After = After,
+        Lineage = Lineage,
+    };
 
     private bool IsValid() => Layout.IsClusterId(ClusterId) && FirstSegment > 0
-        && Models.All(model => model is not null && model.Parts.All(part => part is not null))
+        && Models.All(model => model is not null && model.Parts.All(part => part is { IsValid: true }))
         && Chunks().All(Layout.IsHash);
 }
 
@@ -72,7 +92,25 @@ internal sealed record ManifestModel(string Name, IReadOnlyList<ManifestPart> Pa
 /// <param name="Chunks">The hashes of their uncompressed content, which are keyed in an encrypted repository.</param>
 /// <param name="Tail">A rest that is too small to be worth an object.</param>
 internal sealed record ManifestPart(
-    string Name, long Items, long Bytes, byte[] Note, IReadOnlyList<string> Chunks, byte[] Tail);
+    string Name, long Items, long Bytes, byte[] Note, IReadOnlyList<string> Chunks, byte[] Tail)
+{
+    /// <summary>The size in the store of each chunk. Null up to release 0.5.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<long>? Sizes { get; init; }
+
+    /// <summary>What each chunk has. Null for a model that does not say, and up to release 0.5.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<IReadOnlyList<NameRange>>? Contents { get; init; }
+
+    [JsonIgnore]
+    public bool IsValid => (Sizes?.Count ?? Chunks.Count) == Chunks.Count && (Contents?.Count ?? Chunks.Count) == Chunks.Count;
+}
+
+/// <summary>The measurements of one database, or the subjects, that a chunk has, in the order of their UTF-8 bytes.</summary>
+/// <param name="Database">Empty for subjects.</param>
+/// <param name="First">The lowest name. An empty subject stands for records without one.</param>
+/// <param name="Last">The highest name.</param>
+internal sealed record NameRange(string Database, string First, string Last);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, RespectNullableAnnotations = true,

@@ -15,11 +15,11 @@ internal static class ObjectSeal
     public const byte Format = 101;
 
     public const int KeyBytes = 32;
+    public const int Overhead = HeadBytes + TagBytes + ChecksumBytes;
 
     private const int HeadBytes = 1 + 32;
     private const int TagBytes = 16;
     private const int ChecksumBytes = Primitives.Blake3.HashSize;
-    private const int Overhead = HeadBytes + TagBytes + ChecksumBytes;
 
     private static readonly byte[] Nonce = new byte[12];
 

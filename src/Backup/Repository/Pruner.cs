@@ -3,7 +3,7 @@ using Trefoil.Backup.Stores;
 namespace Trefoil.Backup.Repository;
 
 /// <summary>Removes old backups, and the chunks and segments that no remaining backup needs.</summary>
-/// <remarks>Manifests go first, so an interrupted prune leaves only objects that the next one removes.</remarks>
+/// <remarks>Receipts and manifests go first, so an interrupted prune leaves only objects that the next one removes.</remarks>
 internal static class Pruner
 {
     /// <summary>An archive without a backup that was not written for so long belongs to a cluster that is gone.</summary>
@@ -24,66 +24,60 @@ internal static class Pruner
         }
 
         await using var lease = options.IsDryRun ? null : await Lease.TakeAsync(repository, Lease.Prune, cancellation);
-        var manifests = await repository.ListAsync(Layout.Backups, cancellation);
-        var backups = await ReadAllAsync(
-            repository, manifests.Select(stored => Layout.IdOf(stored.Name)).OfType<string>(), null, cancellation);
-        var kept = await ChooseAsync(repository, backups, options, cancellation);
-        var removed = backups.Except(kept).ToList();
+        var listing = await ObjectListing.ReadAsync(repository, [Layout.Backups, Layout.Chunks], cancellation);
+        var (inventory, broken) = await ReadAsync(repository, listing, cancellation);
+        var now = await repository.StoreTimeAsync(cancellation);
+        var kept = new Retention(inventory, options, broken).Kept(inventory.NowAt(now).EarliestMs);
+        var removed = inventory.Backups.Except(kept).ToList();
         HashSet<string> needed = [];
-        await ReadAllAsync(
-            repository, kept.Select(backup => backup.Id), manifest => needed.UnionWith(manifest.Chunks()), cancellation);
-        manifests.RemoveAll(stored => !removed.Any(backup => stored.Name == Layout.Manifest(backup.Id)));
-        var chunks = await repository.ListAsync(Layout.Chunks, cancellation);
-        chunks.RemoveAll(stored => Layout.HashOf(stored.Name) is not { } hash || needed.Contains(hash));
-        var (segments, markers) = await OldSegmentsAsync(repository, kept, cancellation);
+        foreach (var backup in kept)
+        {
+            needed.UnionWith((await repository.ReadManifestAsync(backup.Id, cancellation)).Chunks());
+        }
+
+        var manifests = removed.Select(backup => listing.Find(Layout.Manifest(backup.Id))).OfType<StoredObject>().ToList();
+        var chunks = listing.All.Where(stored => Layout.HashOf(stored.Name) is { } hash && !needed.Contains(hash)).ToList();
+        var (segments, markers) = await OldSegmentsAsync(repository, kept, now, cancellation);
+        var unneeded = chunks.Concat(segments).Select(stored => stored.Name).ToList();
         if (lease is not null)
         {
-            var leases = (await Lease.ListAsync(repository, cancellation)).Where(
-                other => other.ExpiryMs <= repository.NowMs);
+            var noted = kept.Select(backup => backup.Id).Concat(new RestorePoints(inventory).Losses.Select(backup => backup.Id));
+            var receipts = (await Receipt.ListAsync(repository, cancellation)).ExceptBy(noted, receipt => receipt.BackupId);
+            var findings = listing.Damaged.Intersect(unneeded).Select(name => Layout.Findings + name);
+            var leases = (await Lease.ListAsync(repository, _ => true, cancellation))
+                .Where(other => other.Left <= TimeSpan.Zero).Select(other => other.Name);
+            await DeleteAsync(repository, lease, receipts.Select(receipt => receipt.Name), cancellation);
             await DeleteAsync(repository, lease, manifests.Select(stored => stored.Name), cancellation);
-            await DeleteAsync(repository, lease, chunks.Concat(segments).Select(stored => stored.Name), cancellation);
-            await DeleteAsync(repository, lease, [.. markers, .. leases.Select(other => other.Name)], cancellation);
+            await DeleteAsync(repository, lease, unneeded, cancellation);
+            await DeleteAsync(repository, lease, [.. markers, .. findings, .. leases], cancellation);
+            await repository.ConfirmAsync(cancellation);
         }
 
         var bytes = manifests.Concat(chunks).Concat(segments).Sum(stored => stored.Bytes);
-        return new(kept, removed, chunks.Count, segments.Count, bytes);
+        return new(kept, removed, chunks.Count, segments.Count, bytes, repository.HasKeptDeleted);
     }
 
-    private static Task<List<BackupSummary>> ReadAllAsync(
-        BackupRepository repository, IEnumerable<string> ids, Action<Manifest>? each, CancellationToken cancellation) =>
-        repository.ReadBackupsAsync(
-            ids.Order(StringComparer.Ordinal),
-            (_, failure) => throw new BackupFailure(
-                $"{failure.Message} Nothing was removed, since what that backup needs is unknown."
-                + (Faults.IsDamage(failure) ? " Replace the manifest from a copy, or delete it to give the backup up." : "")),
-            each, cancellation);
-
-    private static async Task<List<BackupSummary>> ChooseAsync(
-        BackupRepository repository, List<BackupSummary> backups, PruneOptions options, CancellationToken cancellation)
+    /// <summary>Also returns the ids of the backups with a chunk that looks wrong.</summary>
+    private static async Task<(Inventory, HashSet<string>)> ReadAsync(
+        BackupRepository repository, ObjectListing listing, CancellationToken cancellation)
     {
-        var kept = backups.TakeLast(options.Keep ?? 1).ToHashSet();
-        if (options.KeepWithin is { } within)
+        HashSet<string> broken = [];
+        var inventory = await Inventory.ReadAsync(
+            repository, null, manifest => broken.UnionWith(listing.SuspectsOf(manifest).Take(1).Select(_ => manifest.Id)),
+            cancellation);
+
+        if (inventory.Unusable.FirstOrDefault(backup => !backup.IsLost) is { Failure: var failure })
         {
-            var since = repository.NowMs - (long)within.TotalMilliseconds;
-            kept.UnionWith(backups.Where(backup => backup.EndMs >= since));
-            var clusters = backups.Where(backup => backup.EndMs < since).GroupBy(backup => backup.ClusterId);
-            foreach (var before in clusters.Select(own => own.Last()))
-            {
-                var history = await new ClusterArchive(repository, before.ClusterId).HistoryAsync(
-                    before.BeginMs, cancellation);
-                if (history.Problems.Count > 0
-                    || before.Models.Any(model => history.ReachMs(before, [model.Name]) >= since))
-                {
-                    kept.Add(before);
-                }
-            }
+            throw new BackupFailure(
+                $"{failure.Message} Nothing was removed, since what that backup needs is unknown."
+                + (Faults.IsDamage(failure) ? " Replace the manifest from a copy, or delete it to give the backup up." : ""));
         }
 
-        return backups.FindAll(kept.Contains);
+        return (inventory, broken);
     }
 
     private static async Task<(List<StoredObject> Segments, List<string> Markers)> OldSegmentsAsync(
-        BackupRepository repository, List<BackupSummary> kept, CancellationToken cancellation)
+        BackupRepository repository, List<BackupSummary> kept, DateTimeOffset now, CancellationToken cancellation)
     {
         List<StoredObject> segments = [];
         Dictionary<string, long> firsts = [];
@@ -91,12 +85,12 @@ internal static class Pruner
         foreach (var own in all.GroupBy(stored => Layout.SegmentOf(stored.Name)?.Cluster).Where(own => own.Key is not null))
         {
             var needs = kept.Where(backup => backup.ClusterId == own.Key).Select(backup => backup.FirstSegment).ToList();
-            if (await new StandbyNotes(repository, own.Key!).FirstNeededAsync(cancellation) is { } unapplied)
+            if (await new StandbyNotes(repository, own.Key!).FirstNeededAsync(now, cancellation) is { } unapplied)
             {
                 needs.Add(unapplied);
             }
 
-            var isGone = needs.Count == 0 && repository.Time.GetUtcNow() - own.Max(stored => stored.Modified) > Abandoned;
+            var isGone = needs.Count == 0 && now - own.Max(stored => stored.Modified) > Abandoned;
             var first = firsts[own.Key!] = isGone
                 ? long.MaxValue : needs.Append(ClusterArchive.FirstNeeded(own.Max(SequenceOf))).Min();
             segments.AddRange(own.Where(stored => SequenceOf(stored) < first).OrderBy(SequenceOf));

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Trefoil.Backup.Models;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Repository;
@@ -48,7 +49,7 @@ internal sealed record Segment(SegmentHeader Header, IReadOnlyList<ReadOnlyMemor
 /// <param name="ClusterId">Whose changes these are.</param>
 /// <param name="Sequence">Counts from 1 without holes.</param>
 /// <param name="Previous">The checksum of the segment before; null if there is none, or it was damaged.</param>
-/// <param name="WrittenMs">By the archiver's clock.</param>
+/// <param name="WrittenMs">By the cluster's clocks.</param>
 /// <param name="IsStop">The archiver stopped after this segment.</param>
 /// <param name="Tracks">One for each model that was ever archived.</param>
 internal sealed record SegmentHeader(
@@ -58,6 +59,17 @@ internal sealed record SegmentHeader(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPassive { get; init; }
 
+    /// <summary>Null up to release 0.5.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Term? Term { get; init; }
+
+    /// <summary>If the cluster was a follower at <see cref="ThroughMs"/>: the time of the data that it had then.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? AppliedMs { get; init; }
+
+    /// <summary>The archive has every write that was acknowledged up to this time, also by a standby's source.</summary>
+    public long DataMs() => AppliedMs ?? ThroughMs();
+
     public Track? TrackOf(string model) => Tracks.FirstOrDefault(track => track.Model == model);
 
     /// <summary>The time up to which all models are archived.</summary>
@@ -65,6 +77,13 @@ internal sealed record SegmentHeader(
 
     public IEnumerable<TrackGap> Gaps() => Tracks.Where(track => track.IsOn).Select(track => track.Gap).OfType<TrackGap>();
 }
+
+/// <summary>A period in which a cluster had one lineage. The segment before its first names the term before.</summary>
+/// <param name="Lineage">As it was seen last.</param>
+/// <param name="FromMs">When it was seen first; 0 for the first term.</param>
+/// <param name="ToMs">When it was seen last.</param>
+/// <param name="Sequence">Its first segment.</param>
+internal sealed record Term(Lineage Lineage, long FromMs, long ToMs, long Sequence);
 
 /// <summary>Where the archive of one model stands after a segment.</summary>
 /// <param name="Model">Its name.</param>

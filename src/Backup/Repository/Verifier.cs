@@ -3,6 +3,8 @@ namespace Trefoil.Backup.Repository;
 /// <summary>Reads objects and checks them, and collects every problem.</summary>
 internal sealed class Verifier(BackupRepository repository, Action<VerifyProgress>? progress)
 {
+    private readonly HashSet<string> _damaged = [];
+    private readonly HashSet<string> _intact = [];
     private long _bytes;
 
     public List<string> Problems { get; } = [];
@@ -20,16 +22,18 @@ internal sealed class Verifier(BackupRepository repository, Action<VerifyProgres
         await repository.RequireBackupsAsync(backupId, cancellation);
         await using var lease = await Lease.TryTakeAsync(repository, "verify", cancellation);
         var verifier = new Verifier(repository, progress);
-        var ids = await repository.RequireBackupsAsync(backupId, cancellation);
         Dictionary<string, (string Newest, int Count)> users = [];
-        var backups = await repository.ReadBackupsAsync(
-            ids, (_, failure) => verifier.Problems.Add(failure.Message),
+        var inventory = await Inventory.ReadAsync(
+            repository, backupId,
             manifest => manifest.Chunks().ToList().ForEach(
                 hash => users[hash] = (manifest.Id, users.GetValueOrDefault(hash).Count + 1)),
             cancellation);
+        var (backups, losses) = (inventory.Backups, new RestorePoints(inventory).Losses.ToList());
+        verifier.Problems.AddRange(losses.Select(backup => backup.Failure.Message));
 
         // A later backup may reuse a chunk that none needs now.
-        var chunks = backupId is null ? await repository.ChunkHashesAsync(cancellation) : [];
+        var listing = await ObjectListing.ReadAsync(repository, backupId is null ? [Layout.Chunks] : [], cancellation);
+        var chunks = listing.All.Select(stored => Layout.HashOf(stored.Name)).OfType<string>().ToHashSet();
         chunks.UnionWith(users.Keys);
         var archives = (await repository.ListAsync(Layout.Archive, cancellation))
             .Select(stored => Layout.SegmentOf(stored.Name)).OfType<(string Cluster, long Number)>()
@@ -46,22 +50,26 @@ internal sealed class Verifier(BackupRepository repository, Action<VerifyProgres
             await verifier.CheckSegmentsAsync(cluster, sequences, cancellation).CountAsync(cancellation);
         }
 
-        return new(ids.Count, verifier.Chunks, verifier.Segments, verifier._bytes, [.. verifier.Problems.Distinct()]);
+        await verifier.NoteFindingsAsync(listing.Damaged, cancellation);
+        var (count, problems) = (backups.Count + losses.Count, verifier.Problems.Distinct());
+        return new(count, verifier.Chunks, verifier.Segments, verifier._bytes, [.. problems]);
     }
 
     /// <summary>Checks chunks. <paramref name="consequence"/> gives the text that follows a chunk's problem.</summary>
     public async Task CheckChunksAsync(
         IEnumerable<string> hashes, Func<string, string> consequence, CancellationToken cancellation)
     {
-        await foreach (var (hash, read) in ReadAhead.Over(hashes, BackupRepository.Parallelism, CheckChunkAsync, cancellation))
+        var reads = ReadAhead.Over(hashes, BackupRepository.Parallelism, repository.CheckChunkAsync, cancellation);
+        await foreach (var (hash, read) in reads)
         {
             try
             {
                 _bytes += await read;
+                _intact.Add(Layout.Chunk(hash));
             }
             catch (BackupFailure failure) when (!Faults.IsOutage(failure))
             {
-                Problems.Add(failure.Message + consequence(hash));
+                Note(Layout.Chunk(hash), failure, consequence(hash));
             }
 
             progress?.Invoke(new(++Chunks + Segments, Expected, _bytes));
@@ -72,10 +80,11 @@ internal sealed class Verifier(BackupRepository repository, Action<VerifyProgres
     public IAsyncEnumerable<Segment> CheckSegmentsAsync(
         string cluster, IEnumerable<long> sequences, CancellationToken cancellation) =>
         new ClusterArchive(repository, cluster)
-            .ScanAsync(sequences, failure => Problems.Add(failure.Message), cancellation)
+            .ScanAsync(sequences, (name, failure) => Note(name, failure, ""), cancellation)
             .Select(found =>
             {
                 _bytes += found.Bytes;
+                _intact.Add(Layout.Segment(cluster, found.Segment.Header.Sequence));
                 progress?.Invoke(new(Chunks + ++Segments, Expected, _bytes));
                 return found.Segment;
             });
@@ -84,29 +93,50 @@ internal sealed class Verifier(BackupRepository repository, Action<VerifyProgres
     {
         0 => " No backup needs it; a prune removes it.",
         _ => $" Backup {users.Newest} {(users.Count == 1 ? "needs" : $"and {users.Count - 1} earlier need")} it. "
-            + "Replace it from a copy, or delete it and take a new backup.",
+            + "Replace it from a copy, or take a new backup.",
     };
 
-    private async Task<int> CheckChunkAsync(string hash, CancellationToken cancellation)
+    private void Note(string name, BackupFailure failure, string consequence)
     {
-        var stored = await repository.ReadAsync(Layout.Chunk(hash), cancellation);
-        repository.OpenChunk(hash, stored);
-        return stored.Length;
+        Problems.Add(failure.Message + consequence);
+        if (Faults.IsDamage(failure))
+        {
+            _damaged.Add(name);
+        }
+    }
+
+    /// <summary>Tells later backups and checks, which do not read these objects.</summary>
+    private async Task NoteFindingsAsync(IReadOnlySet<string> noted, CancellationToken cancellation)
+    {
+        try
+        {
+            foreach (var name in _damaged.Except(noted))
+            {
+                await repository.CreateAsync(Layout.Findings + name, default, cancellation);
+            }
+
+            foreach (var name in noted.Intersect(_intact).Except(_damaged))
+            {
+                await repository.DeleteAsync(Layout.Findings + name, cancellation);
+            }
+        }
+        catch (BackupFailure failure)
+        {
+            repository.Say($"The findings are not noted, so delete a damaged chunk before the next backup. {failure.Message}");
+        }
     }
 
     /// <summary>Names the segments that are missing, from the first that a backup needs.</summary>
     private void FindHoles(string cluster, long[] sequences, BackupSummary[] backups)
     {
         var next = backups.Length > 0 ? backups.Min(backup => backup.FirstSegment) : sequences[0];
-        var known = backups.Select(backup => backup.FirstSegment).Where(first => first > 1).DefaultIfEmpty().Max();
         foreach (var sequence in sequences.Where(sequence => sequence >= next).ToArray())
         {
             Hole(next, sequence - 1);
             next = sequence + 1;
         }
 
-        // A backup saw the archive reach this far.
-        Hole(next, known == 0 ? 0 : known + ClusterArchive.LeadSegments);
+        Hole(next, backups.Select(ClusterArchive.SeenBy).DefaultIfEmpty().Max());
 
         void Hole(long first, long last)
         {

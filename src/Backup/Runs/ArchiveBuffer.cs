@@ -8,7 +8,8 @@ namespace Trefoil.Backup.Runs;
 /// <param name="cluster">The cluster's id.</param>
 /// <param name="newest">The number of the newest stored segment.</param>
 /// <param name="tracks">Where the models stand after it.</param>
-internal sealed class ArchiveBuffer(string cluster, long newest, IEnumerable<Track> tracks)
+/// <param name="lineages">Where the lineage stands after it.</param>
+internal sealed class ArchiveBuffer(string cluster, long newest, IEnumerable<Track> tracks, LineageLog lineages)
 {
     private const int SegmentBytes = 4 << 20;
 
@@ -69,6 +70,11 @@ internal sealed class ArchiveBuffer(string cluster, long newest, IEnumerable<Tra
         lock (_gate)
         {
             var track = _tracks[model];
+            if (batch.Lineage is { } next && lineages.Ends(next, _sequence))
+            {
+                Cut(isStop: false);
+            }
+
             if (batch.Gap is { } gap)
             {
                 // Changes from before a gap must not reach a restore that starts after it.
@@ -88,7 +94,8 @@ internal sealed class ArchiveBuffer(string cluster, long newest, IEnumerable<Tra
 
             _tracks[model] =
                 track with { Cursor = batch.Cursor.ToArray(), ThroughMs = Math.Max(track.ThroughMs, batch.ThroughMs) };
-            (_hasNews, _hasMoved) = (_hasNews || batch.Records.Count > 0 || batch.Gap is not null, true);
+            var beginsTerm = batch.Lineage is { } lineage && lineages.Add(lineage, batch.ThroughMs, _sequence);
+            (_hasNews, _hasMoved) = (_hasNews || batch.Records.Count > 0 || batch.Gap is not null || beginsTerm, true);
             if (_open.Values.Sum(run => run.Length) >= SegmentBytes)
             {
                 Cut(isStop: false);
@@ -131,7 +138,7 @@ internal sealed class ArchiveBuffer(string cluster, long newest, IEnumerable<Tra
     private void Cut(bool isStop)
     {
         var segment = new Segment(
-            new(cluster, _sequence++, null, 0, isStop, [.. _tracks.Values]) { IsPassive = IsPassive },
+            lineages.Complete(new(cluster, _sequence++, null, 0, isStop, [.. _tracks.Values]) { IsPassive = IsPassive }),
             [.. _tracks.Keys.Select(model => new ReadOnlyMemory<byte>(_open.GetValueOrDefault(model)?.ToArray()))]);
         _sealed.Enqueue(segment);
         _sealedBytes += SizeOf(segment);

@@ -24,7 +24,7 @@ internal sealed class ArchiveRun(
         {
             var topology = await cluster.Link.TopologyAsync(stop);
             (buffer, writer) = await ResumeAsync(repository, cluster, topology, options, stop);
-            repository.Say($"Archiving the cluster {topology.ClusterName} to {repository.Store.Location}"
+            repository.Say($"Archiving the cluster {topology.ClusterName} to {repository.Location}"
                 + (writer.Head?.ThroughMs() is > 0 and var throughMs ? $", from {UnixTime.Text(throughMs)}." : "."));
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -33,7 +33,7 @@ internal sealed class ArchiveRun(
         }
 
         var run = new ArchiveRun(repository, cluster, options, writer);
-        var pollers = cluster.Models.Select(model => new ChangePoller(repository, model, buffer, options)).ToList();
+        var pollers = cluster.Models.Select(model => new ChangePoller(repository, cluster, model, buffer, options)).ToList();
         var polls = pollers.Select(Func<CancellationToken, Task> (poller) => poller.RunAsync);
         var holds = new HoldReporter(repository, cluster, writer);
         var role = new RoleWatch(repository, cluster, buffer, options.IdleInterval);
@@ -50,21 +50,25 @@ internal sealed class ArchiveRun(
     {
         var id = topology.ClusterId.ToString();
         var archive = new ClusterArchive(repository, id);
-        var newest = await archive.NewestAsync(cancellation);
+        await repository.IdAsync(cancellation);
+
+        // The numbers of lost segments are not used again, since a restore from that backup would skip them.
+        var seen = ClusterArchive.SeenBy((await repository.NewestBackupAsync(id, cancellation))?.Summary());
+        var newest = Math.Max(await archive.NewestAsync(cancellation), seen);
         List<string> damage = [];
         var (head, checksum) = await archive.HeaderAsync(newest, damage, cancellation);
         damage.ForEach(repository.Say);
 
         // No restore can pass a damaged segment, so the cursors start again, which is a gap.
-        var buffer = new ArchiveBuffer(
-            id, newest, (head?.Tracks ?? []).Select(track => damage.Count > 0 ? track with { Cursor = [] } : track));
+        var tracks = (head?.Tracks ?? []).Select(track => damage.Count > 0 ? track with { Cursor = [] } : track);
+        var buffer = new ArchiveBuffer(id, newest, tracks, new(head));
         foreach (var model in cluster.Models)
         {
             buffer.Switch(model.Name, await model.IsOnAsync(cancellation));
         }
 
         buffer.IsPassive = !ClusterRole.Of(topology).IsActive;
-        return (buffer, new(repository, buffer, options, head, damage.Count > 0 ? null : checksum));
+        return (buffer, new(repository, cluster.Clock, buffer, options, head, damage.Count > 0 ? null : checksum));
     }
 
     /// <summary>Runs endless loops until the stop, or until one fails.</summary>
@@ -85,7 +89,7 @@ internal sealed class ArchiveRun(
     private async Task StopAsync(List<ChangePoller> pollers, ArchiveBuffer buffer)
     {
         // Too early to know that no other archiver runs, whose next segment this one would take.
-        if (writer.Segments == 0 && repository.NowMs < writer.YieldUntilMs)
+        if (writer.Segments == 0 && cluster.Clock.EarliestMs < writer.YieldUntilMs)
         {
             return;
         }
@@ -105,7 +109,7 @@ internal sealed class ArchiveRun(
         catch (Exception error) when (error is BackupFailure or OperationCanceledException)
         {
             throw new BackupFailure(
-                $"{(error is BackupFailure ? error.Message : $"{repository.Store.Location} does not answer.")} The last changes "
+                $"{(error is BackupFailure ? error.Message : $"{repository.Location} does not answer.")} The last changes "
                 + "were not stored. The next archiver reads them again if the nodes still have them.");
         }
 
@@ -146,7 +150,7 @@ internal sealed class ArchiveRun(
                 if (writer.Head is { } head && (!_hasLooked || NeedsBackup(head)
                     || repository.Time.GetElapsedTime(lookedAt) >= LookIntervals * options.IdleInterval))
                 {
-                    _backup = await repository.NewestBackupAsync(head.ClusterId, stop);
+                    _backup = await FindBackupAsync(head.ClusterId, stop);
                     (_hasLooked, lookedAt) = (true, repository.Time.GetTimestamp());
                     if (NeedsBackup(head))
                     {
@@ -170,9 +174,23 @@ internal sealed class ArchiveRun(
         }
     }
 
+    /// <summary>Releases up to 0.5 dated a backup by the clock of the machine that made it, which may have been fast.</summary>
+    private async Task<BackupSummary?> FindBackupAsync(string id, CancellationToken stop)
+    {
+        var backup = (await repository.NewestBackupAsync(id, stop))?.Summary();
+        if (backup is null || (backup.Lineage is null && backup.BeginMs > cluster.Clock.EarliestMs))
+        {
+            return null;
+        }
+
+        await cluster.State.NoteBackupAsync(repository.KnownId!.Value, backup.BeginMs, stop);
+        return backup;
+    }
+
     /// <summary>Only once all cursors run, and a backup that begins now would cover every gap.</summary>
     private bool NeedsBackup(SegmentHeader head) => writer.Segments > 0
-        && head.Tracks.All(track => !track.IsOn || (track.Cursor.Length > 0 && track.Gap?.ToMs <= repository.NowMs))
+        && head.Tracks.Where(track => track.IsOn)
+            .All(track => track.Cursor.Length > 0 && track.Gap?.ToMs <= cluster.Clock.EarliestMs)
         && (head.Gaps().Any(gap => !gap.IsCoveredBy(_backup))
             || head.Tracks.Any(track => !track.IsOn && _backup?.Has(track.Model) == true
                 && _backup.BeginMs < track.ThroughMs));

@@ -5,7 +5,7 @@ namespace Trefoil.Backup.Runs;
 
 /// <summary>Reads the changes of one model into the buffer, so that a slow model does not hold up the others.</summary>
 internal sealed class ChangePoller(
-    BackupRepository repository, IModelBackup model, ArchiveBuffer buffer, ArchiveOptions options)
+    BackupRepository repository, BackupCluster cluster, IModelBackup model, ArchiveBuffer buffer, ArchiveOptions options)
 {
     private readonly Complaint _unreadable = new(
         repository, $"Cannot read the changes of {model.Name}; trying on.", $"Reading the changes of {model.Name} again.");
@@ -73,7 +73,8 @@ internal sealed class ChangePoller(
         if ((track.Cursor.Length == 0 ? new(track.ThroughMs, 0, "archiving began anew") : batch.Gap) is { } lost)
         {
             // A restore skips all that was read before the gap, of every shard. Only a later backup is sure to have that.
-            batch = batch with { Gap = lost with { ToMs = Math.Max(lost.ToMs, repository.NowMs + 1) } };
+            await cluster.LookAsync(cancellation);
+            batch = batch with { Gap = lost with { ToMs = Math.Max(lost.ToMs, cluster.Clock.LatestMs + 1) } };
         }
 
         buffer.Add(model.Name, batch);

@@ -1,19 +1,24 @@
+using System.Collections.Concurrent;
 using Trefoil.Backup.Repository;
 
 namespace Trefoil.Backup.Runs;
 
 /// <summary>Compresses and stores the chunks that a repository lacks, a few at a time. Thread-safe.</summary>
 /// <param name="repository">Where they go.</param>
-/// <param name="known">The hashes of the chunks that it has.</param>
+/// <param name="listing">The chunks that it has.</param>
+/// <param name="recorded">The sizes that the previous backup has recorded for its chunks.</param>
 /// <param name="cancellation">Ends the uploads.</param>
-internal sealed class ChunkUploads(BackupRepository repository, HashSet<string> known, CancellationToken cancellation)
-    : IAsyncDisposable
+internal sealed class ChunkUploads(
+    BackupRepository repository, ObjectListing listing, Dictionary<string, long?> recorded,
+    CancellationToken cancellation) : IAsyncDisposable
 {
     private const int MaxRunning = 4;
 
     private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
     private readonly Lock _gate = new();
     private readonly List<Task> _running = [];
+    private readonly HashSet<string> _begun = [];
+    private readonly ConcurrentDictionary<string, long> _sizes = [];
     private long _bytes;
     private int _count;
 
@@ -35,14 +40,12 @@ internal sealed class ChunkUploads(BackupRepository repository, HashSet<string> 
         return hash;
     }
 
-    /// <summary>Whether the repository has these chunks, or will have them.</summary>
-    public bool Has(IEnumerable<string> hashes)
-    {
-        lock (_gate)
-        {
-            return known.IsSupersetOf(hashes);
-        }
-    }
+    /// <summary>Whether a chunk of the previous backup is still there as that one left it.</summary>
+    public bool Has(string hash) =>
+        recorded.GetValueOrDefault(hash) is { } bytes && listing.IsSound(Layout.Chunk(hash), bytes);
+
+    /// <summary>The size in the store of a chunk that it <see cref="Has"/>, or whose upload has finished.</summary>
+    public long SizeOf(string hash) => Has(hash) ? recorded[hash]!.Value : _sizes[hash];
 
     /// <summary>Waits until all are stored. Nothing may be added meanwhile.</summary>
     public Task FinishAsync() => Task.WhenAll(_running);
@@ -65,7 +68,7 @@ internal sealed class ChunkUploads(BackupRepository repository, HashSet<string> 
                 return Task.WhenAny(_running);
             }
 
-            if (known.Add(hash))
+            if (!Has(hash) && _begun.Add(hash))
             {
                 _running.Add(Task.Run(() => UploadAsync(hash, content)));
             }
@@ -76,9 +79,46 @@ internal sealed class ChunkUploads(BackupRepository repository, HashSet<string> 
 
     private async Task UploadAsync(string hash, ReadOnlyMemory<byte> content)
     {
-        var stored = Envelope.Seal(content.Span);
-        await repository.CreateAsync(Layout.Chunk(hash), stored, _stop.Token);
-        Interlocked.Increment(ref _count);
-        Interlocked.Add(ref _bytes, stored.Length);
+        var (name, stored) = (Layout.Chunk(hash), Envelope.Seal(content.Span));
+        _sizes[hash] = repository.StoredBytes(stored.Length);
+        if (listing.IsSound(name, _sizes[hash]))
+        {
+            return;
+        }
+
+        var found = listing.Find(name);
+        if (found is null && await repository.CreateAsync(name, stored, _stop.Token))
+        {
+            Count(stored.Length);
+        }
+        else if (found is not { IsCold: true } && await TryCheckAsync(hash) is { } bytes)
+        {
+            _sizes[hash] = bytes; // Another release may have compressed it differently.
+        }
+        else
+        {
+            await repository.ReplaceAsync(name, stored, _stop.Token);
+            Count(stored.Length);
+        }
+
+        await (listing.Damaged.Contains(name) ? repository.DeleteAsync(Layout.Findings + name, _stop.Token) : Task.CompletedTask);
+
+        void Count(int length)
+        {
+            Interlocked.Increment(ref _count);
+            Interlocked.Add(ref _bytes, length);
+        }
+    }
+
+    private async Task<long?> TryCheckAsync(string hash)
+    {
+        try
+        {
+            return await repository.CheckChunkAsync(hash, _stop.Token);
+        }
+        catch (BackupFailure failure) when (!Faults.IsOutage(failure))
+        {
+            return null;
+        }
     }
 }

@@ -1,3 +1,4 @@
+using Trefoil.Backup.Models;
 using Trefoil.Backup.Repository;
 using Trefoil.Sharding;
 
@@ -23,38 +24,59 @@ internal static class CreateRun
         }
 
         await using var lease = await Lease.TakeAsync(repository, Kind, cancellation);
-        await using var uploads = new ChunkUploads(
-            repository, await repository.ChunkHashesAsync(cancellation), cancellation);
         var clusterId = topology.ClusterId.ToString();
+        var previous = await repository.NewestBackupAsync(clusterId, cancellation);
+        var orders = (await Receipt.ListAsync(repository, cancellation)).Select(receipt => receipt.Order);
+        var after = (await repository.BackupIdsAsync(cancellation)).LastOrDefault("");
+        await using var uploads = new ChunkUploads(
+            repository, await ObjectListing.OfChunksAsync(repository, cancellation), previous?.ChunkSizes() ?? [],
+            cancellation);
         var first = ClusterArchive.FirstNeeded(await new ClusterArchive(repository, clusterId).NewestAsync(cancellation));
-        var previous = await repository.NewestBackupAsync(clusterId, cancellation) is { } newest
-            ? (await repository.ReadManifestAsync(newest.Id, cancellation)).Models
-            : [];
-        var limit = new RateLimit(options.BytesPerSecond, repository.Time);
-        var begin = repository.NowMs;
-        List<ManifestModel> models = [];
+        var lineage = await LookAsync(cluster, cancellation);
+        var begin = cluster.Clock.EarliestMs;
+        var snapshots = await ExportAsync(cluster, options, uploads, previous, cancellation);
+        await LookAsync(cluster, cancellation);
+        var end = Math.Max(begin, cluster.Clock.LatestMs);
+        await uploads.FinishAsync();
+        var manifest = new Manifest(
+            Manifest.CurrentFormat, UnixTime.Id(begin), topology.ClusterName, clusterId, begin, end, first,
+            snapshots.ConvertAll(each => new ManifestModel(each.Model, each.Snapshot.Parts)))
+        {
+            Order = orders.Append(previous?.Order ?? 0).Max() + 1,
+            After = after,
+            Lineage = lineage,
+        };
+        manifest = await CommitAsync(repository, lease, manifest, cancellation);
+        await cluster.State.ReportAsync(new(begin, 0, 0), cancellation);
+        await cluster.State.NoteBackupAsync(repository.KnownId!.Value, begin, cancellation);
+        return new(manifest.Summary(), uploads.Count, uploads.Bytes);
+    }
+
+    private static async Task<Lineage> LookAsync(BackupCluster cluster, CancellationToken cancellation) =>
+        Lineage.Of(await cluster.LookAsync(cancellation)) is var lineage && lineage != Lineage.Partial ? lineage
+            : throw new BackupFailure("A restore or a standby's copy has begun in the cluster, so no backup was made.");
+
+    private static async Task<List<(string Model, SnapshotWriter Snapshot)>> ExportAsync(
+        BackupCluster cluster, CreateOptions options, ChunkUploads uploads, Manifest? previous,
+        CancellationToken cancellation)
+    {
+        var limit = new RateLimit(options.BytesPerSecond, cluster.Clock);
+        List<(string, SnapshotWriter)> snapshots = [];
         foreach (var model in cluster.Models)
         {
             if (await model.IsOnAsync(cancellation))
             {
-                var snapshot = new SnapshotWriter(
-                    uploads, limit, new(RunPhase.Export, model.Name, options.Progress),
-                    previous.Where(old => old.Name == model.Name).SelectMany(old => old.Parts));
+                var parts = previous?.Models.FirstOrDefault(old => old.Name == model.Name)?.Parts ?? [];
+                var snapshot = new SnapshotWriter(uploads, limit, new(RunPhase.Export, model.Name, options.Progress), parts);
                 await model.ExportAsync(snapshot, cancellation);
-                models.Add(new(model.Name, snapshot.Parts));
+                snapshots.Add((model.Name, snapshot));
             }
         }
 
-        var end = Math.Max(begin, repository.NowMs);
-        await uploads.FinishAsync();
-        var manifest = new Manifest(
-            Manifest.CurrentFormat, UnixTime.Id(begin), topology.ClusterName, clusterId, begin, end, first, models);
-        manifest = await CommitAsync(repository, lease, manifest, cancellation);
-        await cluster.State.ReportAsync(new(begin, 0, 0), cancellation);
-        return new(manifest.Summary(), uploads.Count, uploads.Bytes);
+        return snapshots;
     }
 
-    /// <summary>Writes the manifest. If the lease ran out, a prune may have removed chunks, so they are looked for.</summary>
+    /// <summary>Writes the manifest, looks for its chunks, and then writes the receipt.</summary>
     private static async Task<Manifest> CommitAsync(
         BackupRepository repository, Lease lease, Manifest manifest, CancellationToken cancellation)
     {
@@ -71,19 +93,21 @@ internal static class CreateRun
         }
 
         await using var after = (again ?? lease).IsHeld ? null : await Lease.TakeAsync(repository, Kind, cancellation);
-        if (after is not null && !await IsWholeAsync(repository, manifest, cancellation))
+        if (!await IsWholeAsync(repository, manifest, cancellation))
         {
             await repository.DeleteAsync(Layout.Manifest(manifest.Id), cancellation);
             throw Pruned();
         }
 
+        await repository.CreateAsync(new Receipt(manifest.Order, manifest.ClusterId, manifest.Id).Name, default, cancellation);
         return manifest;
     }
 
     private static async Task<bool> IsWholeAsync(
         BackupRepository repository, Manifest manifest, CancellationToken cancellation) =>
-        (await repository.ChunkHashesAsync(cancellation)).IsSupersetOf(manifest.Chunks());
+        !(await ObjectListing.OfChunksAsync(repository, cancellation)).SuspectsOf(manifest).Any();
 
     private static BackupFailure Pruned() =>
-        new("The backup could not renew its lease, and a prune removed some of its chunks. No backup was made; run it again.");
+        new("Some of the backup's chunks were removed or damaged while it ran, as by a prune that did not see its lease. "
+            + "No backup was made; run it again.");
 }

@@ -1,7 +1,5 @@
-using System.Text;
 using Trefoil.Backup.Models;
 using Trefoil.Backup.Repository;
-using Trefoil.Primitives;
 using Trefoil.Storage;
 using SegmentHeader = Trefoil.Backup.Repository.SegmentHeader;
 
@@ -13,8 +11,6 @@ internal sealed class HoldReporter(BackupRepository repository, BackupCluster cl
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
-
-    private readonly ulong _archive = Hash64.Of(Encoding.UTF8.GetBytes(repository.Store.Location));
 
     /// <summary>Also repeats an unchanged report, for new nodes and because a hold expires.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -39,7 +35,7 @@ internal sealed class HoldReporter(BackupRepository repository, BackupCluster cl
     {
         try
         {
-            var report = new HoldReport(_archive, [.. LogsIn(head)]).Encode();
+            var report = new HoldReport(repository.KnownId!.Value, [.. LogsIn(head)]).Encode();
             var nodes = (await cluster.Link.TopologyAsync(stop)).Machines;
             await Task.WhenAll(nodes.Select(node => cluster.Link.CallWithinAsync(
                 node, "/v1/backup/" + HoldReport.Call, report, Patience, repository.Time, stop)));

@@ -4,7 +4,8 @@ using Trefoil.Backup.Repository;
 namespace Trefoil.Backup.Runs;
 
 /// <summary>Writes the models of a checked plan into a cluster, one at a time, and compares their digests.</summary>
-internal sealed class ModelRestore(BackupRepository repository, RestorePlan plan, RestoreOptions options) : IDisposable
+internal sealed class ModelRestore(
+    BackupRepository repository, ClusterClock target, RestorePlan plan, RestoreOptions options) : IDisposable
 {
     /// <summary>What expires within this time, and a second for each MiB or segment, may expire before it is
     /// compared.</summary>
@@ -16,7 +17,7 @@ internal sealed class ModelRestore(BackupRepository repository, RestorePlan plan
     public IRestoreSource SourceOf(string model) =>
         new RestoreSource(repository, plan, StoredOf(model), new(RunPhase.Check, model, null))
         {
-            HorizonMs = repository.NowMs,
+            HorizonMs = target.EarliestMs,
             Scratch = _scratch.Empty(),
         };
 
@@ -31,7 +32,7 @@ internal sealed class ModelRestore(BackupRepository repository, RestorePlan plan
         var mebibytes = (stored.Parts.Sum(part => part.Bytes) >> 20) + plan.Changes[model.Name].Count;
         var source = new RestoreSource(repository, plan, stored, meter)
         {
-            HorizonMs = repository.NowMs + HorizonMs + (1000 * mebibytes),
+            HorizonMs = target.EarliestMs + HorizonMs + (1000 * mebibytes),
             Scratch = _scratch.Empty(),
         };
         var expected = await write(source, cancellation);

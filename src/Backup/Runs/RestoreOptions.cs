@@ -3,20 +3,8 @@ using Trefoil.Backup.Repository;
 
 namespace Trefoil.Backup.Runs;
 
-internal sealed record RestoreOptions
+internal sealed record RestoreOptions : RestoreRequest
 {
-    /// <summary>As <see cref="UntilMs"/>: as far as the repository reaches.</summary>
-    public const long Latest = long.MaxValue;
-
-    /// <summary>Null for the newest backup that ends before <see cref="UntilMs"/>.</summary>
-    public string? BackupId { get; init; }
-
-    /// <summary>A Unix time or <see cref="Latest"/>; null for the backup alone.</summary>
-    public long? UntilMs { get; init; }
-
-    /// <summary>Null for all models, with users and cluster settings.</summary>
-    public string? Model { get; init; }
-
     /// <summary>Where a directory for temporary files is made; null for the system's place.</summary>
     public string? Scratch { get; init; }
 
@@ -30,13 +18,10 @@ internal sealed record RestoreOptions
 /// <param name="WasResumed">An earlier run had begun this restore.</param>
 /// <param name="Segments">How many segments of the archive it needed.</param>
 /// <param name="Elapsed">From the first look at the repository to the end.</param>
+/// <param name="RecoveryPointMs">The cluster has every write that was acknowledged up to this Unix time.</param>
 internal sealed record RestoreResult(
     BackupSummary Backup, long? UntilMs, IReadOnlyList<RestoredModel> Models, bool HasSettings, bool WasResumed,
-    long Segments, TimeSpan Elapsed)
-{
-    /// <summary>The cluster has every write that was acknowledged up to this Unix time. Its age is the RPO.</summary>
-    public long RecoveryPointMs => UntilMs ?? Backup.BeginMs;
-}
+    long Segments, TimeSpan Elapsed, long RecoveryPointMs);
 
 /// <param name="Name">The model.</param>
 /// <param name="Items">How many items were written.</param>

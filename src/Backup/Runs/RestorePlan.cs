@@ -12,13 +12,13 @@ internal sealed record RestorePlan(
 {
     public bool IsLatest { get; init; }
 
+    /// <inheritdoc cref="RestoreResult.RecoveryPointMs"/>
+    public long RecoveryPointMs { get; init; }
+
     /// <summary>A change of users or settings has the time at which the archiver read it, which is up to one poll
     /// late. So the latest time also takes those of the segment that reaches it.</summary>
     public long? UntilMsOf(string model) =>
         IsLatest && UntilMs is not null && model == BackupCluster.Settings ? long.MaxValue : UntilMs;
-
-    public static BackupFailure Lacks(BackupSummary backup, string model) =>
-        new($"The backup {backup.Id} has no {model}: that model was off when it was taken.");
 
     public static async Task<RestorePlan> CheckAsync(
         BackupRepository repository, Manifest manifest, RestoreMark mark, Action<RunProgress>? progress,
@@ -29,28 +29,29 @@ internal sealed record RestorePlan(
         var models = manifest.Models.Where(model => (mark.Model ?? model.Name) == model.Name).ToList();
         var changes = models.ToDictionary(model => model.Name, _ => new List<long>());
         var chunks = models.SelectMany(model => model.Chunks()).Distinct().ToList();
-        if (mark.UntilMs is not null)
-        {
-            await ScanAsync(repository, verifier, manifest.Summary(), mark, changes, cancellation);
-        }
-
+        var backup = manifest.Summary();
+        var dataMs = mark.UntilMs is null ? backup.DataMs
+            : await ScanAsync(repository, verifier, backup, mark, changes, cancellation);
         verifier.Expected = verifier.Segments + chunks.Count;
         await verifier.CheckChunksAsync(chunks, _ => "", cancellation);
         return verifier.Problems.Count == 0
-            ? new(manifest, mark.UntilMs, changes, verifier.Segments) { IsLatest = mark.IsLatest }
+            ? new(manifest, mark.UntilMs, changes, verifier.Segments) { IsLatest = mark.IsLatest, RecoveryPointMs = dataMs }
             : throw new BackupFailure($"The backup {manifest.Id} cannot be restored. {Faults.Join(verifier.Problems)}");
     }
 
     /// <summary>Reads the archive until every model has passed the time, and notes where its changes are.</summary>
-    private static async Task ScanAsync(
+    /// <returns>The recovery point, which is earlier than that time if the cluster was a standby.</returns>
+    private static async Task<long> ScanAsync(
         BackupRepository repository, Verifier verifier, BackupSummary backup, RestoreMark mark,
         Dictionary<string, List<long>> changes, CancellationToken cancellation)
     {
         var history = await new ClusterArchive(repository, backup.ClusterId).HistoryAsync(backup.BeginMs, cancellation);
         var open = changes.Keys.ToDictionary(model => model, model => history.FirstSegment(backup, model));
         var sequences = Enumerable.InfiniteSequence(open.Values.Min(), 1).TakeWhile(sequence => sequence <= history.Newest);
+        var (untilMs, dataMs) = (mark.UntilMs!.Value, backup.DataMs);
         await foreach (var segment in verifier.CheckSegmentsAsync(backup.ClusterId, sequences, cancellation))
         {
+            dataMs = Math.Max(dataMs, segment.Header.ThroughMs() <= untilMs ? segment.Header.DataMs() : 0);
             foreach (var track in segment.Header.Tracks)
             {
                 var hasChanges = !segment.ChangesOf(track.Model).IsEmpty;
@@ -58,7 +59,7 @@ internal sealed record RestorePlan(
                     : mark.Model is null && !backup.Has(track.Model) && track.IsOn && track.Gap?.ToMs < mark.UntilMs;
                 if (isNeeded && track.Gap is { } gap && !gap.IsCoveredBy(backup) && gap.FromMs < mark.UntilMs)
                 {
-                    throw RestoreChoice.Crossing(backup, track.Model, gap);
+                    throw RestorePoints.Crossing(backup, track.Model, gap);
                 }
 
                 if (isNeeded && hasChanges)
@@ -74,10 +75,11 @@ internal sealed record RestorePlan(
 
             if (open.Count == 0)
             {
-                return;
+                return history.WasOwn(untilMs) || segment.Header.Term is null ? untilMs : dataMs;
             }
         }
 
-        verifier.Problems.Add($"The archive of {open.Keys.First()} does not reach {UnixTime.Text(mark.UntilMs!.Value)}.");
+        verifier.Problems.Add($"The archive of {open.Keys.First()} does not reach {UnixTime.Text(untilMs)}.");
+        return dataMs;
     }
 }

@@ -24,11 +24,20 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         {
             throw new BackupFailure(
                 $"The cluster is partly restored by another restore. Resume that one with {mark.Flags}, "
-                + "or restore into a new cluster.");
+                + "give it up with --abandon, or restore into a new cluster.");
         }
 
         var run = new RestoreRun(repository, cluster, options) { _isPartial = mark is not null };
         return await run.GuardAsync(mark, began, cancellation);
+    }
+
+    /// <summary>Lets a cluster serve what an unfinished restore has written. Returns that restore's backup.</summary>
+    public static async Task<string> AbandonAsync(BackupCluster cluster, CancellationToken cancellation)
+    {
+        var mark = await cluster.State.ReadRestoreMarkAsync(cancellation)
+            ?? throw new BackupFailure("The cluster has no unfinished restore.");
+        await cluster.State.WriteRestoreMarkAsync(null, cancellation);
+        return RestoreMark.Parse(mark).BackupId;
     }
 
     /// <summary>Makes every failure say what state the cluster is in.</summary>
@@ -49,7 +58,10 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
         }
         catch (BackupFailure failure)
         {
-            throw new BackupFailure($"{failure.Message.TrimEnd('.')}. Nothing was written.", failure) { Status = failure.Status };
+            var message = failure.Message.Contains('\n', StringComparison.Ordinal)
+                ? $"{failure.Message}\nNothing was written."
+                : $"{failure.Message.TrimEnd('.')}. Nothing was written.";
+            throw new BackupFailure(message, failure) { Status = failure.Status };
         }
     }
 
@@ -57,13 +69,13 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
     {
         await using var lease = await Lease.TryTakeAsync(repository, "restore", cancellation);
         var target = (await cluster.Link.TopologyAsync(cancellation)).ClusterId.ToString();
-        var mark = resumed ?? await new RestoreChoice(repository, options, cancellation).ChooseAsync(target);
+        var mark = resumed ?? await ChooseAsync(target, cancellation);
         var manifest = await repository.ReadManifestAsync(mark.BackupId, cancellation);
         var backup = manifest.Summary();
-        if (backup.ClusterId != mark.ClusterId)
+        if (backup.ClusterId != mark.ClusterId || (options.Cluster is { } named && !backup.IsOf(named)))
         {
             throw new BackupFailure(
-                $"The restore began with a backup {backup.Id} of another cluster. Use that repository.");
+                $"The restore began with a backup {backup.Id} of another cluster. Use that repository and cluster.");
         }
 
         var models = await TargetsAsync(backup, cancellation);
@@ -74,7 +86,7 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
             throw Off(off);
         }
 
-        using var writer = new ModelRestore(repository, plan, options);
+        using var writer = new ModelRestore(repository, cluster.Clock, plan, options);
         if (resumed is null)
         {
             foreach (var model in models)
@@ -103,11 +115,24 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
 
         // The settings can end the login, so they come last, and their restore clears the mark.
         var settings = models.Find(model => model.Name == BackupCluster.Settings);
+        if (settings is not null)
+        {
+            var origin = new Lineage(backup.ClusterId, plan.RecoveryPointMs, cluster.Clock.EarliestMs, Follows: false);
+            await cluster.State.WriteOriginAsync(origin, cancellation);
+        }
+
         await (settings is null ? cluster.State.WriteRestoreMarkAsync(null, cancellation)
             : writer.RunAsync(settings, settings.RestoreAsync, cancellation));
         return new(
             backup, mark.UntilMs, restored, settings is not null, resumed is not null, plan.Segments,
-            repository.Time.GetElapsedTime(began));
+            repository.Time.GetElapsedTime(began), plan.RecoveryPointMs);
+    }
+
+    private async Task<RestoreMark> ChooseAsync(string target, CancellationToken cancellation)
+    {
+        var inventory = await Inventory.ReadAsync(repository, options.BackupId, null, cancellation);
+        var (backup, untilMs) = new RestorePoints(inventory).Choose(options, target);
+        return new(backup.Id, backup.ClusterId, untilMs, options.Model, options.UntilMs == RestoreRequest.Latest);
     }
 
     private static BackupFailure Off(string model) =>
@@ -130,7 +155,7 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
     {
         if (options.Model is { } only && !backup.Has(only))
         {
-            throw RestorePlan.Lacks(backup, only);
+            throw RestorePoints.Lacks(backup, only);
         }
 
         List<IModelBackup> models = [];

@@ -45,7 +45,8 @@ internal sealed class RestoreSource(BackupRepository repository, RestorePlan pla
     {
         var cluster = plan.Manifest.ClusterId;
         var archive = new ClusterArchive(repository, cluster);
-        await foreach (var (segment, _) in archive.ScanAsync(plan.Changes[model.Name], failure => throw failure, cancellation))
+        var segments = archive.ScanAsync(plan.Changes[model.Name], (_, failure) => throw failure, cancellation);
+        await foreach (var (segment, _) in segments)
         {
             foreach (var record in Split(segment.ChangesOf(model.Name), Layout.Segment(cluster, segment.Header.Sequence)))
             {

@@ -1,15 +1,18 @@
+using Trefoil.Backup.Models;
 using Trefoil.Backup.Repository;
 
 namespace Trefoil.Backup.Runs;
 
 /// <summary>Stores the buffer's segments in order. Of two archivers, only one can create the next name.</summary>
 /// <param name="repository">Where they go.</param>
+/// <param name="clock">Their cluster's time.</param>
 /// <param name="buffer">Where they come from.</param>
 /// <param name="options">The intervals.</param>
 /// <param name="head">The newest intact header that an earlier run stored.</param>
 /// <param name="checksum">The checksum of the newest segment, if it is intact.</param>
 internal sealed class SegmentWriter(
-    BackupRepository repository, ArchiveBuffer buffer, ArchiveOptions options, SegmentHeader? head, string? checksum)
+    BackupRepository repository, ClusterClock clock, ArchiveBuffer buffer, ArchiveOptions options, SegmentHeader? head,
+    string? checksum)
 {
     /// <summary>After changes, so many more polls are stored, so that the restorable time soon passes them.</summary>
     private const int FollowUps = 2;
@@ -30,12 +33,12 @@ internal sealed class SegmentWriter(
 
     /// <summary>Until then an archiver that is still running would store its next segment, which must come first.</summary>
     public long YieldUntilMs { get; } = head is { IsStop: false }
-        ? Math.Min(head.WrittenMs, repository.NowMs) + (long)(options.IdleInterval + (2 * options.PollInterval)).TotalMilliseconds
+        ? Math.Min(head.WrittenMs, clock.EarliestMs) + (long)(options.IdleInterval + (2 * options.PollInterval)).TotalMilliseconds
         : 0;
 
     public async Task RunAsync(CancellationToken stop)
     {
-        await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(0, YieldUntilMs - repository.NowMs)), repository.Time, stop);
+        await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(0, YieldUntilMs - clock.EarliestMs)), repository.Time, stop);
         var (sealedAt, owed) = (repository.Time.GetTimestamp(), FollowUps);
         while (true)
         {
@@ -51,7 +54,7 @@ internal sealed class SegmentWriter(
                     await FlushAsync(stop);
                 }
             }
-            catch (BackupFailure failure) when (!_isOvertaken && (Segments > 0 || Faults.IsOutage(failure)))
+            catch (BackupFailure failure) when (MayPass(failure))
             {
                 _unwritable.Fail(failure.Message);
             }
@@ -87,9 +90,12 @@ internal sealed class SegmentWriter(
         }
     }
 
+    private bool MayPass(BackupFailure failure) =>
+        !_isOvertaken && !Faults.IsReplaced(failure) && (Segments > 0 || Faults.IsOutage(failure));
+
     private (SegmentHeader, ReadOnlyMemory<byte>) Encode(Segment segment)
     {
-        var header = segment.Header with { Previous = _previous, WrittenMs = repository.NowMs };
+        var header = segment.Header with { Previous = _previous, WrittenMs = clock.EarliestMs };
         return (header, (segment with { Header = header }).Encode());
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Trefoil.Backup.Models;
 using Trefoil.Backup.Repository;
 using Trefoil.Primitives;
@@ -21,7 +22,12 @@ internal sealed class SnapshotWriter(
     private readonly ConcurrentDictionary<string, ManifestPart> _parts = [];
     private readonly ILookup<string, ManifestPart> _previous = previous.ToLookup(part => Convert.ToHexString(part.Note));
 
-    public IReadOnlyList<ManifestPart> Parts => [.. _parts.Values.OrderBy(part => part.Name, StringComparer.Ordinal)];
+    /// <summary>Read them once the uploads have finished.</summary>
+    public IReadOnlyList<ManifestPart> Parts =>
+    [
+        .. _parts.Values.OrderBy(part => part.Name, StringComparer.Ordinal)
+            .Select(part => part with { Sizes = part.Chunks.Count == 0 ? null : [.. part.Chunks.Select(uploads.SizeOf)] }),
+    ];
 
     public IPartWriter Begin(string name) => new Part(name, _parts, uploads, limit, meter);
 
@@ -29,7 +35,7 @@ internal sealed class SnapshotWriter(
 
     public bool TryReuse(string name, ReadOnlyMemory<byte> note)
     {
-        if (_previous[Convert.ToHexString(note.Span)].FirstOrDefault(part => uploads.Has(part.Chunks)) is not { } same)
+        if (_previous[Convert.ToHexString(note.Span)].FirstOrDefault(part => part.Chunks.All(uploads.Has)) is not { } same)
         {
             return false;
         }
@@ -51,10 +57,28 @@ internal sealed class SnapshotWriter(
         : IPartWriter
     {
         private readonly List<string> _chunks = [];
+        private readonly List<IReadOnlyList<NameRange>> _contents = [];
+        private readonly Dictionary<string, (byte[] First, byte[] Last)> _names = [];
         private ByteWriter _open = new();
         private long _items;
         private long _bytes;
         private bool _isEnded;
+
+        public void Describe(string database, ReadOnlySpan<byte> name)
+        {
+            if (!_names.TryGetValue(database, out var range))
+            {
+                _names[database] = (name.ToArray(), name.ToArray());
+            }
+            else if (name.SequenceCompareTo(range.Last) > 0)
+            {
+                _names[database] = range with { Last = name.ToArray() };
+            }
+            else if (name.SequenceCompareTo(range.First) < 0)
+            {
+                _names[database] = range with { First = name.ToArray() };
+            }
+        }
 
         public async ValueTask AddAsync(ReadOnlyMemory<byte> record, long items, CancellationToken cancellation)
         {
@@ -77,7 +101,10 @@ internal sealed class SnapshotWriter(
                 await CutAsync(cancellation);
             }
 
-            parts[name] = new(name, _items, _bytes, note.ToArray(), _chunks, _open.ToArray());
+            parts[name] = new(name, _items, _bytes, note.ToArray(), _chunks, _open.ToArray())
+            {
+                Contents = _contents.Exists(ranges => ranges.Count > 0) ? _contents : null,
+            };
             _isEnded = true;
         }
 
@@ -95,6 +122,9 @@ internal sealed class SnapshotWriter(
         private async Task CutAsync(CancellationToken cancellation)
         {
             _chunks.Add(await uploads.AddAsync(_open.WrittenMemory, cancellation));
+            _contents.Add([.. _names.Select(each => new NameRange(
+                each.Key, Encoding.UTF8.GetString(each.Value.First), Encoding.UTF8.GetString(each.Value.Last)))]);
+            _names.Clear();
             _open = new();
         }
     }

@@ -18,26 +18,49 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
     public Task WriteRestoreMarkAsync(string? mark, CancellationToken cancellation) =>
         WriteAsync([new(PortableSettings.RestoreKey, mark ?? "")], cancellation);
 
+    public Task WriteOriginAsync(Lineage origin, CancellationToken cancellation) =>
+        WriteAsync([new(PortableSettings.OriginKey, origin.Encode())], cancellation);
+
     public Task WriteAsync(IReadOnlyList<Setting> settings, CancellationToken cancellation) =>
         CallAnyAsync("/v1/restore/cluster/settings", PortableSettings.Encode(settings), cancellation);
 
-    public async Task ReportAsync(BackupReport report, CancellationToken cancellation)
+    public async Task<long> NoteBackupAsync(ulong repository, long beginMs, CancellationToken cancellation)
+    {
+        var writer = new ByteWriter();
+        writer.UInt64(repository);
+        writer.UInt64((ulong)beginMs);
+        var answers = await TellAllAsync("/v1/backup/cluster/last-backup", writer.WrittenMemory, cancellation);
+        return answers.Select(answer => (long)new ByteReader(answer).UInt64()).DefaultIfEmpty().Max();
+    }
+
+    /// <summary>A node that was not told shows a growing lag, which is the safe side.</summary>
+    public Task ReportAsync(BackupReport report, CancellationToken cancellation)
     {
         var writer = new ByteWriter();
         writer.Byte(1);
         Array.ForEach([report.BackupMs, report.ArchivedMs, report.GapMs], ms => writer.UInt64((ulong)ms));
+        return TellAllAsync("/v1/backup/cluster/report", writer.WrittenMemory, cancellation);
+    }
+
+    /// <summary>Returns the answers that came in time.</summary>
+    private async Task<IEnumerable<byte[]>> TellAllAsync(
+        string path, ReadOnlyMemory<byte> body, CancellationToken cancellation)
+    {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(ReportPatience);
+        Task<byte[]>[] calls = [];
         try
         {
             var nodes = (await link.TopologyAsync(patience.Token)).Machines;
-            await Task.WhenAll(nodes.Select(node =>
-                link.CallAsync(node, "/v1/backup/cluster/report", writer.WrittenMemory, patience.Token)));
+            calls = [.. nodes.Select(node => link.CallAsync(node, path, body, patience.Token))];
+            await Task.WhenAll(calls);
         }
         catch (Exception error) when (error is BackupFailure or OperationCanceledException)
         {
-            // A node that was not told shows a growing lag, which is the safe side.
+            // The others have answered.
         }
+
+        return calls.Where(call => call.IsCompletedSuccessfully).Select(call => call.Result);
     }
 
     /// <summary>Always in the same order, since a static cluster keeps the mark on one node.</summary>

@@ -23,7 +23,7 @@ internal sealed class SettingsBackup(IClusterLink link, TimeProvider time) : IMo
 
     public async Task ExportAsync(ISnapshotWriter snapshot, CancellationToken cancellation)
     {
-        var record = await link.RetryAsync(_ => ReadAsync(cancellation), cancellation);
+        var record = RecordOf(await link.RetryAsync(_ => link.TopologyAsync(cancellation), cancellation));
         await using var part = snapshot.Begin("settings");
         await part.AddAsync(record, items: 0, cancellation);
         await part.CompleteAsync(default, cancellation);
@@ -31,9 +31,13 @@ internal sealed class SettingsBackup(IClusterLink link, TimeProvider time) : IMo
 
     public async Task<ChangeBatch> ReadChangesAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation)
     {
-        var record = await ReadAsync(cancellation);
+        var (throughMs, topology) = (time.GetUtcNow().ToUnixTimeMilliseconds(), await link.TopologyAsync(cancellation));
+        var record = RecordOf(topology);
         var hash = SHA256.HashData(record.AsSpan(sizeof(long)));
-        return new(cursor.Span.SequenceEqual(hash) ? [] : [record], hash, TimeOf(record), HasMore: false);
+        return new(cursor.Span.SequenceEqual(hash) ? [] : [record], hash, throughMs, HasMore: false)
+        {
+            Lineage = Lineage.Of(topology),
+        };
     }
 
     public async Task<ModelDigest> RestoreAsync(IRestoreSource source, CancellationToken cancellation)
@@ -68,10 +72,9 @@ internal sealed class SettingsBackup(IClusterLink link, TimeProvider time) : IMo
     private static long TimeOf(ReadOnlySpan<byte> record) =>
         BinaryPrimitives.TryReadInt64LittleEndian(record, out var ms) ? ms : throw Unreadable();
 
-    private async Task<byte[]> ReadAsync(CancellationToken cancellation)
+    private byte[] RecordOf(Topology topology)
     {
-        var settings = PortableSettings.Of(await link.TopologyAsync(cancellation));
-        byte[] record = [.. new byte[sizeof(long)], .. PortableSettings.Encode(settings)];
+        byte[] record = [.. new byte[sizeof(long)], .. PortableSettings.Encode(PortableSettings.Of(topology))];
         BinaryPrimitives.WriteInt64LittleEndian(record, time.GetUtcNow().ToUnixTimeMilliseconds());
         return record;
     }

@@ -55,7 +55,7 @@ internal sealed class CopyRun(
         await RequireModelsAsync(manifest, target.Topology);
         var mark = new RestoreMark(manifest.Id, manifest.ClusterId, UntilMs: null, Model: null, IsLatest: false);
         var plan = await Runs.RestorePlan.CheckAsync(repository, manifest, mark, options.Progress, cancellation);
-        using var writer = new ModelRestore(repository, plan, options);
+        using var writer = new ModelRestore(repository, cluster.Clock, plan, options);
         await (isNew ? BeginAsync(target, manifest, writer) : Task.CompletedTask);
 
         // A new generation also when it resumes, so that no call of an earlier copy is taken any more.
@@ -130,7 +130,7 @@ internal sealed class CopyRun(
     /// <summary>Returns the role with which the standby goes on.</summary>
     private async Task<ClusterRole> CopyAsync(ClusterRole copying, Manifest manifest, ModelRestore writer)
     {
-        var (models, backup) = (new StandbyModels(cluster.Link, copying, repository.Time), manifest.Summary());
+        var (models, backup) = (new StandbyModels(cluster.Link, copying, cluster.Clock), manifest.Summary());
         foreach (var model in models.All.Where(model => backup.Has(model.Name)))
         {
             await writer.RunAsync(ModelOf(model.Name), model.CopyAsync, cancellation);

@@ -72,7 +72,7 @@ internal sealed class FollowRun(BackupRepository repository, BackupCluster clust
                 break;
             case { Kind: RoleKind.Active, Peer.IsNone: true }:
                 await copy.CheckTargetAsync(view);
-                var backup = await new SourceChoice(repository, view.Id, stop).ChooseAsync(options.BackupId);
+                var backup = await new SourceChoice(repository, view.Id, stop).ChooseAsync(options);
                 await copy.RunAsync(view, backup?.Id ?? throw NoArchive());
                 break;
             default:
@@ -83,7 +83,7 @@ internal sealed class FollowRun(BackupRepository repository, BackupCluster clust
     }
 
     private BackupFailure NoArchive() => new(
-        $"{repository.Store.Location} has no archive of another cluster. "
+        $"{repository.Location} has no archive of another cluster. "
         + "Check the path, and run 'trefoil backup archive' for the source.")
     {
         IsTransient = repository.Time.GetElapsedTime(_began) < ArchivePatience,

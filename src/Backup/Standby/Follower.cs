@@ -67,6 +67,11 @@ internal sealed class Follower(BackupRepository repository, IClusterLink link, C
         {
             cancellation.ThrowIfCancellationRequested();
         }
+
+        if (IsCurrent && Role.Segment < newest)
+        {
+            throw Faults.Missing(repository.Where(Layout.Segment($"{Role.Peer}", Role.Segment + 1)));
+        }
     }
 
     /// <summary>Notes that another follower has advanced the standby, or that its role has changed.</summary>

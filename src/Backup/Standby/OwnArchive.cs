@@ -18,7 +18,8 @@ internal sealed class OwnArchive(BackupRepository repository, BackupCluster clus
     {
         var topology = await cluster.Link.TopologyAsync(cancellation);
         var (buffer, writer) = await ArchiveRun.ResumeAsync(repository, cluster, topology, _options, cancellation);
-        var isCurrent = writer.Head is { } head && HasCursors(buffer) && repository.NowMs - head.ThroughMs() < CurrentMs;
+        var isCurrent = writer.Head is { } head && HasCursors(buffer)
+            && cluster.Clock.EarliestMs - head.ThroughMs() < CurrentMs;
         if (!isCurrent)
         {
             foreach (var model in cluster.Models.Where(model => buffer.TrackOf(model.Name) is { IsOn: true }))
@@ -41,7 +42,7 @@ internal sealed class OwnArchive(BackupRepository repository, BackupCluster clus
     private async Task StoreAsync(ArchiveBuffer buffer, SegmentWriter writer, CancellationToken cancellation)
     {
         var pollers = cluster.Models.Select(
-            model => new ChangePoller(repository, model, buffer, _options) { IsQuiet = true });
+            model => new ChangePoller(repository, cluster, model, buffer, _options) { IsQuiet = true });
         await Task.WhenAll(pollers.Select(poller => poller.DrainAsync(cancellation)));
         if (!HasCursors(buffer))
         {

@@ -8,11 +8,14 @@ namespace Trefoil.Backup.Standby;
 /// <summary>Makes a standby, or a sealed cluster, active without asking the other one of its pair.</summary>
 /// <param name="repository">Has the source's archive; null if it is lost too.</param>
 /// <param name="link">The cluster to promote.</param>
-/// <param name="time">The clock.</param>
-internal sealed class PromoteRun(BackupRepository? repository, IClusterLink link, TimeProvider time)
+/// <param name="time">Its clock.</param>
+internal sealed class PromoteRun(BackupRepository? repository, IClusterLink link, ClusterClock time)
 {
     private readonly RoleClient _roles = new(link, time);
     private Follower? _follower;
+
+    /// <summary>It also promotes if the rest of the archive cannot be read or applied.</summary>
+    public bool AcceptsLoss { get; init; }
 
     /// <summary>What went wrong without preventing the promotion.</summary>
     public List<string> Warnings { get; } = [];
@@ -30,7 +33,7 @@ internal sealed class PromoteRun(BackupRepository? repository, IClusterLink link
         // In a wrong place, the note that seals the source or lifts a seal would reach no archiver.
         if (!view.Role.IsActive && repository is not null && await repository.BackupIdsAsync(cancellation) is [])
         {
-            throw Faults.Misconfigured($"{repository.Store.Location} has no complete backup. Check the path.");
+            throw Faults.Misconfigured($"{repository.Location} has no complete backup. Check the path.");
         }
 
         if (view.Role.Kind != RoleKind.Standby || repository is null)
@@ -47,6 +50,13 @@ internal sealed class PromoteRun(BackupRepository? repository, IClusterLink link
         }
         catch (BackupFailure failure) when (IsOfArchiveOrRoom(failure))
         {
+            if (!AcceptsLoss && !Faults.IsGap(failure))
+            {
+                throw new BackupFailure(
+                    $"The standby was not promoted, because the rest of the archive cannot be applied. {failure.Message} "
+                    + "Run the command again once that is fixed, or with --accept-loss to give up those writes.");
+            }
+
             Warnings.Add($"The rest of the archive is not applied. {failure.Message}");
         }
 
@@ -82,7 +92,7 @@ internal sealed class PromoteRun(BackupRepository? repository, IClusterLink link
         {
             await new StandbyNotes(repository, self).ForgetPromotionsAsync(cancellation);
             await (role.Kind == RoleKind.Standby
-                ? new StandbyNotes(repository, $"{role.Peer}").NotePromotionAsync(self, cancellation)
+                ? new StandbyNotes(repository, $"{role.Peer}").NotePromotionAsync(self, time.EarliestMs, cancellation)
                 : Task.CompletedTask);
         }
         catch (BackupFailure failure)

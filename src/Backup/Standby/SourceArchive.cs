@@ -88,7 +88,7 @@ internal sealed class SourceArchive(BackupRepository repository, string source)
         if (newest < role.Segment)
         {
             throw Faults.Misconfigured(
-                $"{repository.Store.Location} does not have the archive of the source {source} up to its segment "
+                $"{repository.Location} does not have the archive of the source {source} up to its segment "
                 + $"{role.Segment}, which the standby has applied. Check the path.");
         }
 
@@ -107,7 +107,7 @@ internal sealed class SourceArchive(BackupRepository repository, string source)
 
         var broken = header.Tracks.FirstOrDefault(
             track => track is { IsOn: true, Gap: { } gap } && gap.Sequence == next.Sequence && gap.ToMs > role.CoveredMs);
-        return broken is null ? next : throw new BackupFailure(
+        return broken is null ? next : throw Faults.Gap(
             $"A standby cannot cross a gap, and {broken.Gap!.Describe(broken.Model)}. It can still be promoted. "
             + "To follow again, start with an empty cluster.");
     }

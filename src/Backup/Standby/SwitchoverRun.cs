@@ -93,7 +93,7 @@ internal sealed class SwitchoverRun(SwitchSide from, SwitchSide to)
         await follower.CatchUpAsync(cancellation);
         await _archive.EnsureAsync(cancellation);
         await follower.CatchUpAsync(cancellation);
-        if (follower.IsCurrent && from.Repository.NowMs - follower.Role.Applied.AllMs > MaxLag.TotalMilliseconds)
+        if (follower.IsCurrent && from.Cluster.Clock.EarliestMs - follower.Role.Applied.AllMs > MaxLag.TotalMilliseconds)
         {
             throw new BackupFailure(
                 $"The standby has the changes only through {UnixTime.Text(follower.Role.Applied.AllMs)}. Run the active "
@@ -144,7 +144,8 @@ internal sealed class SwitchoverRun(SwitchSide from, SwitchSide to)
 
             // The segment comes first, so that its position in the keys is not beyond the one that is read next.
             var segment = await _archive.EnsureAsync(cancellation);
-            var (keys, nowMs) = (await KeyFollower.EndOfAsync(to.Cluster.Link, 0, cancellation), from.Repository.NowMs);
+            var keys = await KeyFollower.EndOfAsync(to.Cluster.Link, 0, cancellation);
+            var nowMs = from.Cluster.Clock.EarliestMs;
             await new PositionNote(to.Repository, source.Id).RenewAsync(standby, segment, cancellation);
             var next = SwitchoverRules.HandedOver(seal, follower.Role) with
             {

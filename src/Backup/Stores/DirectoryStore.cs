@@ -17,10 +17,37 @@ internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectSt
 
     public string Location { get; } = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 
+    public bool HasKeptDeleted => false;
+
     private string Temporaries => Path.Combine(Location, ".tmp");
 
     public Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
-        RunAsync("write", ObjectStores.Checked(name), file => Create(file, content.Span), cancellation);
+        RunAsync("write", ObjectStores.Checked(name), file => Create(file, content.Span, replaces: false), cancellation);
+
+    public Task ReplaceAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+        RunAsync("write", ObjectStores.Checked(name), file => Create(file, content.Span, replaces: true), cancellation);
+
+    public async Task<bool> ExistsAsync(string name, CancellationToken cancellation) => await RunAsync(
+        "find", ObjectStores.Checked(name), file => UnlessMissing<object>(() => File.GetAttributes(file)), cancellation)
+        is not null;
+
+    /// <summary>A file server tells its time by stamping a file. A read-only directory has only this machine's.</summary>
+    public Task<DateTimeOffset> NowAsync(CancellationToken cancellation) => Task.Run(
+        () =>
+        {
+            try
+            {
+                using var probe = File.OpenHandle(
+                    Path.Combine(Temporaries, Path.GetRandomFileName()), FileMode.CreateNew, FileAccess.Write,
+                    options: FileOptions.DeleteOnClose);
+                return File.GetLastWriteTimeUtc(probe);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                return time.GetUtcNow();
+            }
+        },
+        cancellation);
 
     public Task<byte[]?> ReadAsync(string name, CancellationToken cancellation) =>
         RunAsync("read", ObjectStores.Checked(name), file => UnlessMissing(() => File.ReadAllBytes(file)), cancellation);
@@ -103,21 +130,25 @@ internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectSt
         return file;
     }
 
-    private bool Create(string file, ReadOnlySpan<byte> content)
+    private bool Create(string file, ReadOnlySpan<byte> content, bool replaces)
     {
         var folder = Path.GetDirectoryName(file)!;
         RefuseIfGone();
         MakeFolder(folder);
         var created = false;
-        if (!File.Exists(file))
+        if (replaces || !File.Exists(file))
         {
             MakeFolder(Temporaries);
-            SweepOnce();
             var temporary = Path.Combine(Temporaries, Path.GetRandomFileName());
             try
             {
                 WriteSynced(temporary, content);
+                SweepOnce(newest: temporary);
                 created = Publish(temporary, file);
+                if (replaces && !created)
+                {
+                    File.Move(temporary, file, overwrite: true);
+                }
             }
             finally
             {
@@ -162,11 +193,11 @@ internal sealed class DirectoryStore(string path, TimeProvider time) : IObjectSt
         _durableFolders[folder] = true;
     }
 
-    private void SweepOnce()
+    private void SweepOnce(string newest)
     {
         if (Interlocked.Exchange(ref _swept, 1) == 0)
         {
-            var limit = (time.GetUtcNow() - Abandoned).UtcDateTime;
+            var limit = File.GetLastWriteTimeUtc(newest) - Abandoned;
             foreach (var file in new DirectoryInfo(Temporaries).GetFiles().Where(file => file.LastWriteTimeUtc < limit))
             {
                 file.Delete();

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
@@ -25,6 +26,8 @@ internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectSto
 
     public string Location { get; } = address.ToString();
 
+    public bool HasKeptDeleted { get; private set; }
+
     /// <summary>How long a call may take with its retries, beyond the time that its bytes need on a slow line.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -43,7 +46,36 @@ internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectSto
         return await WriteAsync(name, content);
 
         Task<bool> WriteAsync(string target, ReadOnlyMemory<byte> bytes) =>
-            CallAsync("write", target, (key, deadline) => PutAsync(key, bytes, deadline), cancellation);
+            CallAsync("write", target, (key, deadline) => PutAsync(key, bytes, "*", deadline), cancellation);
+    }
+
+    public Task ReplaceAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) => CallAsync(
+        "write", ObjectStores.Checked(name), (key, deadline) => PutAsync(key, content, null, deadline), cancellation);
+
+    public async Task<bool> ExistsAsync(string name, CancellationToken cancellation) => await CallAsync(
+        "find", ObjectStores.Checked(name), (key, deadline) => HeadAsync(key, deadline.Token), cancellation) is not null;
+
+    /// <summary>The <c>Date</c> header of an answer, which has whole seconds.</summary>
+    public async Task<DateTimeOffset> NowAsync(CancellationToken cancellation)
+    {
+        string? date = null;
+        _client.AfterResponseEvent += Note;
+        try
+        {
+            await ListAsync(Probe[1..], cancellation).AnyAsync(cancellation);
+        }
+        finally
+        {
+            _client.AfterResponseEvent -= Note;
+        }
+
+        return DateTimeOffset.TryParse(date, CultureInfo.InvariantCulture, out var now) ? now : time.GetUtcNow();
+
+        void Note(object sender, ResponseEventArgs answer) =>
+            date = (answer as WebServiceResponseEventArgs)?.ResponseHeaders.FirstOrDefault(IsDate).Value ?? date;
+
+        static bool IsDate(KeyValuePair<string, string> header) =>
+            header.Key.Equals("Date", StringComparison.OrdinalIgnoreCase);
     }
 
     public Task<byte[]?> ReadAsync(string name, CancellationToken cancellation) =>
@@ -64,7 +96,11 @@ internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectSto
             {
                 if (item.Key[address.Prefix.Length..] is var name && ObjectStores.IsName(name))
                 {
-                    yield return new StoredObject(name, item.Size ?? 0, item.LastModified?.ToUniversalTime() ?? time.GetUtcNow());
+                    var modified = item.LastModified?.ToUniversalTime() ?? time.GetUtcNow();
+                    yield return new StoredObject(name, item.Size ?? 0, modified)
+                    {
+                        IsCold = item.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE",
+                    };
                 }
             }
 
@@ -119,7 +155,10 @@ internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectSto
         "InvalidAccessKeyId" => "the server does not know the key. Check AWS_ACCESS_KEY_ID.",
         "SignatureDoesNotMatch" => "the server refuses the signature. Check AWS_SECRET_ACCESS_KEY.",
         "ExpiredToken" or "InvalidToken" => "the server refuses the token. Renew AWS_SESSION_TOKEN.",
-        "AccessDenied" => "access denied. The key needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject.",
+        "AccessDenied" => "access denied. The key needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject, "
+            + "and with SSE-KMS also kms:Decrypt and kms:GenerateDataKey.",
+        "InvalidObjectState" => "a lifecycle rule has moved it to a cold storage class, such as Glacier. Restore it there "
+            + "with 'aws s3api restore-object', and keep such rules away from the repository.",
         "NotFound" => "the server answers 404 without an S3 error. Check AWS_ENDPOINT_URL.",
         "PermanentRedirect" or "AuthorizationHeaderMalformed" => "the bucket is in another region. Set AWS_REGION.",
         _ => ObjectStores.Printable($"the server answers {(int)error.StatusCode} {error.ErrorCode}: {error.Message}"),
@@ -129,7 +168,8 @@ internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectSto
     /// The SDK sends a request again if its answer is lost, and the server then refuses it because of the first.
     /// A random mark on the object tells that case from another writer's object.
     /// </summary>
-    private async Task<bool> PutAsync(string key, ReadOnlyMemory<byte> content, CancellationTokenSource deadline)
+    private async Task<bool> PutAsync(
+        string key, ReadOnlyMemory<byte> content, string? ifNoneMatch, CancellationTokenSource deadline)
     {
         deadline.CancelAfter(PatienceFor(content.Length));
         var bytes = MemoryMarshal.TryGetArray(content, out var array) ? array : content.ToArray();
@@ -142,7 +182,7 @@ internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectSto
             InputStream = body,
             AutoCloseStream = false,
             ContentType = "application/octet-stream",
-            IfNoneMatch = "*",
+            IfNoneMatch = ifNoneMatch,
             MD5Digest = ContentMd5(content.Span),
             UseChunkEncoding = false,
             Metadata = { [WriterHeader] = mark },
@@ -154,22 +194,24 @@ internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectSto
         }
         catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.PreconditionFailed)
         {
-            return await WriterOfAsync(key, deadline.Token) == mark;
-        }
-    }
-
-    private async Task<string?> WriterOfAsync(string key, CancellationToken cancellation)
-    {
-        try
-        {
-            return (await _client.GetObjectMetadataAsync(address.Bucket, key, cancellation)).Metadata[WriterHeader];
-        }
-        catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.NotFound)
-        {
-            throw new BackupFailure($"{S3Address.Scheme}{address.Bucket}/{key} was deleted while it was written.", error)
+            var found = await HeadAsync(key, deadline.Token) ?? throw new BackupFailure(
+                $"{S3Address.Scheme}{address.Bucket}/{key} was deleted while it was written.", error)
             {
                 IsTransient = true,
             };
+            return found.Metadata[WriterHeader] == mark;
+        }
+    }
+
+    private async Task<GetObjectMetadataResponse?> HeadAsync(string key, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _client.GetObjectMetadataAsync(address.Bucket, key, cancellation);
+        }
+        catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.NotFound)
+        {
+            return null;
         }
     }
 
@@ -198,7 +240,8 @@ internal sealed class S3Store(S3Address address, TimeProvider time) : IObjectSto
     {
         try
         {
-            await _client.DeleteObjectAsync(address.Bucket, key, deadline.Token);
+            var answer = await _client.DeleteObjectAsync(address.Bucket, key, deadline.Token);
+            HasKeptDeleted |= answer.DeleteMarker == "true" && answer.VersionId != "null";
             return true;
         }
         catch (AmazonS3Exception error) when (error.ErrorCode == "NoSuchKey")

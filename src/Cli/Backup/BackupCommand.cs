@@ -14,6 +14,7 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
 {
     private const string From = "--from", To = "--to";
     private const string WhichBackup = "The backup to start from. Default: the newest that fits --until.";
+    private const string WhichCluster = "The cluster to restore";
 
     private delegate Task<BackupOutcome> Work(BackupSession session, CancellationToken cancellation);
 
@@ -30,9 +31,11 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         };
     }
 
-    private static RestoreOptions RestoreOf(BackupSession session, Option<string> id, Option<long?> until) => new()
+    private static RestoreOptions RestoreOf(
+        BackupSession session, Option<string> id, Option<string> source, Option<long?> until) => new()
     {
         BackupId = session.Parsed.GetValue(id),
+        Cluster = session.Parsed.GetValue(source),
         UntilMs = session.Parsed.GetValue(until) ?? (session.Parsed.GetValue(id) is null ? RestoreOptions.Latest : null),
         Progress = session.Progress.Show,
     };
@@ -78,20 +81,42 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
     private Command Check()
     {
         var lag = BackupOptions.Duration("--max-lag", "How far the archive may be behind. Default: 5m.");
-        return WithRepository(
-            new("check", "Exit 1 if the archive lags or has a gap that no later backup covers.") { lag },
-            async (session, cancellation) => RepositoryOutcomes.Of(await Catalog.CheckArchiveAsync(
-                session.Repository, session.Parsed.GetValue(lag) ?? TimeSpan.FromMinutes(5), cancellation)));
+        var source = BackupOptions.Cluster("The cluster to check");
+        var command = new Command(
+            "check", "Exit 1 unless the newest data is recent and can be restored. With --node, also ask the cluster.")
+        {
+            lag, source,
+        };
+        var repository = new RepositoryOptions(command, From);
+        HttpPort.Api.MayDo(command, time, (parsed, access, url, cancellation) => repository.RunAsync(
+            parsed, terminal, time,
+            session => url is null ? CheckAsync(session, null, cancellation) : ClusterConnection.UseAsync(
+                url, access, time, cluster => CheckAsync(session, cluster, cancellation), cancellation),
+            cancellation));
+        return command;
+
+        async Task<BackupOutcome> CheckAsync(BackupSession session, BackupCluster? cluster, CancellationToken cancellation)
+        {
+            var witness = cluster is null ? null : await cluster.WitnessAsync(session.Repository, cancellation);
+            var maxLag = session.Parsed.GetValue(lag) ?? TimeSpan.FromMinutes(5);
+            return RepositoryOutcomes.Of(await RepositoryCheck.RunAsync(
+                session.Repository, session.Parsed.GetValue(source), maxLag, witness, cancellation));
+        }
     }
 
     private Command Prune()
     {
-        var keep = BackupOptions.Count("--keep", 1_000_000, "Keep the newest N backups.");
+        var keep = BackupOptions.Count("--keep", 1_000_000, "Keep the newest N backups of each cluster that is not replaced.");
+        var active = new Option<string>("--cluster")
+        {
+            Description = "Count the backups of other clusters as older ones of this cluster, except those of its standbys.",
+            HelpName = "ID",
+        };
         var within = BackupOptions.Duration("--keep-within", "Keep what restores any time in this period, such as 7d.");
         var dryRun = new Option<bool>("--dry-run") { Description = "Print the plan without changing anything." };
         var command = new Command("prune", "Remove the backups that neither rule keeps, and what only they need.")
         {
-            keep, within, dryRun,
+            keep, within, active, dryRun,
         };
         command.Validators.Add(result =>
         {
@@ -107,6 +132,7 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
             {
                 Keep = parsed.GetValue(keep),
                 KeepWithin = parsed.GetValue(within),
+                Cluster = parsed.GetValue(active),
                 IsDryRun = parsed.GetValue(dryRun),
             };
             return RepositoryOutcomes.Of(await Pruner.PruneAsync(session.Repository, options, cancellation), options.IsDryRun);
@@ -115,19 +141,29 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
 
     private Command Restore()
     {
-        var (id, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Until());
+        var (id, source, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Cluster(WhichCluster), BackupOptions.Until());
         var model = new Option<string>("--model") { Description = "Restore only this model, without users and settings." };
         model.AcceptOnlyFromAmong("keys", "assertions", "timeseries");
-        return WithCluster(
-            new("restore", "Restore into an empty cluster of any size. Run it again to resume.") { id, until, model },
-            From, async (session, cluster, cancellation) => RunOutcomes.Of(await RestoreRun.RunAsync(
-                session.Repository, cluster, RestoreOf(session, id, until) with { Model = session.Parsed.GetValue(model) },
-                cancellation)));
+        var abandon = new Option<bool>("--abandon")
+        {
+            Description = "Give up an unfinished restore instead. The cluster then serves the part that was written.",
+        };
+        var command = new Command("restore", "Restore into an empty cluster of any size. Run it again to resume.")
+        {
+            id, source, until, model, abandon,
+        };
+        return WithCluster(command, From, async (session, cluster, cancellation) =>
+        {
+            var options = RestoreOf(session, id, source, until) with { Model = session.Parsed.GetValue(model) };
+            return session.Parsed.GetValue(abandon)
+                ? RunOutcomes.OfAbandoning(await RestoreRun.AbandonAsync(cluster, cancellation))
+                : RunOutcomes.Of(await RestoreRun.RunAsync(session.Repository, cluster, options, cancellation));
+        });
     }
 
     private Command Drill()
     {
-        var (id, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Until());
+        var (id, source, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Cluster(WhichCluster), BackupOptions.Until());
         var nodes = BackupOptions.Count("--nodes", NodePorts.MostNodes, "Number of nodes. Default: 1.");
         var directory = new Option<string>("--dir")
         {
@@ -137,10 +173,10 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         return WithRepository(
             new("drill", "Restore into a temporary local cluster, compare digests, and print the RTO and RPO.")
             {
-                id, until, nodes, directory,
+                id, source, until, nodes, directory,
             },
             (session, cancellation) => new DrillRun(session, session.Parsed.GetValue(nodes) ?? 1, time)
-                .RunAsync(session.Parsed.GetValue(directory), RestoreOf(session, id, until), cancellation));
+                .RunAsync(session.Parsed.GetValue(directory), RestoreOf(session, id, source, until), cancellation));
     }
 
     private Command Rekey()

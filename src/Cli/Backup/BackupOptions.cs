@@ -20,6 +20,12 @@ internal static partial class BackupOptions
 
     public static Option<string> Id(string description) => new("--backup") { Description = description, HelpName = "ID" };
 
+    public static Option<string> Cluster(string what) => new("--cluster")
+    {
+        Description = $"{what}, by its id or name. Needed only if the repository has several and none replaces the others.",
+        HelpName = "ID",
+    };
+
     public static Option<long?> Until()
     {
         var option = Parsed(

@@ -45,8 +45,10 @@ internal sealed record BackupSession(ParseResult Parsed, BackupRepository Reposi
         var exitCode = failure.IsMisconfigured || failure.Status == 401 ? ExitCodes.Usage
             : IsUnreachable(failure) ? ExitCodes.Unreachable
             : ExitCodes.Failed;
-        return new(exitCode, string.Join('\n', failure.Message.Split('\n').Select(Screen.Safe)));
+        return new(exitCode, SafeLines(failure.Message));
     }
+
+    public static string SafeLines(string text) => string.Join('\n', text.Split('\n').Select(Screen.Safe));
 
     /// <summary>A transient failure without a cause is a refusal, such as that of a busy repository.</summary>
     private static bool IsUnreachable(Exception? error) =>

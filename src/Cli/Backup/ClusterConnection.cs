@@ -23,7 +23,7 @@ internal sealed class ClusterConnection : IDisposable
         var members = access with { Options = access.Options with { UseTls = access.Options.UseTls || url.Scheme == "https" } };
         _probe = new(url, time, access);
         _link = new(new(url.IdnHost, url.Port), member => members.Http(member, CallPatience), time);
-        Cluster = BackupCluster.Of(_link, time);
+        Cluster = BackupCluster.Of(_link, _link.Clock);
     }
 
     public BackupCluster Cluster { get; }

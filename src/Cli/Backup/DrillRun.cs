@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Backup;
+using Trefoil.Backup.Repository;
 using Trefoil.Backup.Runs;
 using Trefoil.Cli.Assert;
 using Trefoil.Cli.Connections;
@@ -27,6 +28,8 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
     public async Task<BackupOutcome> RunAsync(string? parent, RestoreOptions options, CancellationToken cancellation)
     {
         await session.Repository.RequireBackupsAsync(options.BackupId, cancellation);
+        var inventory = await Inventory.ReadAsync(session.Repository, options.BackupId, null, cancellation);
+        new RestorePoints(inventory).Choose(options); // It fails before any node is started.
         string? path = null;
         try
         {
@@ -34,7 +37,7 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
             var (directory, failure) = DemoCluster.Create(path, nodes, time, mayTakeDefaultPorts: false);
             return directory is null
                 ? BackupOutcome.Of(failure!)
-                : await RestoreAsync(directory, options with { Scratch = path }, cancellation);
+                : await RestoreAsync(directory, inventory, options with { Scratch = path }, cancellation);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException
             || (error is ArgumentException && path is null))
@@ -72,7 +75,8 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
         }
     }
 
-    private async Task<BackupOutcome> RestoreAsync(LocalDirectory directory, RestoreOptions options, CancellationToken cancellation)
+    private async Task<BackupOutcome> RestoreAsync(
+        LocalDirectory directory, Inventory inventory, RestoreOptions options, CancellationToken cancellation)
     {
         foreach (var node in directory.NodeDirectories)
         {
@@ -100,7 +104,7 @@ internal sealed class DrillRun(BackupSession session, int nodes, TimeProvider ti
             }
 
             // The disaster is assumed to happen when the restore reads the repository's contents.
-            var disasterMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            var disasterMs = inventory.NowAt(await session.Repository.StoreTimeAsync(cancellation)).LatestMs;
             var result = await RestoreRun.RunAsync(session.Repository, connection.Cluster, options, cancellation);
             return RunOutcomes.OfDrill(
                 result, nodes, time.GetElapsedTime(began),

@@ -9,16 +9,29 @@ namespace Trefoil.Cli.Backup;
 /// <summary>What list, verify, check, prune and rekey print. The JSON fields are a contract with scripts.</summary>
 internal static class RepositoryOutcomes
 {
+    private const string StillStored = "the bucket has versioning, so all that, erased data included, stays as noncurrent "
+        + "versions until a lifecycle rule with NoncurrentVersionExpiration removes it\n";
+
     public static BackupOutcome Of(Listing listing) => new(
         Table(listing.Backups)
-        + string.Concat(listing.Windows.Select(
-            window => $"restorable from {UnixTime.Text(window.FromMs)} to {UnixTime.Text(window.ToMs)}\n"))
+        + string.Concat(listing.Clusters.Where(_ => listing.Clusters is not [{ Lineage.Follows: false, Successor: null }])
+            .Select(cluster => $"cluster {cluster.Id}: {Screen.Safe(cluster.Description)}\n"))
+        + string.Concat(listing.Windows.Select(window =>
+            $"restorable from {UnixTime.Text(window.FromMs)} to {UnixTime.Text(window.ToMs)}"
+            + (listing.Clusters.Count > 1 ? $", cluster {window.ClusterId}\n" : "\n")))
         + string.Concat(listing.Gaps.Select(gap => Screen.Safe(
             $"{(gap.IsOpen ? "open gap" : "gap")} in {gap.Model} from {UnixTime.Text(gap.FromMs)} to {UnixTime.Text(gap.ToMs)}: "
             + gap.Reason) + "\n")),
         json =>
         {
             json.Objects("backups", listing.Backups, json.Backup);
+            json.Objects("clusters", listing.Clusters, cluster =>
+            {
+                json.WriteString("cluster_id", cluster.Id);
+                json.WriteString("parent", cluster.Lineage.Parent);
+                json.WriteBoolean("follows", cluster.Lineage.Follows);
+                json.WriteString("replaced_by", cluster.Successor);
+            });
             json.Objects("windows", listing.Windows, window => Span(json, window.ClusterId, window.FromMs, window.ToMs));
             json.Objects("gaps", listing.Gaps, gap =>
             {
@@ -61,10 +74,12 @@ internal static class RepositoryOutcomes
         return new(
             string.Concat(result.Removed.Select(backup => $"{remove} backup {Screen.Safe(backup.Id)}\n"))
             + $"{remove} {Objects(result.Chunks, result.Segments, result.Bytes)}; "
-            + $"{keep} {Say.Some(result.Kept.Count, "backup", "backups")}\n",
+            + $"{keep} {Say.Some(result.Kept.Count, "backup", "backups")}\n"
+            + (result.IsVersioned && result.Bytes > 0 ? StillStored : ""),
             json =>
             {
                 json.WriteBoolean("dry_run", isDryRun);
+                json.WriteBoolean("versioned", result.IsVersioned);
                 json.Strings("kept", result.Kept.Select(backup => backup.Id));
                 json.Strings("removed", result.Removed.Select(backup => backup.Id));
                 Objects(json, result.Chunks, result.Segments, result.Bytes);
@@ -135,5 +150,5 @@ internal static class RepositoryOutcomes
     }
 
     private static CliFailure? FailureOf(IReadOnlyList<string> problems) =>
-        problems.Count == 0 ? null : CliFailure.Failed(string.Join("\ntrefoil: ", problems.Select(Screen.Safe)));
+        problems.Count == 0 ? null : CliFailure.Failed(string.Join("\ntrefoil: ", problems.Select(BackupSession.SafeLines)));
 }

@@ -43,6 +43,8 @@ internal static class RunOutcomes
             ])
         + $"restored backup {Screen.Safe(result.Backup.Id)}"
         + (result.UntilMs is { } until ? $" and the archive until {UnixTime.Text(until)}" : "")
+        + (result.RecoveryPointMs < (result.UntilMs ?? result.Backup.BeginMs)
+            ? $", when that standby had the writes through {UnixTime.Text(result.RecoveryPointMs)}" : "")
         + $"{(result.HasSettings ? ", with users and settings" : "")}; the digests match\n",
         json =>
         {
@@ -61,6 +63,10 @@ internal static class RunOutcomes
             json.WriteNumber("segments", result.Segments);
             json.Seconds("seconds", result.Elapsed);
         });
+
+    public static BackupOutcome OfAbandoning(string backup) => new(
+        $"gave up the restore of the backup {Screen.Safe(backup)}: the cluster serves the part of it that was written\n",
+        json => json.WriteString("abandoned", backup));
 
     public static BackupOutcome OfDrill(RestoreResult result, int nodes, TimeSpan rto, TimeSpan rpo)
     {

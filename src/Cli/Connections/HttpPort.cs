@@ -18,9 +18,16 @@ internal sealed record HttpPort(string Setting, string Field, string DefaultUrl)
     /// <summary>As <see cref="ConnectionOptions.Does"/>, but adds <c>--url</c> and passes on the port's URL.</summary>
     public void Does(
         Command command, TimeProvider time,
-        Func<ParseResult, ServerAccess, Uri, CancellationToken, Task<CliFailure?>> work)
+        Func<ParseResult, ServerAccess, Uri, CancellationToken, Task<CliFailure?>> work) => MayDo(
+        command, time, (parsed, access, url, cancellation) => work(parsed, access, url ?? new(DefaultUrl), cancellation),
+        $" Default: {DefaultUrl}.");
+
+    /// <summary>As <see cref="Does"/>, but the URL is null unless the user has named a node.</summary>
+    public void MayDo(
+        Command command, TimeProvider time,
+        Func<ParseResult, ServerAccess, Uri?, CancellationToken, Task<CliFailure?>> work, string note = "")
     {
-        var option = UrlOption($"URL of a node's {Setting} or of a gateway, instead of --node. Default: {DefaultUrl}.");
+        var option = UrlOption($"URL of a node's {Setting} or of a gateway, instead of --node.{note}");
         command.Options.Add(option);
         ConnectionOptions.Does(command, async (parsed, access, cancellation) =>
         {
@@ -28,9 +35,9 @@ internal sealed record HttpPort(string Setting, string Field, string DefaultUrl)
             {
                 ({ }, { }) => (null, CliFailure.Usage("use --node or --url, not both.")),
                 (null, { }) => await FindAsync(access, time, cancellation),
-                var (given, _) => (given ?? new Uri(DefaultUrl), null),
+                var (given, _) => (given, null),
             };
-            return failure ?? await work(parsed, access, url!, cancellation);
+            return failure ?? await work(parsed, access, url, cancellation);
         });
     }
 

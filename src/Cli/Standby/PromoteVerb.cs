@@ -10,14 +10,14 @@ using Trefoil.Sharding;
 namespace Trefoil.Cli.Standby;
 
 /// <summary><c>standby promote</c>: says what may be lost, asks, and promotes.</summary>
-internal sealed class PromoteVerb(ParseResult parsed, bool isConfirmed, Terminal terminal, TimeProvider time)
+internal sealed class PromoteVerb(ParseResult parsed, bool isConfirmed, bool acceptsLoss, Terminal terminal)
 {
     public const string WithoutRepository = "Without --from, the standby is promoted with what it has applied.";
 
     public async Task<BackupOutcome> RunAsync(
         BackupRepository? repository, BackupCluster cluster, CancellationToken cancellation)
     {
-        var run = new PromoteRun(repository, cluster.Link, time);
+        var run = new PromoteRun(repository, cluster.Link, cluster.Clock) { AcceptsLoss = acceptsLoss };
         var role = await CatchUpAsync(run, cancellation);
         if (!role.IsActive && !isConfirmed)
         {

@@ -31,10 +31,11 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
     private Command Follow()
     {
         var id = BackupOptions.Id("The backup that an empty cluster begins with. Default: the source's newest.");
+        var source = BackupOptions.Cluster("The source of an empty cluster");
         var command = new Command(
             "follow", "Make an empty cluster a standby, and apply the source's archive until stopped.")
         {
-            id,
+            id, source,
         };
         var repository = new RepositoryOptions(command, From);
         HttpPort.Api.Does(command, time, (parsed, access, url, stop) => repository.RunAsync(
@@ -47,7 +48,12 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
         {
             using var hangUp = Signals.IgnoreHangUpOfService();
             using var trimmer = HeapTrimmer.ForTool(time);
-            var options = new RestoreOptions { BackupId = session.Parsed.GetValue(id), Progress = session.Progress.Show };
+            var options = new RestoreOptions
+            {
+                BackupId = session.Parsed.GetValue(id),
+                Cluster = session.Parsed.GetValue(source),
+                Progress = session.Progress.Show,
+            };
             return StandbyOutcomes.OfStop(await new FollowRun(session.Repository, cluster, options).RunAsync(stop));
         }
     }
@@ -55,17 +61,21 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
     private Command Promote()
     {
         var yes = ClusterOptions.Yes();
+        var loss = new Option<bool>("--accept-loss")
+        {
+            Description = "Promote also if the rest of the archive cannot be read or applied.",
+        };
         var command = new Command(
             "promote", "Make a standby active when its source is lost. The last writes may be lost.")
         {
-            yes,
+            yes, loss,
         };
         var repository = new RepositoryOptions(command, From);
         repository.Location.Required = false;
         repository.Location.Description += " Leave it out only if it is lost too.";
         HttpPort.Api.Does(command, time, async (parsed, access, url, cancellation) =>
         {
-            var verb = new PromoteVerb(parsed, parsed.GetValue(yes), terminal, time);
+            var verb = new PromoteVerb(parsed, parsed.GetValue(yes), parsed.GetValue(loss), terminal);
             var hasCluster = false;
             if (parsed.GetValue(repository.Location) is null)
             {
@@ -125,7 +135,7 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
                     sourceUrl!, source, time,
                     async cluster => StandbyOutcomes.Of(
                         await new SwitchoverRun(new(cluster, session.Repository), new(standby, own)).RunAsync(cancellation),
-                        own.Store.Location),
+                        own.Location),
                     cancellation), cancellation);
             }
         });

@@ -8,8 +8,10 @@ namespace Trefoil.Node.Backup;
 internal sealed class BackupMetrics
 {
     private const long MaxLagMs = 5 * 60_000;
+    private const int MaxRepositories = 64;
 
     private readonly Lock _gate = new();
+    private readonly Dictionary<ulong, ulong> _lastBackups = [];
     private long _backupMs;
     private long _archivedMs;
     private long _gapMs;
@@ -39,6 +41,29 @@ internal sealed class BackupMetrics
             ? $"The archive ends at {DateTimeOffset.FromUnixTimeMilliseconds(_archivedMs):u}"
         : Gap == 1 ? "The archive has a gap that no later backup covers"
         : null;
+
+    /// <summary>The request is a repository's id and the begin of a backup in it, or 0. The answer is the latest.</summary>
+    public Task<ReadOnlyMemory<byte>> NoteBackupAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        var reader = new ByteReader(request.Span);
+        var (repository, beginMs) = (reader.UInt64(), reader.UInt64());
+        if (!reader.Ended)
+        {
+            throw BackupRefusal.Malformed("the report is malformed");
+        }
+
+        var answer = new ByteWriter();
+        lock (_gate)
+        {
+            answer.UInt64(_lastBackups[repository] = Math.Max(beginMs, _lastBackups.GetValueOrDefault(repository)));
+            if (_lastBackups.Count > MaxRepositories)
+            {
+                _lastBackups.Remove(_lastBackups.MinBy(last => last.Value).Key);
+            }
+        }
+
+        return Task.FromResult(answer.WrittenMemory);
+    }
 
     /// <summary>The request is the byte 1, then the times of the backup, the archive and its newest gap.</summary>
     public Task<ReadOnlyMemory<byte>> ReportAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)

@@ -70,14 +70,16 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
 
     private static Task<ReadOnlyMemory<byte>> Answer(byte[] bytes) => Task.FromResult<ReadOnlyMemory<byte>>(bytes);
 
+    private static bool IsRestorable(Setting setting) =>
+        PortableSettings.Contains(setting) || setting.Key is PortableSettings.RestoreKey or PortableSettings.OriginKey;
+
     /// <summary>The default user may lock clients out, so it follows the others. The restore mark is last.</summary>
     private static int OrderOf(Setting setting) =>
         setting.Key == PortableSettings.RestoreKey ? 2 : setting.Key == UserSettings.Prefix + User.DefaultName ? 1 : 0;
 
     private async Task<ReadOnlyMemory<byte>> RestoreAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
-        if (PortableSettings.Decode(request.Span) is not { } settings
-            || !settings.All(setting => PortableSettings.Contains(setting) || setting.Key == PortableSettings.RestoreKey))
+        if (PortableSettings.Decode(request.Span) is not { } settings || !settings.All(IsRestorable))
         {
             throw BackupRefusal.Malformed("the settings are malformed, or from a newer version");
         }

@@ -63,6 +63,7 @@ internal sealed class BackupCalls
     {
         new SettingsCalls(node, keys).Register();
         Reads["cluster/report"] = Metrics.ReportAsync;
+        Reads["cluster/last-backup"] = Metrics.NoteBackupAsync;
         Reads[HoldReport.Call] = (request, _) => Task.FromResult(Hold(node, request.Span));
         var roles = new RoleCalls(node, keys);
         node.Api.NodeRoutes["/v1/backup/{path}"] = exchange => AnswerAsync(node, exchange, FindRead(exchange));
@@ -144,7 +145,10 @@ internal sealed class BackupCalls
         try
         {
             var answer = await call(request, exchange.Aborted);
-            exchange.Context.Response.Headers.CacheControl = "no-store";
+            var (headers, clock) = (exchange.Context.Response.Headers, node.Status.Clock);
+            headers.CacheControl = "no-store";
+            headers[NodeTimeHeader.Name] =
+                NodeTimeHeader.ValueOf(node.Time.GetUtcNow(), clock is { Doubt: null, Disagreement: null });
             await exchange.AnswerAsync(200, "application/octet-stream", answer);
         }
         catch (BackupRefusal refusal)

@@ -15,6 +15,8 @@ internal sealed class SeriesName(string database, string policy, byte[] key)
 
     public byte[] Key => key;
 
+    public ReadOnlySpan<byte> Measurement => SeriesKey.MeasurementOf(key);
+
     /// <summary>The reader fails if the key is not made of whole parts.</summary>
     public static SeriesName Read(ref ByteReader reader)
     {

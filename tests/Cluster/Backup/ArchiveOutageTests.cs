@@ -119,7 +119,8 @@ public sealed class ArchiveOutageTests
     {
         var (nowMs, archive) = (NowMs, new BackupRepository(repository.Store, TimeProvider.System));
         return Eventually.See(
-            "the archive", "catches up", () => Catalog.CheckArchiveAsync(archive, TimeSpan.FromHours(1), default),
+            "the archive", "catches up",
+            () => RepositoryCheck.RunAsync(archive, null, TimeSpan.FromHours(1), null, default),
             health => health.ThroughMs > nowMs, Site.Deadline);
     }
 

@@ -107,7 +107,8 @@ internal sealed class Disaster(TestRepository repository) : IAsyncDisposable
     {
         var (mistakesMs, archive) = (NowMs, new BackupRepository(repository.Store, TimeProvider.System));
         await Eventually.See(
-            "the archive", "the mistakes", () => Catalog.CheckArchiveAsync(archive, TimeSpan.FromHours(1), default),
+            "the archive", "the mistakes",
+            () => RepositoryCheck.RunAsync(archive, null, TimeSpan.FromHours(1), null, default),
             health => health.ThroughMs > mistakesMs, Site.Deadline);
         (await _archiver!.TerminateAsync()).Ok();
         Assert.InRange(TimeOf(await repository.JsonAsync("check", null), "archived_through"), mistakesMs, NowMs);

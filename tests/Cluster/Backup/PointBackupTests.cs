@@ -158,7 +158,9 @@ public sealed class PointBackupTests
         {
             var pages = 0;
             var link = new WatchedLink(source.Link, (_, _) => Task.FromResult(Interlocked.Increment(ref pages)));
-            await using var uploads = new ChunkUploads(repository, await repository.ChunkHashesAsync(Ended), Ended);
+            var sizes = new Manifest(1, "", "", "", 0, 0, 1, [new("", previous)]).ChunkSizes();
+            await using var uploads =
+                new ChunkUploads(repository, await ObjectListing.OfChunksAsync(repository, Ended), sizes, Ended);
             var writer = new SnapshotWriter(uploads, new(0, TimeProvider.System), new(RunPhase.Export, "", null), previous);
             await new PointBackup(link, TimeProvider.System).ExportAsync(writer, Ended);
             await uploads.FinishAsync();

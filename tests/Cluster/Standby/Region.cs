@@ -89,7 +89,8 @@ internal sealed class Region(Site site) : IAsyncDisposable
     {
         using var link = Link();
         List<string> digests = [];
-        foreach (var model in BackupCluster.Of(link, TimeProvider.System).Models.SkipLast(1))
+        await link.TopologyAsync(TestContext.Current.CancellationToken);
+        foreach (var model in BackupCluster.Of(link, link.Clock).Models.SkipLast(1))
         {
             var digest = await model.DigestAsync(horizonMs, TestContext.Current.CancellationToken);
             digests.Add($"{model.Name} {digest.Items} {digest.Hash:x32}");

@@ -161,8 +161,8 @@ public sealed class SwitchoverTests
         using var standby = to.Link();
         var life = new Life(writes);
         var run = new SwitchoverRun(
-            new(BackupCluster.Of(new MortalLink(source, life), TimeProvider.System), from.Open()),
-            new(BackupCluster.Of(new MortalLink(standby, life), TimeProvider.System), to.Open()));
+            new(BackupCluster.Of(new MortalLink(source, life), source.Clock), from.Open()),
+            new(BackupCluster.Of(new MortalLink(standby, life), standby.Clock), to.Open()));
         try
         {
             await run.RunAsync(TestContext.Current.CancellationToken);

@@ -157,8 +157,8 @@ public sealed class ArchiveRunTests : IDisposable
     {
         var bench = new BackupBench();
         Assert.Contains("has no archive", Assert.Single((await bench.CheckAsync()).Problems));
-        var buffer = new ArchiveBuffer(bench.Source.Id, 0, []);
-        var poller = new ChangePoller(bench.Repository, bench.Source.Keys, buffer, new());
+        var buffer = new ArchiveBuffer(bench.Source.Id, 0, [], new(null));
+        var poller = new ChangePoller(bench.Repository, bench.Source.Backup, bench.Source.Keys, buffer, new());
         await poller.DrainAsync(_stop.Token);
         await bench.CreateAsync();
         List<long> times = [];
@@ -169,8 +169,8 @@ public sealed class ArchiveRunTests : IDisposable
             await (times.Count == 6 ? _stop.CancelAsync() : Task.CompletedTask);
         });
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => new SegmentWriter(bench.Repository, buffer, new(), null, null).RunAsync(_stop.Token));
+        var writer = new SegmentWriter(bench.Repository, bench.Source.Backup.Clock, buffer, new(), null, null);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writer.RunAsync(_stop.Token));
 
         Assert.Equal([1000, 1000, 5000, 5000, 5000], times.Skip(1).Zip(times, (later, earlier) => later - earlier));
         Assert.Empty((await bench.CheckAsync()).Problems);

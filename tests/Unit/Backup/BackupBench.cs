@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Trefoil.Backup;
 using Trefoil.Backup.Repository;
 using Trefoil.Backup.Runs;
+using Trefoil.Sharding;
 using Xunit;
 
 namespace Trefoil.Unit.Backup;
@@ -10,18 +11,23 @@ namespace Trefoil.Unit.Backup;
 internal sealed class BackupBench
 {
     private readonly Dictionary<FakeCluster, (ArchiveBuffer Buffer, SegmentWriter Writer)> _archivers = [];
+    private readonly TimeProvider _time;
     private ulong _clusters;
 
     public BackupBench(TimeProvider? time = null, RepositoryKey? key = null)
     {
         Store = new(time ?? Clock);
-        Repository = new(Store, time ?? Clock, Said.Enqueue, key);
+        (_time, Machine) = (time ?? Clock, new(time ?? Clock));
+        Repository = new(Store, Machine, Said.Enqueue, key);
         Source = NewCluster();
     }
 
     public static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public SkippingClock Clock { get; } = new();
+
+    /// <summary>The clock of the machine that runs the verbs.</summary>
+    public WrongClock Machine { get; }
 
     public ConcurrentQueue<string> Said { get; } = [];
 
@@ -31,7 +37,7 @@ internal sealed class BackupBench
 
     public FakeCluster Source { get; }
 
-    public long Now => Repository.NowMs;
+    public long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public static async Task<string> FailureAsync(Task run) => (await Assert.ThrowsAsync<BackupFailure>(() => run)).Message;
 
@@ -42,7 +48,7 @@ internal sealed class BackupBench
         return Repository = new(Store, Repository.Time, Said.Enqueue, key);
     }
 
-    public FakeCluster NewCluster() => new(Repository.Time, ++_clusters);
+    public FakeCluster NewCluster() => new(_time, ++_clusters, Machine);
 
     public void Pass(int seconds = 1) => Clock.Advance(TimeSpan.FromSeconds(seconds));
 
@@ -53,25 +59,53 @@ internal sealed class BackupBench
     }
 
     /// <summary>A second later, stores one segment. Returns its time.</summary>
-    public async Task<long> ArchiveAsync(FakeCluster? cluster = null, bool isPassive = false)
+    public async Task<long> ArchiveAsync(FakeCluster? cluster = null)
     {
         cluster ??= Source;
         Pass();
+        var topology = await cluster.TopologyAsync(Cancellation);
         if (!_archivers.TryGetValue(cluster, out var archiver))
         {
-            var buffer = new ArchiveBuffer(cluster.Id, 0, []);
-            _archivers[cluster] = archiver = (buffer, new(Repository, buffer, new(), null, null));
+            _archivers[cluster] = archiver =
+                await ArchiveRun.ResumeAsync(Repository, cluster.Backup, topology, new(), Cancellation);
         }
 
         foreach (var model in cluster.Backup.Models)
         {
-            await new ChangePoller(Repository, model, archiver.Buffer, new()).DrainAsync(Cancellation);
+            await new ChangePoller(Repository, cluster.Backup, model, archiver.Buffer, new()).DrainAsync(Cancellation);
         }
 
-        archiver.Buffer.IsPassive = isPassive;
+        archiver.Buffer.IsPassive = !cluster.Role.IsActive;
         archiver.Buffer.Seal(isStop: false);
         await archiver.Writer.FlushAsync(Cancellation);
         return Now;
+    }
+
+    /// <summary>Makes a cluster a standby that has all of its source's data up to now.</summary>
+    public void Follow(FakeCluster standby, FakeCluster source)
+    {
+        foreach (var (to, from) in standby.Backup.Models.Cast<FakeModel>().Zip(source.Backup.Models.Cast<FakeModel>()))
+        {
+            from.Data.Except(to.Data).ToList().ForEach(entry => to.Set(entry.Key, entry.Value));
+        }
+
+        standby.Role = standby.Role.Become(RoleKind.Standby, source.Topology.ClusterId) with { Applied = new(Now, 0, 0, Now) };
+    }
+
+    public async Task PromoteAsync(FakeCluster standby, bool isNoted)
+    {
+        Pass();
+        var notes = new StandbyNotes(Repository, $"{standby.Role.Peer}");
+        await (isNoted ? notes.NotePromotionAsync(standby.Id, Now, Cancellation) : Task.CompletedTask);
+        standby.Role = standby.Role.Become(RoleKind.Active, standby.Role.Peer);
+    }
+
+    public Task SwitchOverAsync(FakeCluster from, FakeCluster to)
+    {
+        Pass();
+        Follow(to, from);
+        Follow(from, to);
+        return PromoteAsync(to, isNoted: false);
     }
 
     /// <summary>Writes the key <c>a</c> and archives it. Returns a time at which it has this value.</summary>
@@ -85,10 +119,10 @@ internal sealed class BackupBench
         RestoreRun.RunAsync(Repository, target.Backup, options ?? new(), Cancellation);
 
     /// <summary>The key <c>a</c> after a restore into a new cluster.</summary>
-    public async Task<string> ValueAtAsync(long? until, string? id = null)
+    public async Task<string> ValueAtAsync(long? until, string? id = null, FakeCluster? of = null)
     {
         var target = NewCluster();
-        await RestoreAsync(target, new() { UntilMs = until, BackupId = id });
+        await RestoreAsync(target, new() { UntilMs = until, BackupId = id, Cluster = of?.Id });
         return target.Keys.Data["a"];
     }
 
@@ -111,6 +145,9 @@ internal sealed class BackupBench
     public Task<PruneResult> PruneAsync(PruneOptions? options = null) =>
         Pruner.PruneAsync(Repository, options ?? new() { Keep = 1 }, Cancellation);
 
-    public Task<ArchiveHealth> CheckAsync() =>
-        Catalog.CheckArchiveAsync(Repository, TimeSpan.FromSeconds(30), Cancellation);
+    public Task<ArchiveHealth> CheckAsync() => CheckAsync(witness: null);
+
+    public async Task<ArchiveHealth> CheckAsync(FakeCluster? witness) => await RepositoryCheck.RunAsync(
+        Repository, null, TimeSpan.FromSeconds(30),
+        witness is null ? null : await witness.Backup.WitnessAsync(Repository, Cancellation), Cancellation);
 }

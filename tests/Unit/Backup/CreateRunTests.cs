@@ -36,7 +36,7 @@ public sealed class CreateRunTests
         _bench.Source.Keys.Set("a", "2");
         await CreateRun.RunAsync(_bench.Repository, _bench.Source.Backup, new(), BackupBench.Cancellation);
 
-        Assert.Equal(["backups/20260101T120001Z-2.json", "backups/20260101T120001Z.json"], _bench.Store.Names(""));
+        Assert.Equal(["backups/20260101T120001Z-2.json", "backups/20260101T120001Z.json"], _bench.Store.Data);
         Assert.Equal("2", await _bench.ValueAtAsync(null));
     }
 
@@ -104,7 +104,7 @@ public sealed class CreateRunTests
         _bench.Store.On("create chunks/", () => isFull ? FaultyStore.Full : FaultyStore.Outage);
 
         Assert.Contains(expected, await BackupBench.FailureAsync(_bench.CreateAsync()));
-        Assert.Empty(_bench.Store.Objects);
+        Assert.StartsWith("identity/", Assert.Single(_bench.Store.Names("")), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -118,7 +118,7 @@ public sealed class EncryptionTests
     [
         .. from folder in "backups/ chunks/ archive/".Split(' ')
            from how in "flipped changed emptied swapped foreign plain missing".Split(' ')
-           where (folder, how) != ("backups/", "missing") // Nothing refers to a manifest.
+           where (folder, how) != ("backups/", "missing") // An earlier backup may be removed by hand.
            select (folder, how),
     ];
 

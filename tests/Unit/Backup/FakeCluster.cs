@@ -8,20 +8,31 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Unit.Backup;
 
-/// <summary>Two data models and the settings, in memory.</summary>
+/// <summary>The data models and the settings, in memory.</summary>
 internal sealed class FakeCluster : IClusterLink, IClusterState
 {
-    private readonly Topology _topology;
+    private readonly TimeProvider _time;
+    private readonly ClusterId _id;
+    private readonly Dictionary<ulong, long> _lastBackups = [];
 
-    public FakeCluster(TimeProvider time, ulong id)
+    /// <param name="time">The nodes' clock.</param>
+    /// <param name="id">Makes the cluster's id.</param>
+    /// <param name="machine">The clock of the machine that runs the verbs.</param>
+    public FakeCluster(TimeProvider time, ulong id, TimeProvider machine)
     {
-        _topology = Topology.Empty with { ClusterId = new ClusterId(id, id), ClusterName = "test" };
-        (Keys, Points) = (new("keys", time), new("timeseries", time));
-        Settings = new(BackupCluster.Settings, time) { AfterRestore = () => Mark = null };
-        Backup = new(this, [Settings, Keys, Points], this);
+        (_time, _id) = (time, new(id, id));
+        (Keys, Claims, Points) = (new("keys", time), new("assertions", time) { IsOn = false }, new("timeseries", time));
+        Settings = new(BackupCluster.Settings, time)
+        {
+            AfterRestore = () => Mark = null,
+            Lineage = () => Lineage.Of(Topology),
+        };
+        Backup = new(this, [Settings, Keys, Claims, Points], this, new(machine));
     }
 
     public FakeModel Keys { get; }
+
+    public FakeModel Claims { get; }
 
     public FakeModel Points { get; }
 
@@ -29,27 +40,60 @@ internal sealed class FakeCluster : IClusterLink, IClusterState
 
     public BackupCluster Backup { get; }
 
-    public string Id => _topology.ClusterId.ToString();
+    public string Id => _id.ToString();
+
+    public ClusterRole Role { get; set; } = ClusterRole.Initial;
+
+    public Lineage? Origin { get; private set; }
+
+    public Topology Topology => Topology.Empty with
+    {
+        ClusterId = _id,
+        ClusterName = "test",
+        Settings =
+        [
+            .. new Setting[]
+            {
+                new(PortableSettings.OriginKey, Origin?.Encode() ?? ""), new(PortableSettings.RestoreKey, Mark ?? ""),
+                new(ClusterRole.Key, Role.Encode(0)),
+            }.Where(setting => setting.Value.Length > 0),
+        ],
+    };
 
     public string? Mark { get; private set; }
 
     public BackupReport Reported { get; private set; }
 
-    public Task<Topology> TopologyAsync(CancellationToken cancellation) => Task.FromResult(_topology);
+    public Task<Topology> TopologyAsync(CancellationToken cancellation)
+    {
+        var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        Backup.Clock.Set([new(nowMs, nowMs, IsConfirmed: true, Backup.Clock.GetTimestamp())]);
+        return Task.FromResult(Topology);
+    }
 
     public Task<byte[]> CallAsync(
         NodeRecord node, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation) =>
         throw new NotSupportedException();
 
-    public Task<T> RetryAsync<T>(Func<Topology, Task<T>> step, CancellationToken cancellation) => step(_topology);
+    public Task<T> RetryAsync<T>(Func<Topology, Task<T>> step, CancellationToken cancellation) => step(Topology);
 
     public Task<string?> ReadRestoreMarkAsync(CancellationToken cancellation) => Task.FromResult(Mark);
 
     public Task WriteRestoreMarkAsync(string? mark, CancellationToken cancellation) => Task.FromResult(Mark = mark);
 
+    public Task WriteOriginAsync(Lineage origin, CancellationToken cancellation) => Task.FromResult(Origin = origin);
+
+    public Task<long> NoteBackupAsync(ulong repository, long beginMs, CancellationToken cancellation)
+    {
+        lock (_lastBackups)
+        {
+            return Task.FromResult(_lastBackups[repository] = Math.Max(beginMs, _lastBackups.GetValueOrDefault(repository)));
+        }
+    }
+
     public Task ReportAsync(BackupReport report, CancellationToken cancellation)
     {
-        lock (_topology)
+        lock (_lastBackups)
         {
             Reported = new(
                 Math.Max(Reported.BackupMs, report.BackupMs), Math.Max(Reported.ArchivedMs, report.ArchivedMs),
@@ -77,6 +121,8 @@ internal sealed class FakeModel(string name, TimeProvider time) : IModelBackup
     public Func<Task>? DuringExport { get; set; }
 
     public Action? AfterRestore { get; set; }
+
+    public Func<Lineage>? Lineage { get; init; }
 
     /// <summary>How many changes an archiver has read.</summary>
     public int Read { get; private set; }
@@ -152,7 +198,10 @@ internal sealed class FakeModel(string name, TimeProvider time) : IModelBackup
             var to = Read = ReadFailure is { } failure ? throw failure : Math.Min(_log.Count, from + 2);
             return Task.FromResult(new ChangeBatch(
                 [.. _log[from..to].Select(line => new ReadOnlyMemory<byte>(Encoding.UTF8.GetBytes(line)))],
-                BitConverter.GetBytes(to), to == _log.Count ? Now : 0, to < _log.Count, gap));
+                BitConverter.GetBytes(to), to == _log.Count ? Now : 0, to < _log.Count, gap)
+            {
+                Lineage = to == _log.Count ? Lineage?.Invoke() : null,
+            });
         }
     }
 
@@ -167,7 +216,7 @@ internal sealed class FakeModel(string name, TimeProvider time) : IModelBackup
             if (Encoding.UTF8.GetString(record.Span).Split(' ') is [var at, var key, var value]
                 && TimeOf(at) <= (source.UntilMs ?? 0))
             {
-                Data[key] = expected[key] = value;
+                Set(key, expected[key] = value, delayMs: 0);
                 source.Restored(1);
             }
         }

@@ -10,16 +10,25 @@ internal sealed class FaultyStore(TimeProvider time) : IObjectStore
 {
     private readonly ConcurrentDictionary<string, DateTimeOffset> _modified = [];
 
-    public ConcurrentDictionary<string, byte[]> Objects { get; } = [];
+    /// <summary>Setting it mounts another volume.</summary>
+    public ConcurrentDictionary<string, byte[]> Objects { get; set; } = [];
 
     /// <summary>Runs before each step, such as <c>create chunks/…</c>, and after a create as <c>created chunks/…</c>.</summary>
     public Func<string, Task>? Hook { get; set; }
 
+    /// <summary>The objects that a lifecycle rule has made unreadable.</summary>
+    public ConcurrentDictionary<string, bool> Cold { get; } = [];
+
     public string Location => "mem:";
+
+    public bool HasKeptDeleted => false;
 
     public static Task Outage => Task.FromException(new BackupFailure("mem: does not answer.") { IsTransient = true });
 
     public static Task Full => Task.FromException(new BackupFailure("Cannot write mem: the disk is full."));
+
+    /// <summary>The names of the objects that have content.</summary>
+    public IEnumerable<string> Data => Names("").Where(name => Objects[name].Length > 0);
 
     public string[] Names(string folder) =>
         [.. Objects.Keys.Where(name => name.StartsWith(folder, StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
@@ -45,15 +54,30 @@ internal sealed class FaultyStore(TimeProvider time) : IObjectStore
     {
         await StepAsync($"create {name}", cancellation);
         var isNew = Objects.TryAdd(name, content.ToArray());
-        _modified[name] = time.GetUtcNow();
+        _modified[name] = isNew ? time.GetUtcNow() : _modified.GetValueOrDefault(name);
         await StepAsync($"created {name}", cancellation);
         return isNew;
     }
 
+    public async Task ReplaceAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation)
+    {
+        await StepAsync($"replace {name}", cancellation);
+        (Objects[name], _modified[name]) = (content.ToArray(), time.GetUtcNow());
+        Cold.TryRemove(name, out _);
+    }
+
+    public async Task<bool> ExistsAsync(string name, CancellationToken cancellation)
+    {
+        await StepAsync($"find {name}", cancellation);
+        return Objects.ContainsKey(name);
+    }
+
+    public Task<DateTimeOffset> NowAsync(CancellationToken cancellation) => Task.FromResult(time.GetUtcNow());
+
     public async Task<byte[]?> ReadAsync(string name, CancellationToken cancellation)
     {
         await StepAsync($"read {name}", cancellation);
-        return Objects.GetValueOrDefault(name);
+        return Cold.ContainsKey(name) ? throw new BackupFailure($"{name} is cold.") : Objects.GetValueOrDefault(name);
     }
 
     public async IAsyncEnumerable<StoredObject> ListAsync(
@@ -62,7 +86,7 @@ internal sealed class FaultyStore(TimeProvider time) : IObjectStore
         await StepAsync($"list {folder}", cancellation);
         foreach (var (name, bytes) in Objects.Where(entry => entry.Key.StartsWith(folder, StringComparison.Ordinal)))
         {
-            yield return new(name, bytes.Length, _modified.GetValueOrDefault(name));
+            yield return new(name, bytes.Length, _modified.GetValueOrDefault(name)) { IsCold = Cold.ContainsKey(name) };
         }
     }
 
@@ -70,6 +94,7 @@ internal sealed class FaultyStore(TimeProvider time) : IObjectStore
     {
         await StepAsync($"delete {name}", cancellation);
         Objects.TryRemove(name, out _);
+        Cold.TryRemove(name, out _);
     }
 
     public void Dispose()

@@ -62,15 +62,17 @@ public sealed class PrunerTests
     }
 
     [Fact]
-    public async Task The_archive_of_a_cluster_that_is_gone_goes_with_its_last_backup()
+    public async Task The_archive_of_a_cluster_that_is_gone_goes_with_its_last_backup_once_the_active_one_is_named()
     {
-        await HistoryAsync();
+        var backups = await HistoryAsync();
         _bench.Pass(100_000);
-        await _bench.CreateAsync(_bench.NewCluster());
+        var other = (await _bench.CreateAsync(_bench.NewCluster())).Backup;
 
-        await _bench.PruneAsync();
+        Assert.Equal([backups[2].Id, other.Id], (await _bench.PruneAsync()).Kept.Select(backup => backup.Id));
+        await _bench.PruneAsync(new() { Keep = 1, Cluster = other.ClusterId });
 
-        Assert.StartsWith("backups/", Assert.Single(_bench.Store.Names("")), StringComparison.Ordinal);
+        Assert.Equal(
+            ["backups", "identity", "receipts"], _bench.Store.Names("").Select(name => name.Split('/')[0]));
     }
 
     [Fact]
@@ -149,7 +151,7 @@ public sealed class PrunerTests
             _bench.Store.Hook = null;
         };
 
-        Assert.Contains("a prune removed some of its chunks", await BackupBench.FailureAsync(_bench.CreateAsync()));
+        Assert.Contains("chunks were removed or damaged while it ran", await BackupBench.FailureAsync(_bench.CreateAsync()));
         Assert.Empty(await _bench.ProblemsAsync());
     }
 

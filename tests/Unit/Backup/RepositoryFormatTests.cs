@@ -14,6 +14,7 @@ public sealed class RepositoryFormatTests
     [Fact]
     public async Task The_names_the_manifest_and_the_segments_keep_their_format()
     {
+        _bench.Store.Objects[Layout.Identity + new string('1', 32)] = [];
         await FillAsync();
 
         Golden.Check("backup", "repository", string.Concat(_bench.Store.Names("").Select(name =>
@@ -84,19 +85,21 @@ public sealed class RepositoryFormatTests
     public async Task The_newest_segment_is_found_in_the_last_block_and_also_without_its_marker()
     {
         var id = _bench.Source.Id;
-        var buffer = new ArchiveBuffer(id, 997, []);
+        var buffer = new ArchiveBuffer(id, 997, [], new(null));
+        await _bench.Source.TopologyAsync(BackupBench.Cancellation);
         for (var count = 0; count < 5; count++)
         {
             buffer.Seal(isStop: true);
         }
 
-        await new SegmentWriter(_bench.Repository, buffer, new(), null, null).FlushAsync(BackupBench.Cancellation);
+        await new SegmentWriter(_bench.Repository, _bench.Source.Backup.Clock, buffer, new(), null, null)
+            .FlushAsync(BackupBench.Cancellation);
         List<string> steps = [];
         _bench.Store.Hook = step => Task.Run(() => steps.Add(step));
         var archive = new ClusterArchive(_bench.Repository, id);
 
         Assert.Equal(1002, await archive.NewestAsync(BackupBench.Cancellation));
-        Assert.Equal([$"list index/{id}/", $"list archive/{id}/000000001/"], steps);
+        Assert.Equal([$"list index/{id}/", $"list archive/{id}/000000001/"], steps.Where(step => step[0] == 'l'));
         _bench.Store.Damage(Layout.Marker(id, 1), "missing");
         Assert.Equal(1002, await archive.NewestAsync(BackupBench.Cancellation));
     }

@@ -15,10 +15,11 @@ public sealed class RestoreRunTests
     {
         await BeginAsync();
         var standby = _bench.NewCluster();
-        await _bench.WriteAsync("outdated", standby);
+        _bench.Follow(standby, _bench.Source);
+        await _bench.ArchiveAsync(standby);
         await _bench.CreateAsync(standby);
         await _bench.WriteAsync("current");
-        await _bench.ArchiveAsync(standby, isPassive: true);
+        await _bench.ArchiveAsync(standby);
 
         Assert.Equal("current", await _bench.ValueAtAsync(Latest));
     }
@@ -130,7 +131,7 @@ public sealed class RestoreRunTests
 
         Assert.Contains("not empty: it has data of the model timeseries", await _bench.RefusalAsync(new(), used));
         Assert.Contains("timeseries is off in the target", await _bench.RefusalAsync(new(), off));
-        Assert.Contains("Use one of keys, timeseries", await _bench.RefusalAsync(new() { Model = "cluster" }));
+        Assert.Contains("Use one of keys, assertions, timeseries", await _bench.RefusalAsync(new() { Model = "cluster" }));
         await _bench.RestoreAsync(used, new() { Model = "keys" });
         Assert.Equal(("0", 0, null), (used.Keys.Data["a"], used.Settings.Data.Count, used.Mark));
     }

@@ -1,0 +1,52 @@
+namespace Trefoil.Backup.Repository;
+
+/// <summary>Decides which backups a prune keeps. Pure.</summary>
+/// <remarks>The rules apply to each line of clusters on its own, so no other cluster's backups displace those of the
+/// active one. In a line, the backups of a cluster come after those of the clusters that it has replaced.</remarks>
+/// <param name="inventory">What the repository has.</param>
+/// <param name="options">The rules.</param>
+/// <param name="broken">The ids of the backups with a chunk that looks wrong.</param>
+internal sealed class Retention(Inventory inventory, PruneOptions options, IReadOnlySet<string> broken)
+{
+    private readonly RestorePoints _points = new(inventory);
+
+    /// <summary>Oldest first.</summary>
+    public List<BackupSummary> Kept(long nowMs)
+    {
+        var succession = _points.Succession;
+        var active = options.Cluster is { } named ? succession.Find(named) : null;
+        var lasts = inventory.Clusters.ToDictionary(cluster => cluster, LastOf);
+        var kept = inventory.Backups.GroupBy(backup => lasts[backup.ClusterId])
+            .SelectMany(line => NewestOf([.. line.OrderBy(backup => backup.ClusterId == line.Key)]))
+            .Concat(options.KeepWithin is { } within ? Since(nowMs - (long)within.TotalMilliseconds) : [])
+            .ToHashSet();
+        return [.. inventory.Backups.Where(kept.Contains)];
+
+        string LastOf(string cluster) => active is null ? succession.LastOf(cluster)
+            : succession.LineageOf(cluster) is { Follows: true } standby && standby.Parent == active ? cluster
+            : active;
+    }
+
+    /// <summary>Also the one that a restore begins with, and the newest that is whole.</summary>
+    private IEnumerable<BackupSummary> NewestOf(List<BackupSummary> line) => line.TakeLast(options.Keep ?? 1)
+        .Concat(line.Where(backup => !broken.Contains(backup.Id)).TakeLast(1))
+        .Append(BaseOf(line[^1].ClusterId) ?? line[^1]);
+
+    private BackupSummary? BaseOf(string cluster)
+    {
+        try
+        {
+            return _points.Choose(new() { Cluster = cluster, UntilMs = RestoreRequest.Latest }).Backup;
+        }
+        catch (BackupFailure)
+        {
+            return null;
+        }
+    }
+
+    private IEnumerable<BackupSummary> Since(long sinceMs) => inventory.Backups.Where(backup => backup.EndMs >= sinceMs).Concat(
+        from backup in inventory.Backups.Where(backup => backup.EndMs < sinceMs).Reverse().DistinctBy(backup => backup.ClusterId)
+        let history = inventory.ArchiveOf(backup.ClusterId)
+        where history.Problems.Count > 0 || backup.Models.Any(model => history.ReachMs(backup, [model.Name]) >= sinceMs)
+        select backup);
+}

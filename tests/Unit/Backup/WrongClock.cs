@@ -1,0 +1,16 @@
+namespace Trefoil.Unit.Backup;
+
+/// <summary>A clock whose date is off, and which measures intervals rightly.</summary>
+internal sealed class WrongClock(TimeProvider right) : TimeProvider
+{
+    public TimeSpan Offset { get; set; }
+
+    public override long TimestampFrequency => right.TimestampFrequency;
+
+    public override DateTimeOffset GetUtcNow() => right.GetUtcNow() + Offset;
+
+    public override long GetTimestamp() => right.GetTimestamp();
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        right.CreateTimer(callback, state, dueTime, period);
+}
