@@ -154,6 +154,10 @@ internal sealed class SimulatedReplica(SimulatedMember member, Simulation world,
             if (to.Members.Find(route.Hosted) is { Up: true } receiver)
             {
                 receiver.Replica.Receive(from, bytes);
+                if (message is ReplicaMessage.Hello && life == member.Life)
+                {
+                    world.Oracles.Shards.Greeted(member);
+                }
             }
             else if (!to.Up && life == member.Life)
             {
