@@ -46,6 +46,7 @@ public sealed class ServedClientTests
     {
         await using var cluster = await ServedCluster.StartAsync(new RangeCluster(3, [1, 2, 3]));
         await cluster.ReplicateAsync();
+        cluster.ServiceOf(1).OthersThroughMs = long.MaxValue; // no other node takes writes while it runs
         using var writer = ClientOf(cluster, 1, ack: "all");
         await writer.PutAllAsync(Enumerable.Range(0, 600).Select(i => new Claim("old", "is", i, 1)), Token);
         using var reader = new ClaimClient([Url(cluster, 1), Url(cluster, 2)]);

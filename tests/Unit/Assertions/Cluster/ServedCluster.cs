@@ -84,6 +84,7 @@ internal sealed class ServedCluster : IAsyncDisposable
     }
 
     /// <summary>From now on the nodes take each other's records. They never repair, and count as caught up.</summary>
+    /// <remarks>Without repair no time is stable: a node does not know what the other owners have accepted.</remarks>
     public async Task ReplicateAsync()
     {
         foreach (var (number, node) in _nodes)
@@ -91,6 +92,7 @@ internal sealed class ServedCluster : IAsyncDisposable
             var handlers = SyncService.Handlers(node.Service, node.Cluster, _ => Storing?.Invoke());
             node.Rpc = await RpcWorld.StartAsync(handlers, time: _time);
             node.Cluster.Compare = () => Task.FromResult(true);
+            node.Cluster.OthersThroughMs = 0;
             var endpoints = new NodeEndpoints("127.0.0.1", ApiPort: node.Port, RpcPort: node.Rpc.Peer.Port);
             Ranges.Cluster.Do(id => new TopologyCommand.UpdateNode(id, Member(number), endpoints, ""));
         }

@@ -71,7 +71,9 @@ public sealed class WholeAnswerTests
     {
         await using var cluster = await StartAsync();
         using var client = new ClaimClient([$"http://127.0.0.1:{cluster.PortOf(1)}"]);
-        await using var feed = client.FollowAsync(position: "start", cancellation: Ended).GetAsyncEnumerator(Ended);
+        using var silent = CancellationTokenSource.CreateLinkedTokenSource(Ended);
+        await using var feed =
+            client.FollowAsync(position: "start", cancellation: silent.Token).GetAsyncEnumerator(silent.Token);
         await ExpectAsync(await PostAsync(cluster, 0, 40));
 
         var range = cluster.Ranges.Map.Ranges.First().Id;
@@ -89,7 +91,9 @@ public sealed class WholeAnswerTests
         {
             while (ids.Count > 0)
             {
-                Assert.True(await feed.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(60), Ended));
+                silent.CancelAfter(TimeSpan.FromSeconds(60));
+                Assert.True(await feed.MoveNextAsync());
+                silent.CancelAfter(Timeout.InfiniteTimeSpan);
                 ids.Remove(feed.Current.Json.GetProperty("id").GetString()!);
             }
         }
