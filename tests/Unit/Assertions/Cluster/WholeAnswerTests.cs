@@ -6,6 +6,7 @@ using Trefoil.Claims;
 using Trefoil.Cli.Assert;
 using Trefoil.Unit.Cli.Input;
 using Trefoil.Unit.Sharding.Ranges;
+using Trefoil.Unit.Testing;
 using Xunit;
 
 namespace Trefoil.Unit.Assertions.Cluster;
@@ -109,6 +110,11 @@ public sealed class WholeAnswerTests
         using var client = new ClaimClient([$"http://127.0.0.1:{cluster.PortOf(2)}"], new() { Ack = "all" });
         await client.PutAsync(signed with { Signature = null }, Ended); // Its time is in 1970.
         await client.PutAsync(signed, Ended);
+        await Eventually.True(
+            "the owners note the time of the signature, which they do after acknowledging it",
+            () => Enumerable.Range(1, 5).Select(cluster.ServiceOf)
+                .All(node => node.ArrivalTimes.StoredBy(long.MaxValue) == node.LastArrival),
+            TimeSpan.FromSeconds(60));
 
         var position = FeedPosition.Replaying(cluster.ServiceOf(1).NowMs + sentThroughMs);
         var (_, body) = await cluster.AskAsync(1, $"/v1/feed?position={position}&follow=false");
