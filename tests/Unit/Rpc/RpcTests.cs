@@ -91,7 +91,7 @@ public class RpcTests
         var (told, begun) = (new TaskCompletionSource(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         await using var world = await StartAsync([Waiting(told, begun.SetResult)]);
         var call = world.Client.CallAsync(world.Peer, Greet, new StringValue(), Long, Cancellation);
-        await begun.Task;
+        await begun.Task.WaitAsync(Long, Cancellation);
 
         await world.Server.DisposeAsync();
 

@@ -95,7 +95,7 @@ public sealed class ModelRouteTests
         var began = new TaskCompletionSource();
         cluster.Of(1).Compare = () => began.TrySetResult() ? new TaskCompletionSource<bool>().Task : Task.FromResult(true);
         var first = http.PostAsync(new Uri($"http://127.0.0.1:{cluster.PortOf(1)}{Learn}"), null, leave.Token);
-        await began.Task;
+        await began.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
         await RefusesAsync(cluster, 1, Learn, "", "already_learning");
         await PutAsync(cluster, "crowd/big", [.. Enumerable.Range(1, 21).Select(agent => Claim("crowd/big", agent, "cat"))]);
         await leave.CancelAsync();
