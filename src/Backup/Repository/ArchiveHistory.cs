@@ -16,6 +16,9 @@ internal sealed record ArchiveHistory(
     /// <summary>When the newest segment was stored, by the store's clock.</summary>
     public DateTimeOffset StoredAt { get; init; }
 
+    /// <summary>The newest segment cannot be read.</summary>
+    public bool LacksHead => Newest > (Head?.Sequence ?? 0);
+
     /// <summary>The periods in which the cluster took its own writes, so that the archive's times are theirs.</summary>
     public IEnumerable<(long FromMs, long ToMs)> OwnPeriods() => Terms.Count == 0
         ? Head is { IsPassive: true } ? [] : [(0, long.MaxValue)]

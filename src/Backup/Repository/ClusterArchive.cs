@@ -31,24 +31,9 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
     public async Task<long> NewestAsync(CancellationToken cancellation) => NumberOf(await FindNewestAsync(cancellation));
 
     /// <summary>The newest intact header at or before a segment, and its checksum. Damage on the way is noted.</summary>
-    public async Task<(SegmentHeader? Header, string? Checksum)> HeaderAsync(
-        long sequence, List<string> problems, CancellationToken cancellation)
-    {
-        for (var at = sequence; at > Math.Max(0, sequence - MaxSkipped); at--)
-        {
-            try
-            {
-                var stored = await repository.ReadAsync(Layout.Segment(cluster, at), cancellation);
-                return (repository.OpenSegment(cluster, at, stored).Header, Envelope.ChecksumOf(stored));
-            }
-            catch (BackupFailure failure) when (Faults.IsDamage(failure))
-            {
-                problems.Add(failure.Message);
-            }
-        }
-
-        return default;
-    }
+    public Task<(SegmentHeader? Header, string? Checksum)> HeaderAsync(
+        long sequence, List<string> problems, CancellationToken cancellation) =>
+        HeaderAsync(sequence, Faults.IsDamage, problems, cancellation);
 
     /// <summary>The newest header, and the gaps and terms that end after a time. It reads one segment for each.</summary>
     public async Task<ArchiveHistory> HistoryAsync(long sinceMs, CancellationToken cancellation)
@@ -56,7 +41,7 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
         List<string> problems = [];
         List<(string, TrackGap)> gaps = [];
         var newest = await FindNewestAsync(cancellation);
-        var (head, _) = await HeaderAsync(NumberOf(newest), problems, cancellation);
+        var head = await ReadAsync(NumberOf(newest));
         foreach (var track in head?.Tracks ?? [])
         {
             for (var (gap, before) = (track.Gap, long.MaxValue); gap is not null && gap.Sequence < before;)
@@ -64,7 +49,7 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
                 gaps.Add((track.Model, gap));
                 before = gap.Sequence;
                 gap = gap.ToMs <= sinceMs || gap.FromMs == 0 ? null
-                    : (await HeaderAsync(before - 1, problems, cancellation)).Header?.TrackOf(track.Model)?.Gap;
+                    : (await ReadAsync(before - 1))?.TrackOf(track.Model)?.Gap;
             }
         }
 
@@ -72,11 +57,14 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
         for (var term = head?.Term; term is not null && term.Sequence < (terms.LastOrDefault()?.Sequence ?? long.MaxValue);)
         {
             terms.Add(term);
-            var before = term.FromMs <= sinceMs ? null : (await HeaderAsync(term.Sequence - 1, problems, cancellation)).Header;
-            term = before?.Term;
+            term = term.FromMs <= sinceMs ? null : (await ReadAsync(term.Sequence - 1))?.Term;
         }
 
         return new(NumberOf(newest), head, gaps, [.. problems.Distinct()]) { Terms = terms, StoredAt = newest.Modified };
+
+        // An old segment that cannot be read stops only the restores that need it.
+        async Task<SegmentHeader?> ReadAsync(long sequence) =>
+            (await HeaderAsync(sequence, failure => !Faults.IsOutage(failure), problems, cancellation)).Header;
     }
 
     /// <summary>Reads and checks segments in order, and that each continues the one before. It leaves out the damaged.</summary>
@@ -116,6 +104,25 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
     }
 
     private static long NumberOf(StoredObject segment) => Layout.SegmentOf(segment.Name ?? "")?.Number ?? 0;
+
+    private async Task<(SegmentHeader? Header, string? Checksum)> HeaderAsync(
+        long sequence, Func<BackupFailure, bool> isPassed, List<string> problems, CancellationToken cancellation)
+    {
+        for (var at = sequence; at > Math.Max(0, sequence - MaxSkipped); at--)
+        {
+            try
+            {
+                var stored = await repository.ReadAsync(Layout.Segment(cluster, at), cancellation);
+                return (repository.OpenSegment(cluster, at, stored).Header, Envelope.ChecksumOf(stored));
+            }
+            catch (BackupFailure failure) when (isPassed(failure))
+            {
+                problems.Add(failure.Message);
+            }
+        }
+
+        return default;
+    }
 
     private async Task<StoredObject> FindNewestAsync(CancellationToken cancellation)
     {

@@ -27,7 +27,8 @@ internal static class Pruner
         var listing = await ObjectListing.ReadAsync(repository, [Layout.Backups, Layout.Chunks], cancellation);
         var (inventory, broken) = await ReadAsync(repository, listing, cancellation);
         var now = await repository.StoreTimeAsync(cancellation);
-        var kept = new Retention(inventory, options, broken).Kept(inventory.NowAt(now).EarliestMs);
+        var retention = new Retention(inventory, options, broken);
+        var kept = retention.Kept(inventory.NowAt(now).EarliestMs);
         var removed = inventory.Backups.Except(kept).ToList();
         HashSet<string> needed = [];
         foreach (var backup in kept)
@@ -41,7 +42,7 @@ internal static class Pruner
         var unneeded = chunks.Concat(segments).Select(stored => stored.Name).ToList();
         if (lease is not null)
         {
-            var noted = kept.Select(backup => backup.Id).Concat(new RestorePoints(inventory).Losses.Select(backup => backup.Id));
+            var noted = kept.Select(backup => backup.Id).Concat(retention.Missed);
             var receipts = (await Receipt.ListAsync(repository, cancellation)).ExceptBy(noted, receipt => receipt.BackupId);
             var findings = listing.Damaged.Intersect(unneeded).Select(name => Layout.Findings + name);
             var leases = (await Lease.ListAsync(repository, _ => true, cancellation))

@@ -61,7 +61,9 @@ internal sealed class RestorePoints(Inventory inventory)
         // The archive has all that a lost backup had, if it goes beyond that one's begin.
         var newer = inventory.Unusable.LastOrDefault(backup => backup.MayFollow(newest)
             && !(backup.IsLost && string.CompareOrdinal(UnixTime.Id(dataMs), backup.Id) > 0));
+        var predatesTakeover = !IsNamed(request) && dataMs > 0 && dataMs <= Succession.LineageOf(cluster).SinceMs;
         return newer is not null ? throw Unusable(newer)
+            : predatesTakeover ? throw Succession.Outdated(cluster)
             : dataMs > 0 ? point
             : throw new BackupFailure(
                 $"The cluster {cluster} was in the middle of a copy or restore when it was archived last. {SeeList}");
@@ -143,7 +145,7 @@ internal sealed class RestorePoints(Inventory inventory)
     {
         var history = inventory.ArchiveOf(newest.ClusterId);
         var through = history.ThroughMs(ModelsOf(request, newest));
-        if (history.Newest > (history.Head?.Sequence ?? 0))
+        if (history.LacksHead)
         {
             throw new BackupFailure($"{Faults.Join(history.Problems)} "
                 + (through >= newest.EndMs ? $"Use --until {UnixTime.Text(through)} or earlier." : BackupAlone));

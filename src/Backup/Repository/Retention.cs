@@ -2,7 +2,7 @@ namespace Trefoil.Backup.Repository;
 
 /// <summary>Decides which backups a prune keeps. Pure.</summary>
 /// <remarks>The rules apply to each line of clusters on its own, so no other cluster's backups displace those of the
-/// active one. In a line, the backups of a cluster come after those of the clusters that it has replaced.</remarks>
+/// active one. A line begins with the clusters that its last one has replaced, once that has a backup from since.</remarks>
 /// <param name="inventory">What the repository has.</param>
 /// <param name="options">The rules.</param>
 /// <param name="broken">The ids of the backups with a chunk that looks wrong.</param>
@@ -10,11 +10,16 @@ internal sealed class Retention(Inventory inventory, PruneOptions options, IRead
 {
     private readonly RestorePoints _points = new(inventory);
 
+    /// <summary>The ids of the lost backups whose receipts stay, so that the loss is still reported.</summary>
+    public IEnumerable<string> Missed => _points.Losses
+        .Where(lost => Active is null || lost.Receipt?.ClusterId == Active).Select(lost => lost.Id);
+
+    private string? Active => options.Cluster is { } named ? _points.Succession.Find(named) : null;
+
     /// <summary>Oldest first.</summary>
     public List<BackupSummary> Kept(long nowMs)
     {
-        var succession = _points.Succession;
-        var active = options.Cluster is { } named ? succession.Find(named) : null;
+        var (succession, active) = (_points.Succession, Active);
         var lasts = inventory.Clusters.ToDictionary(cluster => cluster, LastOf);
         var kept = inventory.Backups.GroupBy(backup => lasts[backup.ClusterId])
             .SelectMany(line => NewestOf([.. line.OrderBy(backup => backup.ClusterId == line.Key)]))
@@ -22,9 +27,16 @@ internal sealed class Retention(Inventory inventory, PruneOptions options, IRead
             .ToHashSet();
         return [.. inventory.Backups.Where(kept.Contains)];
 
-        string LastOf(string cluster) => active is null ? succession.LastOf(cluster)
-            : succession.LineageOf(cluster) is { Follows: true } standby && standby.Parent == active ? cluster
-            : active;
+        string LastOf(string cluster)
+        {
+            if (active is null)
+            {
+                return succession.LastOf(cluster) is var last && succession.HasOwnBackup(last) ? last : cluster;
+            }
+
+            var isStandby = succession.LineageOf(cluster) is { Follows: true } lineage && lineage.Parent == active;
+            return isStandby ? cluster : active;
+        }
     }
 
     /// <summary>Also the one that a restore begins with, and the newest that is whole.</summary>

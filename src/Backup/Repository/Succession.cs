@@ -13,23 +13,26 @@ internal sealed class Succession(Inventory inventory)
             $"--cluster {text} does not name exactly one cluster of {inventory.Location}. {Choices(inventory.Clusters)}");
     }
 
-    /// <summary>The one cluster that nothing has replaced. A follower counts only if no other is left.</summary>
+    /// <summary>The one cluster that nothing has replaced. A follower counts only if it has the latest data.</summary>
     public string Newest(IEnumerable<string> clusters)
     {
         var lasts = clusters.Select(LastOf).Distinct().ToList();
-        var own = lasts.FindAll(cluster => !Follows(cluster));
-        if ((own.Count > 0 ? own : lasts) is not [var newest])
+        var activeMs = lasts.Where(cluster => !Follows(cluster)).Max(cluster => (long?)SeenMs(cluster));
+        var uncertain = inventory.Clusters.Union(inventory.Archives.Keys).Where(IsUncertain);
+        if (lasts.Where(cluster => !IsOlderCopy(cluster)).Union(uncertain).ToList() is not [var newest])
         {
             throw new BackupFailure(
-                $"Several clusters are in {inventory.Location}, and none has replaced the others. {Choices(clusters)}");
+                $"Several clusters are in {inventory.Location}, and none is known to have replaced the others. {Choices(clusters)}");
         }
 
-        var isOutdated = !inventory.Clusters.Contains(newest)
-            || inventory.Promotions.Values.Any(promotion => promotion.Standby == newest && promotion.AtMs > SeenMs(newest));
-        return !isOutdated ? newest : throw new BackupFailure(
-            $"The cluster {newest} has taken over, and {inventory.Location} cannot restore what it has written since. "
-            + $"Use its repository, or take older data from this one. {Choices(clusters)}");
+        return !inventory.Clusters.Contains(newest) || HasTakenOverUnseen(newest) ? throw Outdated(newest) : newest;
+
+        bool IsOlderCopy(string cluster) => LineageOf(cluster).AppliedMs <= activeMs && !HasTakenOverUnseen(cluster);
     }
+
+    public BackupFailure Outdated(string cluster) => new(
+        $"The cluster {cluster} has taken over, and {inventory.Location} cannot restore what it has written since. "
+        + $"Use its repository, or take older data from this one. {Choices(inventory.Clusters)}");
 
     /// <summary>The end of the line of clusters that have replaced one after the other.</summary>
     public string LastOf(string cluster)
@@ -42,6 +45,11 @@ internal sealed class Succession(Inventory inventory)
 
         return cluster;
     }
+
+    /// <summary>Whether the cluster has a backup from after it last took over.</summary>
+    public bool HasOwnBackup(string cluster) => inventory.BackupsOf(cluster).LastOrDefault() is { } newest
+        && LineageOf(cluster) is { Follows: false } lineage && (newest.Lineage ?? Lineage.First) == lineage
+        && !HasTakenOverUnseen(cluster);
 
     /// <summary>As the cluster was seen last.</summary>
     public Lineage LineageOf(string cluster) =>
@@ -86,6 +94,18 @@ internal sealed class Succession(Inventory inventory)
         var heirs = inventory.Archives.Keys.Where(other => SightingsOf(other).Any(sighting =>
             sighting.Lineage is { Follows: false } lineage && lineage.Parent == cluster && lineage.SinceMs >= seenMs));
         return heirs.Min(StringComparer.Ordinal) ?? (SightingsOf(cluster).Any() ? null : LaterThan(seenMs));
+    }
+
+    /// <summary>It was promoted after it was seen last.</summary>
+    private bool HasTakenOverUnseen(string cluster) =>
+        inventory.Promotions.Values.Any(promotion => promotion.Standby == cluster && promotion.AtMs > SeenMs(cluster));
+
+    /// <summary>Its newest segment or manifest cannot be read, and may say that it is active.</summary>
+    private bool IsUncertain(string cluster)
+    {
+        var (history, newest) = (inventory.ArchiveOf(cluster), inventory.BackupsOf(cluster).LastOrDefault());
+        var lacksBackup = inventory.Unusable.Any(backup => backup.Receipt?.ClusterId == cluster && backup.MayFollow(newest));
+        return (history.LacksHead || lacksBackup) && !inventory.Promotions.ContainsKey(cluster);
     }
 
     private string? NameOf(string cluster) => inventory.BackupsOf(cluster).LastOrDefault()?.ClusterName;

@@ -1,4 +1,5 @@
 using System.Net;
+using Amazon.S3;
 using Trefoil.Backup;
 using Trefoil.Backup.Stores;
 using Trefoil.Cluster.Harness;
@@ -116,6 +117,10 @@ public sealed class ObjectStoreTests : IDisposable
         await FailsEveryCallAsync(impatient, "does not answer in time", isTransient: true);
         server.EndOutage();
         Assert.Equal(new byte[1], await store.ReadAsync("lost", Token));
+        using var lister = Open(store.Location, "AWS_ACCESS_KEY_ID=lister");
+        await FailsAsync(() => lister.ReadAsync("lost", Token), "kms:Decrypt", isTransient: false);
+        using var misdated = new S3Store(server.AddressOf(store.Location), new StoppedClock());
+        Assert.InRange(TimeProvider.System.GetUtcNow() - await misdated.NowAsync(Token), TimeSpan.Zero, Site.Deadline);
         await RestoresThroughAsync(server);
     }
 
@@ -151,6 +156,26 @@ public sealed class ObjectStoreTests : IDisposable
         server.Relay.Mode = RelayMode.LoseOneAnswer;
         await repository.JsonAsync("create", source);
         Assert.Equal(RelayMode.Open, server.Relay.Mode);
+
+        // One chunk gets a cold storage class, and another is cut short.
+        using var admin = server.Admin();
+        var chunks = await NamesAsync(repository.Store, "chunks/");
+        await admin.PutObjectAsync(
+            new()
+            {
+                BucketName = S3Server.Bucket,
+                Key = $"site/one/{chunks[0]}",
+                InputStream = new MemoryStream((await repository.Store.ReadAsync(chunks[0], Token))!),
+                StorageClass = S3StorageClass.Glacier,
+            },
+            Token);
+        await repository.Store.ReplaceAsync(chunks[1], new byte[1], Token);
+        Assert.Equal(2, (await repository.JsonAsync("create", source)).GetProperty("uploaded_chunks").GetInt32());
+
+        await admin.PutBucketVersioningAsync(
+            new() { BucketName = S3Server.Bucket, VersioningConfig = new() { Status = VersionStatus.Enabled } }, Token);
+        var pruned = (await repository.RunAsync("prune", null, "--keep", "1")).Ok();
+        Assert.Contains("stays as noncurrent versions", pruned.Output, StringComparison.Ordinal);
         await repository.JsonAsync("restore", target);
         await data.CompareAsync(target);
     }
@@ -179,8 +204,14 @@ public sealed class ObjectStoreTests : IDisposable
         Assert.Equal(("a/b", large.Length - 1L), (listed.Name, listed.Bytes));
         Assert.InRange(listed.Modified, began.AddMinutes(-1), began.AddMinutes(10));
 
+        Assert.InRange(await store.NowAsync(Token), listed.Modified.AddSeconds(-1), began.AddMinutes(10));
+        await store.ReplaceAsync("a/b", new byte[2], Token);
+        Assert.Equal(new byte[2], await store.ReadAsync("a/b", Token));
+        Assert.True(await store.ExistsAsync("a/b", Token));
+
         await store.DeleteAsync("a/b", Token);
         await store.DeleteAsync("a/b", Token);
+        Assert.False(await store.ExistsAsync("a/b", Token) || store.HasKeptDeleted);
         Assert.Equal(names.Prepend("ab/c/empty"), await NamesAsync(store, ""));
 
         var won = await Task.WhenAll(Enumerable.Range(0, 8).Select(i => store.CreateAsync("race", new[] { (byte)i }, Token)));
@@ -207,5 +238,10 @@ public sealed class ObjectStoreTests : IDisposable
         var failure = await Assert.ThrowsAsync<BackupFailure>(call);
         Assert.True(failure.IsTransient == isTransient && failure.Message.Contains(text, StringComparison.Ordinal), failure.ToString());
         Assert.DoesNotContain(S3Server.Secret, failure.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class StoppedClock : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch;
     }
 }

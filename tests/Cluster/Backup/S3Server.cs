@@ -16,10 +16,11 @@ internal sealed class S3Server : IAsyncDisposable
     public const string Bucket = "backups";
     public const string Secret = "secret-of-the-backup-user";
 
-    // The second identity cannot make buckets, which SeaweedFS would otherwise do on the first write.
+    // Only the first identity can make buckets, which SeaweedFS would otherwise do on the first write.
     private const string Identities = $$"""
         {"identities": [
           {"name": "admin", "credentials": [{"accessKey": "admin", "secretKey": "{{Secret}}"}], "actions": ["Admin"]},
+          {"name": "lister", "credentials": [{"accessKey": "lister", "secretKey": "{{Secret}}"}], "actions": ["List"]},
           {"name": "backup", "credentials": [{"accessKey": "backup", "secretKey": "{{Secret}}"}], "actions": ["Read", "Write", "List"]}]}
         """;
 
@@ -75,6 +76,9 @@ internal sealed class S3Server : IAsyncDisposable
         }
     }
 
+    public AmazonS3Client Admin() =>
+        new("admin", Secret, new AmazonS3Config { ServiceURL = $"http://127.0.0.1:{_port}", ForcePathStyle = true });
+
     public void BeginOutage() => Relay.Mode = RelayMode.Down;
 
     public void EndOutage() => Relay.Mode = RelayMode.Open;
@@ -107,8 +111,7 @@ internal sealed class S3Server : IAsyncDisposable
 
     private async Task MakeBucketAsync()
     {
-        var config = new AmazonS3Config { ServiceURL = $"http://127.0.0.1:{_port}", ForcePathStyle = true };
-        using var admin = new AmazonS3Client("admin", Secret, config);
+        using var admin = Admin();
         await Eventually.See("start of weed", "an open port", ListensAsync, listens => listens, TimeSpan.FromSeconds(60));
         await admin.PutBucketAsync(Bucket);
     }

@@ -52,6 +52,10 @@ internal sealed class Site : IAsyncDisposable
     public static Task<Site> StartAsync(int size, PeerCerts? certs = null, params string[] flags) =>
         new Site(size, certs, flags).FoundAsync(Tool.Trefoil);
 
+    /// <summary>One node that runs the given executable.</summary>
+    public static Task<Site> StartLoneAsync(string program, params string[] flags) =>
+        new Site(size: 1, null, flags).FoundAsync(program);
+
     /// <summary>Three nodes that run the given executable.</summary>
     public static Task<Site> StartSecuredAsync(PeerCerts certs, string password, string program) =>
         new Site(size: 3, certs, flags: [], password).FoundAsync(program);

@@ -101,6 +101,7 @@ public sealed class FollowTests
             Assert.Contains(
                 $"{SegmentAfter(1)} {error}", (await west.Follow(east).EndAsync()).Error, StringComparison.Ordinal);
             Assert.Contains(error, (await west.RoleAsync()).Problem, StringComparison.Ordinal);
+            Recovery.AssertFails(await west.StandbyAsync("promote", "--from", east.Location, "--yes"), error, "--accept-loss");
             Assert.Null((await west.Site.Keys.SendAsync("GET", "n")).Text);
         }
 

@@ -31,8 +31,10 @@ public sealed class HistoryTests
         Assert.Equal("old", await _bench.ValueAtAsync(before));
         Assert.Equal("old", await _bench.ValueAtAsync(Latest, of: Source));
         Assert.Empty((await _bench.CheckAsync()).Problems);
-        Assert.Equal(standby.Id, Assert.Single((await _bench.PruneAsync()).Kept).ClusterId);
+        Assert.Equal([standby.Id, Source.Id], (await _bench.PruneAsync()).Kept.Select(backup => backup.ClusterId));
         Assert.Equal("new", await _bench.ValueAtAsync(Latest));
+        await _bench.CreateAsync(standby);
+        Assert.Equal(standby.Id, Assert.Single((await _bench.PruneAsync()).Kept).ClusterId);
     }
 
     [Fact]
@@ -50,6 +52,17 @@ public sealed class HistoryTests
         Assert.Equal(2, (await _bench.PruneAsync()).Kept.Count);
         Assert.Equal("west", await _bench.ValueAtAsync(Latest, of: standby));
         Assert.Contains("does not name exactly one", await _bench.RefusalAsync(new() { Cluster = "test" }));
+    }
+
+    [Fact]
+    public async Task A_segment_that_cannot_be_read_does_not_hide_a_takeover()
+    {
+        var standby = await PairAsync();
+        await _bench.SwitchOverAsync(Source, standby);
+        await _bench.WriteAsync("new", standby);
+        _bench.Store.Cold[_bench.Store.Names($"archive/{standby.Id}")[^1]] = true;
+
+        Assert.Contains("--cluster", await _bench.RefusalAsync(new() { UntilMs = Latest }));
     }
 
     [Fact]
@@ -289,6 +302,39 @@ public sealed class HistoryTests
         Assert.Empty(_bench.Store.Names(Layout.Findings));
         _bench.Store.On("read chunks/", () => FaultyStore.Full);
         Assert.Equal(0, (await _bench.CreateAsync()).UploadedChunks);
+    }
+
+    [Fact]
+    public async Task Old_segments_that_cannot_be_read_stop_no_restore_of_the_newest_data()
+    {
+        await BeginAsync();
+        Source.Keys.Lose("a", "new");
+        await _bench.ArchiveAsync();
+        Array.ForEach(_bench.Store.Names("archive/"), name => _bench.Store.Cold[name] = true);
+        for (var count = 0; count <= ClusterArchive.LeadSegments; count++)
+        {
+            await _bench.ArchiveAsync();
+        }
+
+        await _bench.CreateAsync();
+        await _bench.ArchiveAsync();
+
+        Assert.Equal("new", await _bench.ValueAtAsync(Latest));
+        Assert.Empty((await _bench.CheckAsync()).Problems);
+    }
+
+    [Fact]
+    public async Task A_cluster_whose_manifests_are_lost_counts_until_a_prune_names_another()
+    {
+        await BeginAsync();
+        var other = (await _bench.CreateAsync(_bench.NewCluster())).Backup;
+        _bench.Store.Damage(Layout.Manifest(other.Id), "missing");
+        await _bench.PruneAsync();
+        Assert.Contains(other.ClusterId, await _bench.RefusalAsync(new() { UntilMs = Latest }));
+
+        await _bench.PruneAsync(new() { Keep = 1, Cluster = Source.Id });
+
+        Assert.Equal("old", await _bench.ValueAtAsync(Latest));
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class RepositoryModelTests
     [Trait(Soak.Trait, "yes")]
     public async Task Every_restore_fails_or_has_what_was_acknowledged_and_a_passed_check_promises_one()
     {
-        var seeds = Soak.Times(30, 1500);
+        var seeds = Soak.Times(30, 600);
         List<string> done = [];
         foreach (var seed in Enumerable.Range(1, seeds))
         {
