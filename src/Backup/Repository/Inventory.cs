@@ -46,8 +46,9 @@ internal sealed record Inventory(
 
         Dictionary<string, ArchiveHistory> archives = [];
         Dictionary<string, Promotion> promotions = [];
-        var archived = only is null ? await ClusterArchive.ClustersAsync(repository, cancellation) : [];
-        foreach (var cluster in backups.Select(backup => backup.ClusterId).Union(archived))
+        var others = only is not null ? []
+            : (await ClusterArchive.ClustersAsync(repository, cancellation)).Union(receipts.Select(each => each.ClusterId));
+        foreach (var cluster in backups.Select(backup => backup.ClusterId).Union(others))
         {
             var sinceMs = backups.Where(backup => backup.ClusterId == cluster).Min(backup => (long?)backup.BeginMs);
             archives[cluster] =

@@ -12,31 +12,31 @@ internal sealed class Retention(Inventory inventory, PruneOptions options, IRead
 
     /// <summary>The ids of the lost backups whose receipts stay, so that the loss is still reported.</summary>
     public IEnumerable<string> Missed => _points.Losses
-        .Where(lost => Active is null || lost.Receipt?.ClusterId == Active).Select(lost => lost.Id);
-
-    private string? Active => options.Cluster is { } named ? _points.Succession.Find(named) : null;
+        .Where(lost => lost.Receipt is { ClusterId: var cluster } && LineOf(cluster) == cluster).Select(lost => lost.Id);
 
     /// <summary>Oldest first.</summary>
     public List<BackupSummary> Kept(long nowMs)
     {
-        var (succession, active) = (_points.Succession, Active);
-        var lasts = inventory.Clusters.ToDictionary(cluster => cluster, LastOf);
-        var kept = inventory.Backups.GroupBy(backup => lasts[backup.ClusterId])
+        var lines = inventory.Clusters.ToDictionary(cluster => cluster, LineOf);
+        var kept = inventory.Backups.GroupBy(backup => lines[backup.ClusterId])
             .SelectMany(line => NewestOf([.. line.OrderBy(backup => backup.ClusterId == line.Key)]))
             .Concat(options.KeepWithin is { } within ? Since(nowMs - (long)within.TotalMilliseconds) : [])
             .ToHashSet();
         return [.. inventory.Backups.Where(kept.Contains)];
+    }
 
-        string LastOf(string cluster)
+    /// <summary>The last cluster of a cluster's line.</summary>
+    private string LineOf(string cluster)
+    {
+        var succession = _points.Succession;
+        if (options.Cluster is null)
         {
-            if (active is null)
-            {
-                return succession.LastOf(cluster) is var last && succession.HasOwnBackup(last) ? last : cluster;
-            }
-
-            var isStandby = succession.LineageOf(cluster) is { Follows: true } lineage && lineage.Parent == active;
-            return isStandby ? cluster : active;
+            return succession.LastOf(cluster) is var last && succession.HasBackupAfter(last, cluster) ? last : cluster;
         }
+
+        var active = succession.Find(options.Cluster);
+        var isStandby = succession.LineageOf(cluster) is { Follows: true } lineage && lineage.Parent == active;
+        return isStandby ? cluster : active;
     }
 
     /// <summary>Also the one that a restore begins with, and the newest that is whole.</summary>

@@ -46,10 +46,9 @@ internal sealed class Succession(Inventory inventory)
         return cluster;
     }
 
-    /// <summary>Whether the cluster has a backup from after it last took over.</summary>
-    public bool HasOwnBackup(string cluster) => inventory.BackupsOf(cluster).LastOrDefault() is { } newest
-        && LineageOf(cluster) is { Follows: false } lineage && (newest.Lineage ?? Lineage.First) == lineage
-        && !HasTakenOverUnseen(cluster);
+    /// <summary>Whether a cluster has a backup with data from after the one that it has replaced.</summary>
+    public bool HasBackupAfter(string cluster, string replaced) => inventory.BackupsOf(cluster).LastOrDefault()?.DataMs
+        > (inventory.Promotions.GetValueOrDefault(replaced)?.AtMs ?? SeenMs(replaced));
 
     /// <summary>As the cluster was seen last.</summary>
     public Lineage LineageOf(string cluster) =>
@@ -73,7 +72,7 @@ internal sealed class Succession(Inventory inventory)
             (_, { Parent: { } parent, ParentMs: var ms }) => $", continues {parent} from {UnixTime.Text(ms)}",
             _ => "",
         };
-        return $"{NameOf(cluster)}, data through {UnixTime.Text(dataMs)}{place}";
+        return (NameOf(cluster) is { } name ? $"{name}, data through {UnixTime.Text(dataMs)}" : "no usable backup") + place;
     }
 
     /// <summary>A promotion that is noted replaces the source whatever that does later. Any other successor does so only
