@@ -146,7 +146,8 @@ internal sealed class ShardOracle(Simulation world)
     /// <summary>Records the LSN that a replica acknowledged to its primary, which must survive a crash.</summary>
     public void Said(SimulatedMember node, ulong lsn) => _said[node.Index] = lsn;
 
-    /// <summary>The primary has a replica's hello. Until then, an acknowledgement from before a crash may arrive.</summary>
+    /// <summary>The primary has a replica's hello. Until then, an acknowledgement from before a crash may
+    /// arrive.</summary>
     public void Greeted(SimulatedMember node) => _saidAndLost.Remove(node.Index);
 
     /// <summary>Records a leader's report of possible data loss. Only such an election may lose records.</summary>

@@ -7,7 +7,8 @@ namespace Trefoil.Backup.Models;
 /// <param name="ReceivedAt">This machine's timestamp after the answer.</param>
 internal readonly record struct NodeTime(long FromMs, long ToMs, bool IsConfirmed, long ReceivedAt);
 
-/// <summary>A cluster's time, as its nodes last told it. This machine's clock only measures intervals. Thread-safe.</summary>
+/// <summary>A cluster's time, as its nodes last told it. This machine's clock only measures intervals. Thread-
+/// safe.</summary>
 internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
 {
     /// <summary>Answers that cross, or come from other nodes, do not turn it back. A clock that was set does.</summary>

@@ -22,7 +22,8 @@ internal sealed record ArchiveHistory(
     /// <summary>The periods in which the cluster took its own writes, so that the archive's times are theirs.</summary>
     public IEnumerable<(long FromMs, long ToMs)> OwnPeriods() => Terms.Count == 0
         ? Head is { IsPassive: true } ? [] : [(0, long.MaxValue)]
-        : Terms.Where(term => !term.Lineage.Follows).Select(term => (term.FromMs, term == Terms[0] ? long.MaxValue : term.ToMs));
+        : Terms.Where(term => !term.Lineage.Follows)
+            .Select(term => (term.FromMs, term == Terms[0] ? long.MaxValue : term.ToMs));
 
     public bool WasOwn(long atMs) => OwnPeriods().Any(period => period.FromMs <= atMs && atMs <= period.ToMs);
 

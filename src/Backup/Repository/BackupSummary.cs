@@ -33,7 +33,8 @@ internal sealed record BackupSummary(
     public long Bytes => Models.Sum(model => model.Bytes);
 
     /// <summary>Whether a user can mean its cluster by this: the id, the beginning of that, or the name.</summary>
-    public bool IsOf(string text) => text == ClusterName || (text.Length > 0 && ClusterId.StartsWith(text, StringComparison.Ordinal));
+    public bool IsOf(string text) =>
+        text == ClusterName || (text.Length > 0 && ClusterId.StartsWith(text, StringComparison.Ordinal));
 
     public bool Has(string model) => Models.Any(summary => summary.Name == model);
 }

@@ -88,7 +88,8 @@ internal sealed record Inventory(
     /// <summary>A backup without an order follows the last one that did not see it.</summary>
     private static List<BackupSummary> InOrder(List<BackupSummary> backups)
     {
-        return [.. backups.OrderBy(OrderOf).ThenBy(backup => backup.BeginMs).ThenBy(backup => backup.Id, StringComparer.Ordinal)];
+        var ordered = backups.OrderBy(OrderOf).ThenBy(backup => backup.BeginMs);
+        return [.. ordered.ThenBy(backup => backup.Id, StringComparer.Ordinal)];
 
         long OrderOf(BackupSummary backup) => backup.Order > 0 ? backup.Order
             : backups.Where(other => string.CompareOrdinal(other.After, backup.Id) < 0).Max(other => other.Order);

@@ -46,7 +46,8 @@ internal sealed class Lease : IAsyncDisposable
     public static Task<Lease> TryTakeAsync(BackupRepository repository, string kind, CancellationToken cancellation) =>
         TakeAsync(repository, kind, isNeeded: false, cancellation);
 
-    /// <summary>The leases of a repository that fit, also those that have ended, with the time that each has left.</summary>
+    /// <summary>The leases of a repository that fit, also those that have ended, with the time that each has
+    /// left.</summary>
     public static async Task<List<(string Name, TimeSpan Left)>> ListAsync(
         BackupRepository repository, Func<string, bool> fits, CancellationToken cancellation)
     {

@@ -103,10 +103,12 @@ internal sealed record ManifestPart(
     public IReadOnlyList<IReadOnlyList<NameRange>>? Contents { get; init; }
 
     [JsonIgnore]
-    public bool IsValid => (Sizes?.Count ?? Chunks.Count) == Chunks.Count && (Contents?.Count ?? Chunks.Count) == Chunks.Count;
+    public bool IsValid =>
+        (Sizes?.Count ?? Chunks.Count) == Chunks.Count && (Contents?.Count ?? Chunks.Count) == Chunks.Count;
 }
 
-/// <summary>The measurements of one database, or the subjects, that a chunk has, in the order of their UTF-8 bytes.</summary>
+/// <summary>The measurements of one database, or the subjects, that a chunk has, in the order of their UTF-8
+/// bytes.</summary>
 /// <param name="Database">Empty for subjects.</param>
 /// <param name="First">The lowest name. An empty subject stands for records without one.</param>
 /// <param name="Last">The highest name.</param>

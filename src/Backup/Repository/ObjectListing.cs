@@ -29,7 +29,8 @@ internal sealed class ObjectListing(Dictionary<string, StoredObject> listed, Has
 
     public StoredObject? Find(string name) => listed.TryGetValue(name, out var stored) ? stored : null;
 
-    /// <summary>Whether nothing speaks against an object, which must have <paramref name="bytes"/> if that is known.</summary>
+    /// <summary>Whether nothing speaks against an object, which must have <paramref name="bytes"/> if that is
+    /// known.</summary>
     public bool IsSound(string name, long? bytes) => Find(name) is { IsCold: false, Bytes: > 0 } stored
         && stored.Bytes == (bytes ?? stored.Bytes)
         && !damaged.Contains(name);

@@ -9,7 +9,8 @@ internal sealed record PruneOptions
     /// <summary>Keeps the backups that ended within this time, and the one before if the archive continues it.</summary>
     public TimeSpan? KeepWithin { get; init; }
 
-    /// <summary>The cluster that counts as having replaced all others but its standbys; null lets the lineages decide.</summary>
+    /// <summary>The cluster that counts as having replaced all others but its standbys; null lets the lineages
+    /// decide.</summary>
     public string? Cluster { get; init; }
 
     public bool IsDryRun { get; init; }

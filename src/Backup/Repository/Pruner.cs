@@ -3,7 +3,8 @@ using Trefoil.Backup.Stores;
 namespace Trefoil.Backup.Repository;
 
 /// <summary>Removes old backups, and the chunks and segments that no remaining backup needs.</summary>
-/// <remarks>Receipts and manifests go first, so an interrupted prune leaves only objects that the next one removes.</remarks>
+/// <remarks>Receipts and manifests go first, so an interrupted prune leaves only objects that the next one
+/// removes.</remarks>
 internal static class Pruner
 {
     /// <summary>An archive without a backup that was not written for so long belongs to a cluster that is gone.</summary>
@@ -71,7 +72,9 @@ internal static class Pruner
         {
             throw new BackupFailure(
                 $"{failure.Message} Nothing was removed, since what that backup needs is unknown."
-                + (Faults.IsDamage(failure) ? " Replace the manifest from a copy, or delete it to give the backup up." : ""));
+                + (Faults.IsDamage(failure)
+                    ? " Replace the manifest from a copy, or delete it to give the backup up."
+                    : ""));
         }
 
         return (inventory, broken);

@@ -78,7 +78,8 @@ internal sealed class RepositoryCheck(
         var backup = inventory.BackupsOf(head.ClusterId).LastOrDefault();
         _problems.AddRange(head.Tracks
             .Where(track => track is { IsOn: true, Gap: { } gap } && !gap.IsCoveredBy(backup))
-            .Select(track => $"No backup began after a gap: {track.Gap!.Describe(track.Model)}. Run 'trefoil backup create'."));
+            .Select(track =>
+                $"No backup began after a gap: {track.Gap!.Describe(track.Model)}. Run 'trefoil backup create'."));
     }
 
     private void CheckBackups(string cluster, ClusterWitness? witness)

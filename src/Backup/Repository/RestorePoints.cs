@@ -77,7 +77,8 @@ internal sealed class RestorePoints(Inventory inventory)
     public long DataMs(RestorePoint newest) => newest.UntilMs is not { } untilMs ? newest.Backup.DataMs
         : inventory.ArchiveOf(newest.Backup.ClusterId).Head!.AppliedMs ?? untilMs;
 
-    /// <summary>The segments that a restore of the newest time reads, or will once the archive passes the backup.</summary>
+    /// <summary>The segments that a restore of the newest time reads, or will once the archive passes the
+    /// backup.</summary>
     public IEnumerable<long> SegmentsAfter(BackupSummary backup)
     {
         var history = inventory.ArchiveOf(backup.ClusterId);
@@ -105,7 +106,8 @@ internal sealed class RestorePoints(Inventory inventory)
 
         return from window in windows
                from period in history.OwnPeriods().Reverse()
-               let own = new RestoreWindow(cluster, Math.Max(window.FromMs, period.FromMs), Math.Min(window.ToMs, period.ToMs))
+               let own = new RestoreWindow(
+                   cluster, Math.Max(window.FromMs, period.FromMs), Math.Min(window.ToMs, period.ToMs))
                where own.FromMs <= own.ToMs
                select own;
     }
@@ -161,16 +163,17 @@ internal sealed class RestorePoints(Inventory inventory)
 
         // The archive ends while the newest backup ran, so an earlier one may reach further than its begin.
         var earlier = inventory.BackupsOf(newest.ClusterId).LastOrDefault(backup => backup.EndMs <= through);
-        return through > newest.BeginMs && earlier is not null && history.ReachMs(earlier, ModelsOf(request, earlier)) >= through
-            ? new(earlier, through)
-            : new(newest, null);
+        var reaches = earlier is not null && history.ReachMs(earlier, ModelsOf(request, earlier)) >= through;
+        return through > newest.BeginMs && reaches ? new(earlier!, through) : new(newest, null);
     }
 
-    /// <summary>Of each cluster's newest backup before a time, the one whose cluster took the writes of that time.</summary>
+    /// <summary>Of each cluster's newest backup before a time, the one whose cluster took the writes of that
+    /// time.</summary>
     private BackupSummary Reaching(RestoreRequest request, List<string> clusters, long untilMs)
     {
         var backups = inventory.Backups.Where(backup => clusters.Contains(backup.ClusterId)).ToList();
-        var bases = backups.Where(backup => backup.EndMs <= untilMs).Reverse().DistinctBy(backup => backup.ClusterId).ToList();
+        var bases = backups.Where(backup => backup.EndMs <= untilMs).Reverse()
+            .DistinctBy(backup => backup.ClusterId).ToList();
         var reaching = bases.FindAll(backup =>
             inventory.ArchiveOf(backup.ClusterId).ReachMs(backup, ModelsOf(request, backup)) >= untilMs);
         var (until, own) = (UnixTime.Text(untilMs), reaching.FindAll(backup => WasActive(backup.ClusterId, untilMs)));
@@ -192,7 +195,8 @@ internal sealed class RestorePoints(Inventory inventory)
                 : IsNamed(request) ? passive
                 : throw new BackupFailure(
                     $"No cluster that took the writes of {until} is archived here. A standby or a replaced cluster "
-                    + $"can be restored as it was then, and may lack some. {Succession.Choices(reaching.Select(backup => backup.ClusterId))}");
+                    + "can be restored as it was then, and may lack some. "
+                    + Succession.Choices(reaching.Select(backup => backup.ClusterId)));
         }
 
         // A backup that cannot be read may be the one that reaches the time.
@@ -224,8 +228,8 @@ internal sealed class RestorePoints(Inventory inventory)
             return Crossing(backup, model, gap);
         }
 
-        return through >= backup.EndMs ? Beyond(untilMs, history.Head!.AppliedMs ?? through, damage) : new(
-            $"{damage} No archive continues the backup {backup.Id}, so {UnixTime.Text(untilMs)} cannot be restored. ".TrimStart()
-            + BackupAlone);
+        var alone = $"No archive continues the backup {backup.Id}, so {UnixTime.Text(untilMs)} cannot be restored.";
+        return through >= backup.EndMs ? Beyond(untilMs, history.Head!.AppliedMs ?? through, damage)
+            : new($"{damage} {alone} {BackupAlone}".TrimStart());
     }
 }

@@ -56,9 +56,18 @@ internal sealed class Retention(Inventory inventory, PruneOptions options, IRead
         }
     }
 
-    private IEnumerable<BackupSummary> Since(long sinceMs) => inventory.Backups.Where(backup => backup.EndMs >= sinceMs).Concat(
-        from backup in inventory.Backups.Where(backup => backup.EndMs < sinceMs).Reverse().DistinctBy(backup => backup.ClusterId)
-        let history = inventory.ArchiveOf(backup.ClusterId)
-        where history.Problems.Count > 0 || backup.Models.Any(model => history.ReachMs(backup, [model.Name]) >= sinceMs)
-        select backup);
+    /// <summary>Also each cluster's last backup before that time, if its archive goes on from there.</summary>
+    private IEnumerable<BackupSummary> Since(long sinceMs)
+    {
+        var earlier = inventory.Backups.Where(backup => backup.EndMs < sinceMs).ToList();
+        var bases = Enumerable.Reverse(earlier).DistinctBy(backup => backup.ClusterId).Where(MayReach);
+        return inventory.Backups.Except(earlier).Concat(bases);
+
+        bool MayReach(BackupSummary backup)
+        {
+            var history = inventory.ArchiveOf(backup.ClusterId);
+            return history.Problems.Count > 0
+                || backup.Models.Any(model => history.ReachMs(backup, [model.Name]) >= sinceMs);
+        }
+    }
 }

@@ -22,7 +22,8 @@ internal sealed class Succession(Inventory inventory)
         if (lasts.Where(cluster => !IsOlderCopy(cluster)).Union(uncertain).ToList() is not [var newest])
         {
             throw new BackupFailure(
-                $"Several clusters are in {inventory.Location}, and none is known to have replaced the others. {Choices(clusters)}");
+                $"Several clusters are in {inventory.Location}, and none is known to have replaced the others. "
+                + Choices(clusters));
         }
 
         return !inventory.Clusters.Contains(newest) || HasTakenOverUnseen(newest) ? throw Outdated(newest) : newest;
@@ -103,7 +104,8 @@ internal sealed class Succession(Inventory inventory)
     private bool IsUncertain(string cluster)
     {
         var (history, newest) = (inventory.ArchiveOf(cluster), inventory.BackupsOf(cluster).LastOrDefault());
-        var lacksBackup = inventory.Unusable.Any(backup => backup.Receipt?.ClusterId == cluster && backup.MayFollow(newest));
+        var lacksBackup =
+            inventory.Unusable.Any(backup => backup.Receipt?.ClusterId == cluster && backup.MayFollow(newest));
         return (history.LacksHead || lacksBackup) && !inventory.Promotions.ContainsKey(cluster);
     }
 

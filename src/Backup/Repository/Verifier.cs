@@ -122,7 +122,8 @@ internal sealed class Verifier(BackupRepository repository, Action<VerifyProgres
         }
         catch (BackupFailure failure)
         {
-            repository.Say($"The findings are not noted, so delete a damaged chunk before the next backup. {failure.Message}");
+            repository.Say(
+                $"The findings are not noted, so delete a damaged chunk before the next backup. {failure.Message}");
         }
     }
 

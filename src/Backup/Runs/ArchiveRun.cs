@@ -33,7 +33,8 @@ internal sealed class ArchiveRun(
         }
 
         var run = new ArchiveRun(repository, cluster, options, writer);
-        var pollers = cluster.Models.Select(model => new ChangePoller(repository, cluster, model, buffer, options)).ToList();
+        var pollers = cluster.Models
+            .Select(model => new ChangePoller(repository, cluster, model, buffer, options)).ToList();
         var polls = pollers.Select(Func<CancellationToken, Task> (poller) => poller.RunAsync);
         var holds = new HoldReporter(repository, cluster, writer);
         var role = new RoleWatch(repository, cluster, buffer, options.IdleInterval);
@@ -174,7 +175,8 @@ internal sealed class ArchiveRun(
         }
     }
 
-    /// <summary>Releases up to 0.5 dated a backup by the clock of the machine that made it, which may have been fast.</summary>
+    /// <summary>Releases up to 0.5 dated a backup by the clock of the machine that made it, which may have been
+    /// fast.</summary>
     private async Task<BackupSummary?> FindBackupAsync(string id, CancellationToken stop)
     {
         var backup = (await repository.NewestBackupAsync(id, stop))?.Summary();

@@ -101,7 +101,10 @@ internal sealed class ChunkUploads(
             Count(stored.Length);
         }
 
-        await (listing.Damaged.Contains(name) ? repository.DeleteAsync(Layout.Findings + name, _stop.Token) : Task.CompletedTask);
+        if (listing.Damaged.Contains(name))
+        {
+            await repository.DeleteAsync(Layout.Findings + name, _stop.Token);
+        }
 
         void Count(int length)
         {

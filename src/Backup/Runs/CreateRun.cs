@@ -67,7 +67,8 @@ internal static class CreateRun
             if (await model.IsOnAsync(cancellation))
             {
                 var parts = previous?.Models.FirstOrDefault(old => old.Name == model.Name)?.Parts ?? [];
-                var snapshot = new SnapshotWriter(uploads, limit, new(RunPhase.Export, model.Name, options.Progress), parts);
+                var snapshot =
+                    new SnapshotWriter(uploads, limit, new(RunPhase.Export, model.Name, options.Progress), parts);
                 await model.ExportAsync(snapshot, cancellation);
                 snapshots.Add((model.Name, snapshot));
             }
@@ -99,7 +100,8 @@ internal static class CreateRun
             throw Pruned();
         }
 
-        await repository.CreateAsync(new Receipt(manifest.Order, manifest.ClusterId, manifest.Id).Name, default, cancellation);
+        var receipt = new Receipt(manifest.Order, manifest.ClusterId, manifest.Id);
+        await repository.CreateAsync(receipt.Name, default, cancellation);
         return manifest;
     }
 

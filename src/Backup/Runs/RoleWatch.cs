@@ -41,7 +41,8 @@ internal sealed class RoleWatch(
     {
         var view = await _roles.ViewAsync(stop);
         buffer.IsPassive = !view.Role.IsActive;
-        if (!view.Role.IsActive || await new StandbyNotes(repository, view.Id.ToString()).PromotedAsync(stop) is not var (id, _))
+        if (!view.Role.IsActive
+            || await new StandbyNotes(repository, view.Id.ToString()).PromotedAsync(stop) is not var (id, _))
         {
             return;
         }

@@ -33,7 +33,8 @@ internal sealed class SegmentWriter(
 
     /// <summary>Until then an archiver that is still running would store its next segment, which must come first.</summary>
     public long YieldUntilMs { get; } = head is { IsStop: false }
-        ? Math.Min(head.WrittenMs, clock.EarliestMs) + (long)(options.IdleInterval + (2 * options.PollInterval)).TotalMilliseconds
+        ? Math.Min(head.WrittenMs, clock.EarliestMs)
+            + (long)(options.IdleInterval + (2 * options.PollInterval)).TotalMilliseconds
         : 0;
 
     public async Task RunAsync(CancellationToken stop)

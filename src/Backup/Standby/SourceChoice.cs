@@ -16,7 +16,11 @@ internal sealed class SourceChoice(BackupRepository repository, ClusterId standb
             return null;
         }
 
-        await (request.BackupId is null ? Task.CompletedTask : repository.RequireBackupsAsync(request.BackupId, cancellation));
+        if (request.BackupId is not null)
+        {
+            await repository.RequireBackupsAsync(request.BackupId, cancellation);
+        }
+
         var inventory = await Inventory.ReadAsync(repository, request.BackupId, null, cancellation);
         if (inventory.Unusable.Count == 0 && inventory.Clusters.All(IsOwn))
         {

@@ -106,10 +106,10 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
 
     private Command Prune()
     {
-        var keep = BackupOptions.Count("--keep", 1_000_000, "Keep the newest N backups of each cluster that is not replaced.");
+        var keep = BackupOptions.Count("--keep", 1_000_000, "Keep the newest N backups of each line of clusters.");
         var active = new Option<string>("--cluster")
         {
-            Description = "Count the backups of other clusters as older ones of this cluster, except those of its standbys.",
+            Description = "Count all other clusters, except its standbys, as replaced by this one.",
             HelpName = "ID",
         };
         var within = BackupOptions.Duration("--keep-within", "Keep what restores any time in this period, such as 7d.");
@@ -141,7 +141,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
 
     private Command Restore()
     {
-        var (id, source, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Cluster(WhichCluster), BackupOptions.Until());
+        var (id, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Until());
+        var source = BackupOptions.Cluster(WhichCluster);
         var model = new Option<string>("--model") { Description = "Restore only this model, without users and settings." };
         model.AcceptOnlyFromAmong("keys", "assertions", "timeseries");
         var abandon = new Option<bool>("--abandon")
@@ -163,7 +164,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
 
     private Command Drill()
     {
-        var (id, source, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Cluster(WhichCluster), BackupOptions.Until());
+        var (id, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Until());
+        var source = BackupOptions.Cluster(WhichCluster);
         var nodes = BackupOptions.Count("--nodes", NodePorts.MostNodes, "Number of nodes. Default: 1.");
         var directory = new Option<string>("--dir")
         {

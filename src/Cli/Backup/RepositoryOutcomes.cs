@@ -150,5 +150,6 @@ internal static class RepositoryOutcomes
     }
 
     private static CliFailure? FailureOf(IReadOnlyList<string> problems) =>
-        problems.Count == 0 ? null : CliFailure.Failed(string.Join("\ntrefoil: ", problems.Select(BackupSession.SafeLines)));
+        problems.Count == 0 ? null
+            : CliFailure.Failed(string.Join("\ntrefoil: ", problems.Select(BackupSession.SafeLines)));
 }

@@ -42,7 +42,8 @@ internal sealed class BackupMetrics
         : Gap == 1 ? "The archive has a gap that no later backup covers"
         : null;
 
-    /// <summary>The request is a repository's id and the begin of a backup in it, or 0. The answer is the latest.</summary>
+    /// <summary>The request is a repository's id and the begin of a backup in it, or 0. The answer is the
+    /// latest.</summary>
     public Task<ReadOnlyMemory<byte>> NoteBackupAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         var reader = new ByteReader(request.Span);

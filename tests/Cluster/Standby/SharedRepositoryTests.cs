@@ -82,7 +82,8 @@ public sealed class SharedRepositoryTests : IDisposable
         await source.ChangeAsync("SET", "a", "new");
         await _repository.JsonAsync("create", source);
 
-        await Eventually.Equals("the key", "new", async () => (await standby.Keys.SendAsync("GET", "a")).Text ?? "", Site.Deadline);
+        await Eventually.Equals(
+            "the key", "new", async () => (await standby.Keys.SendAsync("GET", "a")).Text ?? "", Site.Deadline);
         await _repository.JsonAsync("check", null);
         Assert.Empty((await _repository.JsonAsync("list", null)).GetProperty("gaps").EnumerateArray());
         Assert.Contains("the digests match", (await Tool.RunLongAsync(old, ["backup", "drill", .. From])).Ok().Output);

@@ -115,7 +115,8 @@ internal sealed class RepositoryModel
         return Task.CompletedTask;
     }
 
-    private Task<bool> ArchiveAsync(FakeCluster cluster) => TryAsync($"archive {cluster.Id[^2..]}", () => _bench.ArchiveAsync(cluster));
+    private Task<bool> ArchiveAsync(FakeCluster cluster) =>
+        TryAsync($"archive {cluster.Id[^2..]}", () => _bench.ArchiveAsync(cluster));
 
     private Task<bool> BackUpAsync(FakeCluster cluster) => TryAsync($"backup {cluster.Id[^2..]}", async () =>
     {
