@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 using Trefoil.Security;
@@ -55,13 +54,6 @@ internal sealed class ConnectionOptions
         ? line
         : throw new IOException("Its first line is empty.");
 
-    public static X509Certificate2Collection ReadAuthorities(string path)
-    {
-        X509Certificate2Collection authorities = [];
-        authorities.ImportFromPemFile(path);
-        return authorities.Count > 0 ? authorities : throw new IOException("It has no PEM certificate.");
-    }
-
     public static Option<string> Text(string name, string form, string description) =>
         new(name) { Description = description, HelpName = form };
 
@@ -95,14 +87,14 @@ internal sealed class ConnectionOptions
                 : url is { Password.Length: > 0 } ? url.Password
                 : Environment.GetEnvironmentVariable(Variable) ?? Environment.GetEnvironmentVariable(RedisVariable) ?? "";
             path = directory is null ? caFile : Path.Combine(directory, Tls.CaFile);
-            var authorities = path is null ? null : ReadAuthorities(path);
+            var dialer = AuthorityFile.DialerOf(path);
             problem = user.Length > 0 && password.Length == 0 ? $"--user needs a password. {ServerAccess.LogIn}" : "";
             return problem.Length > 0 ? null : new(new()
             {
                 User = user,
                 Password = () => password,
                 UseTls = parsed.GetValue(_tls) || url?.UsesTls == true,
-                TlsAuthorities = authorities,
+                Dialer = dialer,
             })
             {
                 NamedNode = url?.Node,

@@ -32,7 +32,7 @@ internal sealed class SourceLogin(string side = "source")
                 User = user,
                 Password = () => password,
                 UseTls = usesTls,
-                TlsAuthorities = path is null ? null : ConnectionOptions.ReadAuthorities(path),
+                Dialer = AuthorityFile.DialerOf(path),
             };
             return (login, null);
         }
