@@ -1,7 +1,7 @@
 namespace Trefoil.Http;
 
-/// <summary>Refuses what a cluster's role does not allow, and counts the clients' writes in progress.
-/// Thread-safe.</summary>
+/// <summary>Refuses what a cluster's role or an unfinished restore does not allow, and counts the clients' writes in
+/// progress. Thread-safe.</summary>
 /// <remarks>A write is counted before it reads the role. So once the role refuses writes and none is counted, no
 /// further write can be stored.</remarks>
 internal sealed class RoleGate

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Trefoil.Drivers.Peers;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Backup;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
@@ -61,6 +62,11 @@ internal static class StaticNode
         var ack = new Setting(PortableSettings.AckKey, config.ReplicationAck);
         var topology = map.Topology with { Settings = [.. map.Topology.Settings, ack] };
         var source = new StaticClusterSource(map.Self.Record.Id, topology) { File = map };
+        if (StaticMark.Load(source, directory.Disk) is { } damage)
+        {
+            return (null, StartFailure.Failed(damage));
+        }
+
         var shards = new WatchedClusterFile(source, load, log);
 
         // A pipe has no length, and reading it again could block.

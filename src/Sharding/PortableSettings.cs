@@ -1,3 +1,4 @@
+using System.Globalization;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
@@ -8,7 +9,8 @@ namespace Trefoil.Sharding;
 /// <remarks>
 /// Settings that describe a cluster's shape stay behind: placement, the numbers of shards and replicas, the sharding
 /// strategy, the lease and the feature level. The stored form is the byte 1, a count, and each key and value as text.
-/// A user's value is its rules.
+/// A user's value is its rules. What CONFIG SET shares goes along from <see cref="Level"/> on, because a standby of
+/// release 0.5.0 refuses a record with a key that it does not know.
 /// </remarks>
 internal static class PortableSettings
 {
@@ -20,6 +22,28 @@ internal static class PortableSettings
 
     public const string AckKey = "replication_ack";
 
+    /// <summary>The feature level from which shared settings are portable, and a restore mark closes its models.</summary>
+    public const int Level = 6;
+
+    /// <summary>Begins the key of a parameter that a standalone cluster shares. Its value is a version, a space and the
+    /// parameter's value.</summary>
+    public const string SharedPrefix = "config.";
+
+    public const string EventsKey = "notify_keyspace_events";
+
+    public const string MemoryKey = SharedPrefix + "maxmemory";
+
+    /// <summary>The source's <see cref="MemoryKey"/>, while a standby holds it back.</summary>
+    public const string HeldMemoryKey = "source_maxmemory";
+
+    /// <summary>Is no setting: it says that the list has all portable settings, so that others were reset.</summary>
+    private const string CompleteKey = "complete";
+
+    /// <summary>The state of one import. Elsewhere it would suspend expiry for good.</summary>
+    private const string ImportKey = SharedPrefix + "import-mode";
+
+    private const string MinReplicasKey = SharedPrefix + "min-replicas-to-write";
+
     private const byte Format = 1;
 
     private static readonly HashSet<string> Keys =
@@ -28,16 +52,32 @@ internal static class PortableSettings
         .. RangeSettings.All.Select(setting => setting.Key).Where(key => key.Split('_') is not [_, "shards" or "replicas"]),
     ];
 
-    public static bool Contains(Setting setting) => UserSettings.IsUser(setting) || Keys.Contains(setting.Key);
+    public static bool Contains(Setting setting) =>
+        UserSettings.IsUser(setting) || Keys.Contains(setting.Key) || IsShared(setting) || setting.Key == CompleteKey;
 
     /// <summary>Whether a copy of a key counts only once it is synced.</summary>
     public static bool SyncsKeys(this Topology topology) => topology.SettingOf(AckKey) == "durable";
 
     public static List<Setting> Of(Topology topology) =>
     [
-        .. topology.Settings.Where(Contains).Select(setting =>
+        .. topology.Settings.Where(setting => UserSettings.IsUser(setting) || Keys.Contains(setting.Key)).Select(setting =>
             UserSettings.IsUser(setting) ? setting with { Value = UserSettings.RulesOf(setting.Value) } : setting),
+        .. FeatureLevel.Of(topology) >= Level ? SharedIn(topology).Append(new(CompleteKey, "1")) : [],
     ];
+
+    /// <summary>Whether a cluster should store this setting of another one.</summary>
+    public static bool Suits(Topology topology, Setting setting) =>
+        setting.Key != CompleteKey && !Weakens(topology, setting) && !NeedsMoreNodes(topology, setting);
+
+    /// <summary>The keys that a standby has and its source lacks. Its modes of acknowledgement and its limit of memory
+    /// stay, because a reset could lose data.</summary>
+    public static List<string> ToReset(Topology standby, IReadOnlyList<Setting> source) =>
+        !source.Any(setting => setting.Key == CompleteKey) ? [] :
+        [
+            .. standby.Settings.Where(setting => Keys.Contains(setting.Key) || IsShared(setting))
+                .Select(setting => setting.Key).Except(source.Select(setting => setting.Key))
+                .Except([ShardRules.ModeSetting, PointSettings.ModeKey, AckKey, MemoryKey]),
+        ];
 
     /// <summary>Whether the setting would make the cluster acknowledge writes sooner than it does.</summary>
     /// <remarks>A single node is asynchronous, and its backup must not make a cluster of three so.</remarks>
@@ -76,4 +116,23 @@ internal static class PortableSettings
 
         return isKnown && reader.Ended ? settings : null;
     }
+
+    private static bool IsShared(Setting setting) => setting.Key == EventsKey
+        || (setting.Key.StartsWith(SharedPrefix, StringComparison.Ordinal) && setting.Key != ImportKey);
+
+    /// <summary>A cluster that has become sharded still stores its old parameters, but CONFIG SET no longer changes them.
+    /// A standby passes on the limit that it holds back.</summary>
+    private static IEnumerable<Setting> SharedIn(Topology topology)
+    {
+        var shared = topology.Settings.Where(IsShared)
+            .Where(setting => setting.Key == EventsKey || topology.IsStandalone());
+        return topology.SettingOf(HeldMemoryKey) is { } held
+            ? shared.Where(setting => setting.Key != MemoryKey).Append(new(MemoryKey, held))
+            : shared;
+    }
+
+    /// <summary>Whether the setting asks for more replicas than the cluster can have, and so would stop all writes.</summary>
+    private static bool NeedsMoreNodes(Topology topology, Setting setting) => setting.Key == MinReplicasKey
+        && int.TryParse(setting.Value.Split(' ')[^1], CultureInfo.InvariantCulture, out var replicas)
+        && replicas >= topology.Machines.Count;
 }

@@ -155,8 +155,8 @@ internal sealed record FindingKind(Severity Severity, string Code, string Meanin
         "[Wait for it, or cancel it](managed-clusters.md#switching-to-sharded).");
 
     public static readonly FindingKind RestoreUnfinished = new(
-        Severity.Warning, "restore-unfinished", "A restore has begun and not ended, so data may be missing.",
-        "If it has stopped, repeat the same `trefoil backup restore` command.");
+        Severity.Error, "restore-unfinished", "A restore has begun and not ended, so its models serve no clients.",
+        "If it has stopped, repeat the same `trefoil backup restore` command, or give it up with `--abandon`.");
 
     public static readonly FindingKind WritesMayBeLost = new(
         Severity.Warning, "writes-may-be-lost",

@@ -13,11 +13,14 @@ internal static class ModelChecks
             yield return new Finding(FindingKind.StoreDamaged, $"{member.Address}: {member.Damage}");
         }
 
-        if (view.Topology?.SettingOf(PortableSettings.RestoreKey) is not null)
+        // The view of a static cluster has no topology, and each of its nodes keeps its own mark.
+        var isMarked = view.Topology?.SettingOf(PortableSettings.RestoreKey) is not null;
+        if (isMarked || view.Machines.Any(member => member.HasRestoreMark))
         {
             yield return new Finding(
-                FindingKind.RestoreUnfinished, "A restore was begun and has not ended, so data may be missing.",
-                "If it is no longer running, repeat the same `trefoil backup restore` command.");
+                FindingKind.RestoreUnfinished, "A restore was begun and has not ended, so its models serve no clients.",
+                "If it is no longer running, repeat the same `trefoil backup restore` command, "
+                + "or give it up with `trefoil backup restore --abandon`.");
         }
 
         var isAllUp = view.Members.All(member => member.Report is not null);

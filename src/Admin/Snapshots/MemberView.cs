@@ -24,6 +24,9 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     /// <summary>That for <see cref="ChosenSettings"/>.</summary>
     public const string ChosenField = "chosen-settings";
 
+    /// <summary>The field of TREFOIL.PEER that a node has only while it knows of an unfinished restore.</summary>
+    public const string RestoreField = "restore";
+
     /// <summary>How the fields for <see cref="Findings"/> and <see cref="Settings"/> begin.</summary>
     public const string FindingPrefix = "finding:", SettingPrefix = "setting:";
 
@@ -47,6 +50,8 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
 
     /// <summary>The member's report of a hung disk; null if the disk responds or it was not queried.</summary>
     public string? Stall { get; init; }
+
+    public bool HasRestoreMark { get; init; }
 
     /// <summary>The member's report of a full disk; null if it has room or was not queried.</summary>
     public string? DiskFull { get; init; }
@@ -101,6 +106,7 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
         Unsent = PeerField(peer, Departures.UnsentField),
         Copies = CopyField.Read(PeerField(peer, CopyField.Name)),
         Stall = PeerField(peer, StallField),
+        HasRestoreMark = PeerField(peer, RestoreField) is not null,
         DiskFull = PeerField(peer, FullDisks.Field),
         DiskSpare = NumberIn(PeerField(peer, SpareField)),
         RangeBytes = NumberIn(PeerField(peer, RangeBytesField)) ?? 0,

@@ -96,9 +96,12 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
 
             // The check may have taken long, and a client may have written meanwhile.
             await RefuseDataAsync(models, cancellation);
-            await cluster.State.WriteRestoreMarkAsync(mark.Encode(), cancellation);
-            _isPartial = true;
         }
+
+        // Also when it resumes, because the mark may not have reached every node.
+        _isPartial = true;
+        await cluster.State.WriteRestoreMarkAsync(mark.Encode(), cancellation);
+        await (resumed is null ? RefuseLateDataAsync(models, cancellation) : Task.CompletedTask);
 
         repository.Say($"{(resumed is null ? "Restoring" : "Resuming the restore of")} the backup {backup.Id}"
             + (mark.UntilMs is { } until ? $" up to {UnixTime.Text(until)}." : "."));
@@ -147,6 +150,21 @@ internal sealed class RestoreRun(BackupRepository repository, BackupCluster clus
                 throw new BackupFailure(
                     $"The target is not empty: it has data of the model {model.Name}. Restore into a new cluster.");
             }
+        }
+    }
+
+    /// <summary>Takes the mark back if a client has written just before it was in force.</summary>
+    private async Task RefuseLateDataAsync(List<IModelBackup> models, CancellationToken cancellation)
+    {
+        try
+        {
+            await RefuseDataAsync(models, cancellation);
+        }
+        catch (BackupFailure)
+        {
+            await cluster.State.WriteRestoreMarkAsync(null, cancellation);
+            _isPartial = false;
+            throw;
         }
     }
 

@@ -8,6 +8,8 @@ namespace Trefoil.Backup.Settings;
 /// <inheritdoc cref="IClusterState"/>
 internal sealed class ClusterState(IClusterLink link) : IClusterState
 {
+    private const string SettingsPath = "/v1/restore/cluster/settings";
+
     private static readonly TimeSpan ReportPatience = TimeSpan.FromSeconds(2);
 
     public async Task<string?> ReadRestoreMarkAsync(CancellationToken cancellation) =>
@@ -21,8 +23,26 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
     public Task WriteOriginAsync(Lineage origin, CancellationToken cancellation) =>
         WriteAsync([new(PortableSettings.OriginKey, origin.Encode())], cancellation);
 
-    public Task WriteAsync(IReadOnlyList<Setting> settings, CancellationToken cancellation) =>
-        CallAnyAsync("/v1/restore/cluster/settings", PortableSettings.Encode(settings), cancellation);
+    /// <summary>A change of the restore mark is in force on all nodes when this returns.</summary>
+    /// <remarks>Each node of a static cluster keeps its own mark. The first node's is the one that is read, so it is
+    /// set first and cleared last.</remarks>
+    public async Task WriteAsync(IReadOnlyList<Setting> settings, CancellationToken cancellation)
+    {
+        List<Setting> mark = [.. settings.Where(setting => setting.Key == PortableSettings.RestoreKey)];
+        var topology = await link.RetryAsync(Task.FromResult, cancellation);
+        if (mark.Count == 0 || !HasSeveralStaticNodes(topology))
+        {
+            await CallAnyAsync(SettingsPath, PortableSettings.Encode(settings), cancellation);
+            return;
+        }
+
+        var nodes = topology.Machines;
+        foreach (var node in mark[0].Value.Length > 0 ? nodes : nodes.Reverse())
+        {
+            var body = PortableSettings.Encode(node == nodes[0] ? settings : mark);
+            await link.RetryAsync(_ => link.CallAsync(node, SettingsPath, body, cancellation), cancellation);
+        }
+    }
 
     public async Task<long> NoteBackupAsync(ulong repository, long beginMs, CancellationToken cancellation)
     {
@@ -41,6 +61,9 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
         Array.ForEach([report.BackupMs, report.ArchivedMs, report.GapMs], ms => writer.UInt64((ulong)ms));
         return TellAllAsync("/v1/backup/cluster/report", writer.WrittenMemory, cancellation);
     }
+
+    /// <summary>A static topology stays at its first version, and in any other each node that joins raises it.</summary>
+    private static bool HasSeveralStaticNodes(Topology topology) => topology is { Version: <= 1, Machines.Count: > 1 };
 
     /// <summary>Returns the answers that came in time.</summary>
     private async Task<IEnumerable<byte[]>> TellAllAsync(
@@ -63,7 +86,7 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
         return calls.Where(call => call.IsCompletedSuccessfully).Select(call => call.Result);
     }
 
-    /// <summary>Always in the same order, since a static cluster keeps the mark on one node.</summary>
+    /// <summary>Always in the same order, since the first node's mark counts in a static cluster.</summary>
     private Task<byte[]> CallAnyAsync(string path, ReadOnlyMemory<byte> body, CancellationToken cancellation) => link.RetryAsync(
         async topology =>
         {

@@ -23,6 +23,7 @@ internal sealed class ClusterView
         _ownsAll = topology.SlotCountOf(self) == HashSlot.Count;
         IsStandalone = topology.IsStandalone();
         Role = ClusterRole.Of(topology);
+        RestoreRefusal = UnfinishedRestore.RefusalOf(topology, UnfinishedRestore.Keys);
         IsClosing = topology.SettingOf(PlacementSettings.StandaloneKey) == StandaloneRules.Closing;
     }
 
@@ -35,8 +36,17 @@ internal sealed class ClusterView
 
     public ClusterRole Role { get; }
 
-    /// <summary>The error for a client's write while the cluster is not active; otherwise null.</summary>
-    public string? WriteRefusal => Role.WriteRefusal is { } reason ? $"READONLY You can't write here, {reason}" : null;
+    /// <summary>Null unless a restore of the keys is unfinished.</summary>
+    public string? RestoreRefusal { get; }
+
+    /// <summary>The error for a client's write while the cluster is not active or partly restored; else null.</summary>
+    public string? WriteRefusal => Role.WriteRefusal is { } role ? $"READONLY You can't write here, {role}"
+        : RestoreRefusal is { } restore ? $"LOADING You can't write here, {restore}"
+        : null;
+
+    /// <summary>The error for a client's read while the cluster has only a part of its keys; else null.</summary>
+    public string? ReadRefusal =>
+        (Role.ReadRefusal ?? RestoreRefusal) is { } reason ? $"LOADING You can't read here, {reason}" : null;
 
     /// <summary>Standalone mode is about to end: only database 0 takes writes.</summary>
     public bool IsClosing { get; }

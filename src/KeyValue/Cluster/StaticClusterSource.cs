@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Cluster;
 
-/// <summary>A topology that never changes: from a cluster file, or one node inside a program. Every change is refused.</summary>
+/// <summary>A map that never changes: from a cluster file, or one node inside a program. Every change is refused.</summary>
 public sealed class StaticClusterSource(NodeId self, Topology topology) : IClusterSource
 {
     /// <summary>The answer to everything that would change the map.</summary>
@@ -12,6 +12,7 @@ public sealed class StaticClusterSource(NodeId self, Topology topology) : IClust
 
     private static readonly CommandResult Refused = new CommandResult.Refused(Refusal);
 
+    private volatile Topology _topology = topology;
     private volatile ClusterFile? _file;
     private volatile string? _loss;
 
@@ -36,7 +37,7 @@ public sealed class StaticClusterSource(NodeId self, Topology topology) : IClust
     public NodeId Self { get; } = self;
 
     /// <inheritdoc/>
-    public Topology Topology { get; } = topology;
+    public Topology Topology => _topology;
 
     /// <inheritdoc/>
     public bool AcceptsWrites => _loss is null;
@@ -74,6 +75,13 @@ public sealed class StaticClusterSource(NodeId self, Topology topology) : IClust
 
     /// <inheritdoc/>
     public ValueTask<CommandResult> HandOverAsync(CancellationToken cancellation) => new(Refused);
+
+    /// <summary>Changes this node's settings, and no other's.</summary>
+    internal void ReplaceSettings(IReadOnlyList<Setting> settings)
+    {
+        _topology = _topology with { Settings = settings };
+        TopologyChanged?.Invoke();
+    }
 
     /// <summary>Further fields of TREFOIL.PEER.</summary>
     internal Func<IEnumerable<KeyValuePair<string, string>>> Report { get; set; } = static () => [];

@@ -92,12 +92,18 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         return true;
     }
 
-    /// <summary>Null unless this node is offered to another cluster, or its cluster is not active.</summary>
+    /// <summary>Null unless this node is offered to another cluster, or its cluster takes no writes.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static string? WriteRefusal(CommandContext context) =>
         !context.Cluster.AcceptsWrites ? context.Cluster.RefusalReason ?? "CLUSTERDOWN The cluster is down"
         : context.Locks is { } held ? held.WriteRefusal
         : context.Store.WriteRefusal;
+
+    /// <summary>For reads that were queued before the cluster began to refuse them.</summary>
+    public static string? ReadRefusal(CommandContext context, TransactionRun run) =>
+        context.Store.WriteRefusal is not null && run.Commands.Any(command => ReadsKeys(command.Spec))
+            ? context.Member.View.ReadRefusal
+            : null;
 
     /// <summary>Called when memory is full. Evicts, and if that fails, refuses commands that may grow.</summary>
     public bool RefuseGrowth(CommandContext context, CommandSpec spec)
@@ -139,15 +145,17 @@ internal sealed class CommandChecks(Guard guard, MemoryLimit memory)
         return true;
     }
 
+    private static bool ReadsKeys(CommandSpec spec) =>
+        spec.Has(CommandFlags.ReadOnly) || spec.Reach == CommandReach.Script || spec.Name == "sync";
+
     private static bool RefuseRead(CommandContext context, CommandSpec spec)
     {
-        var readsKeys = spec.Has(CommandFlags.ReadOnly) || spec.Reach == CommandReach.Script || spec.Name == "sync";
-        if (!readsKeys || context.Member.View.Role.ReadRefusal is not { } reason)
+        if (!ReadsKeys(spec) || context.Member.View.ReadRefusal is not { } refusal)
         {
             return false;
         }
 
-        context.Reply.Error($"LOADING You can't read here, {reason}");
+        context.Reply.Error(refusal);
         return true;
     }
 

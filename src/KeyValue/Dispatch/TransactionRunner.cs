@@ -220,7 +220,8 @@ internal sealed class TransactionRunner(
         }
 
         if ((run.IsStandalone && !context.Locks!.IsAtomic ? NestedRouter.NowSharded
-            : run.Writes ? CommandChecks.WriteRefusal(context) : null) is { } reason)
+            : run.Writes ? CommandChecks.WriteRefusal(context)
+            : CommandChecks.ReadRefusal(context, run)) is { } reason)
         {
             context.Reply.Error($"EXECABORT Transaction discarded because of: {reason}");
             return false;

@@ -11,7 +11,7 @@ namespace Trefoil.KeyValue.PubSub;
 internal sealed class KeyEventPublisher
 {
     /// <summary>Topology setting written by CONFIG SET under automatic placement; overrides a node's own.</summary>
-    public const string SharedKey = "notify_keyspace_events";
+    public const string SharedKey = PortableSettings.EventsKey;
 
     /// <summary>How the topology stores the empty value, which would delete the setting.</summary>
     public const string SharedOff = "-";

@@ -12,12 +12,13 @@ namespace Trefoil.KeyValue.Server;
 /// set anew, and a node can tell whether its own <see cref="RewrittenSettings"/> are newer.</remarks>
 internal sealed class SharedSettings(KeyValueServer server)
 {
-    private const string Prefix = "config.";
+    private const string Prefix = PortableSettings.SharedPrefix;
 
     private readonly Dictionary<string, string> _applied = [];
     private readonly ConcurrentDictionary<string, string> _own = [];
     private readonly ConcurrentDictionary<string, string> _unshared = [];
     private volatile IReadOnlyList<Setting>? _seen;
+    private Dictionary<string, string>? _atStart;
     private Task _sharing = Task.CompletedTask;
 
     /// <summary>The version of the topology at which each rewritten setting was stored.</summary>
@@ -43,6 +44,23 @@ internal sealed class SharedSettings(KeyValueServer server)
         var rewritten = RewrittenSettings.ValueOf(disk, name);
         var (version, value) = Parse(topology.SettingOf(Prefix + name));
         return rewritten is not null && RewrittenSettings.VersionOf(disk) >= version ? rewritten : value;
+    }
+
+    public static bool IsShared(Setting setting) => setting.Key.StartsWith(Prefix, StringComparison.Ordinal);
+
+    /// <summary>The parameter's value in a stored one; null if that is malformed.</summary>
+    public static string? ValueOf(string? stored) => Parse(stored).Value;
+
+    /// <summary>What this cluster stores for a setting of another one; null if it cannot take it. Any thread.</summary>
+    public string? Adopt(Setting foreign, out string problem)
+    {
+        var (name, value) = (foreign.Key[Prefix.Length..], ValueOf(foreign.Value));
+        problem = ConfigTable.Find(name) is not { } parameter || ConfigTable.SharedNameOf(parameter) != name
+                ? "this release does not share it"
+            : value is null ? "it is malformed"
+            : parameter.Type.Check(value) ?? "";
+        var own = server.Cluster.Topology.SettingOf(foreign.Key);
+        return problem.Length > 0 ? null : ValueOf(own) == value ? own : Stamped(value!);
     }
 
     /// <summary>Call it after a parameter was set on this node, in whichever way.</summary>
@@ -95,6 +113,10 @@ internal sealed class SharedSettings(KeyValueServer server)
     {
         var topology = server.Cluster.Topology;
         _seen = topology.Settings;
+        _atStart ??= new(_own)
+        {
+            [KeyEventsSetting.Row.Name] = server.Settings.Asked.GetValueOrDefault(KeyEventsSetting.Row.Name, ""),
+        };
         var isHosted = topology.MachineOf(server.Cluster.Self) != server.Cluster.Self;
         var news = topology.Settings.Where(IsShared)
             .Where(setting => _applied.GetValueOrDefault(setting.Key) != setting.Value);
@@ -107,9 +129,18 @@ internal sealed class SharedSettings(KeyValueServer server)
                 Apply(name, value);
             }
         }
-    }
 
-    private static bool IsShared(Setting setting) => setting.Key.StartsWith(Prefix, StringComparison.Ordinal);
+        if (!isHosted && topology.SettingOf(PortableSettings.EventsKey) is { } events)
+        {
+            _applied[PortableSettings.EventsKey] = events;
+        }
+
+        foreach (var key in _applied.Keys.Where(key => topology.SettingOf(key) is null).ToList())
+        {
+            _applied.Remove(key);
+            Reset(key == PortableSettings.EventsKey ? KeyEventsSetting.Row.Name : key[Prefix.Length..]);
+        }
+    }
 
     private static (ulong Version, string? Value) Parse(string? stored) =>
         stored?.Split(' ', 2) is [var number, var value]
@@ -122,6 +153,19 @@ internal sealed class SharedSettings(KeyValueServer server)
         .. parameters.Select(ConfigTable.SharedNameOf).OfType<string>()
             .Select(name => KeyValuePair.Create(name, _own[name])),
     ];
+
+    private string Stamped(string value) =>
+        string.Create(CultureInfo.InvariantCulture, $"{server.Cluster.Topology.Version + 1} {value}");
+
+    /// <summary>Returns to the value with which this node started, once the cluster no longer stores one.</summary>
+    private void Reset(string name)
+    {
+        var value = _atStart!.GetValueOrDefault(name) ?? ConfigTable.Find(name)?.Default;
+        if (value is not null && server.Configure(name, value) is null)
+        {
+            server.Member.Group.Share(server.Member, name, value);
+        }
+    }
 
     private void Apply(string name, string value)
     {
@@ -143,7 +187,7 @@ internal sealed class SharedSettings(KeyValueServer server)
     {
         foreach (var (name, value) in values)
         {
-            var stored = string.Create(CultureInfo.InvariantCulture, $"{server.Cluster.Topology.Version + 1} {value}");
+            var stored = Stamped(value);
             if (Encoding.UTF8.GetByteCount(stored) > TopologyCodec.MaxValueBytes)
             {
                 _unshared.TryRemove(name, out _);

@@ -100,7 +100,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             Signatures = new(_config.Security.RequiresSignatures),
             DiskHangs = () => node.Status.Disk.Stall is not null,
             WallClock = SteadyClock.WallOf(time),
-            Role = node.Role.Gate,
+            Role = node.Role.Claims,
             SourceThroughMs = () => node.Role.Current.Applied.ClaimsMs,
 
             // The nodes of a static cluster share no assertions.

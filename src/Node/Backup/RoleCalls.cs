@@ -35,6 +35,7 @@ internal sealed class RoleCalls(NodeContext node, KeyValueServer keys)
         if (node.Role.Current.Generation == basedOn)
         {
             await _settings.ReleaseWithheldAsync(next.IsActive ? null : caller, cancellation);
+            await (next.IsActive ? _settings.Memory.ReleaseAsync(cancellation) : Task.CompletedTask);
         }
 
         var result = await node.Cluster.ProposeAsync(
@@ -54,7 +55,7 @@ internal sealed class RoleCalls(NodeContext node, KeyValueServer keys)
         return !reader.Ended ? throw BackupRefusal.Malformed("the request is not a generation")
             : role.Generation < generation ? throw BackupRefusal.Busy("this node has not learned of the new role yet")
             : role.Generation > generation ? throw BackupRefusal.Fenced()
-            : !role.IsActive && node.Role.Gate.HasWrites ? throw BackupRefusal.Busy("writes are still in progress")
+            : !role.IsActive && node.Role.HasWrites ? throw BackupRefusal.Busy("writes are still in progress")
             : default;
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Trefoil.Assertions.Http;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Node.Context;
@@ -11,14 +12,11 @@ namespace Trefoil.Node.Backup;
 /// <summary>Serves the topology to a backup, and restores users, cluster settings and the restore mark.</summary>
 internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
 {
-    /// <summary>The restore mark of a static cluster, which stores no settings.</summary>
-    private string _mark = "";
-
     public void Register()
     {
         node.Backup.Reads["cluster/topology"] = (_, _) => Answer(node.Cluster.Topology.WithoutSchema().Encode());
         node.Backup.Reads["cluster/mark"] = (_, _) =>
-            Answer(Encoding.UTF8.GetBytes(node.Cluster.Topology.SettingOf(PortableSettings.RestoreKey) ?? _mark));
+            Answer(Encoding.UTF8.GetBytes(node.Cluster.Topology.SettingOf(PortableSettings.RestoreKey) ?? ""));
         node.Backup.Writes["cluster/settings"] = RestoreAsync;
     }
 
@@ -31,18 +29,21 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
         foreach (var setting in settings.OrderBy(OrderOf))
         {
             var (key, value) = setting;
-            if (node.Control is null)
+            if (node.Cluster is StaticClusterSource source)
             {
                 // A static cluster's users and settings come from its files.
-                _mark = key == PortableSettings.RestoreKey ? value : _mark;
+                if (key == PortableSettings.RestoreKey)
+                {
+                    StoreMark(source, value);
+                }
             }
             else if (UserSettings.IsUser(setting))
             {
                 await RestoreUserAsync(key[UserSettings.Prefix.Length..], value, cancellation);
             }
-            else if (!PortableSettings.Weakens(node.Cluster.Topology, setting))
+            else if (PortableSettings.Suits(node.Cluster.Topology, setting))
             {
-                await SetAsync(key, value, cancellation);
+                await SetAsync(key, SharedSettings.IsShared(setting) ? Restamped(setting) : value, cancellation);
             }
         }
     }
@@ -55,10 +56,10 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
             return;
         }
 
-        var problem = ConfigTable.All.FirstOrDefault(parameter => parameter.ClusterKey == key)?.Check(keys, value);
-        if (problem is not null)
+        var parameter = ConfigTable.All.FirstOrDefault(parameter => parameter.ClusterKey == key);
+        if (value.Length > 0 && parameter?.Check(keys, value) is { } problem)
         {
-            throw BackupRefusal.Malformed($"the setting {key} cannot be restored: {problem}");
+            throw Unrestorable(key, problem);
         }
 
         var result = await node.Cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, key, value), cancellation);
@@ -69,6 +70,9 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
     }
 
     private static Task<ReadOnlyMemory<byte>> Answer(byte[] bytes) => Task.FromResult<ReadOnlyMemory<byte>>(bytes);
+
+    private static BackupRefusal Unrestorable(string key, string problem) =>
+        BackupRefusal.Malformed($"the setting {key} cannot be restored: {problem}");
 
     private static bool IsRestorable(Setting setting) =>
         PortableSettings.Contains(setting) || setting.Key is PortableSettings.RestoreKey or PortableSettings.OriginKey;
@@ -85,10 +89,30 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
         }
 
         await RestoreAsync(settings, cancellation);
+        foreach (var mark in settings.Where(setting => setting.Key == PortableSettings.RestoreKey))
+        {
+            await node.Restore.AwaitAsync(isMarked: mark.Value.Length > 0, cancellation);
+        }
+
         return node.Control is null && settings.Any(UserSettings.IsUser)
             ? throw BackupRefusal.Malformed(
                 "all data is restored, but not the backup's users: a static cluster takes them from users_file")
             : default;
+    }
+
+    private string Restamped(Setting foreign) =>
+        keys.Shared.Adopt(foreign, out var problem) ?? throw Unrestorable(foreign.Key, problem);
+
+    private void StoreMark(StaticClusterSource source, string mark)
+    {
+        try
+        {
+            StaticMark.Store(source, node.Disk, mark);
+        }
+        catch (IOException error)
+        {
+            throw Unrestorable(PortableSettings.RestoreKey, error.Message);
+        }
     }
 
     private async Task RestoreUserAsync(string name, string rules, CancellationToken cancellation)

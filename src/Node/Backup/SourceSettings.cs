@@ -22,6 +22,8 @@ internal sealed class SourceSettings(NodeContext node, KeyValueServer keys)
     private readonly SettingsCalls _calls = new(node, keys);
     private (string Name, string Rules, string? Credential) _endsLogin;
 
+    public MemoryCeiling Memory => new(keys, _calls);
+
     private AccessControl Access => node.Security.Access;
 
     private Topology Topology => node.Cluster.Topology;
@@ -56,7 +58,7 @@ internal sealed class SourceSettings(NodeContext node, KeyValueServer keys)
                 var order = string.Create(CultureInfo.InvariantCulture, $"{generation} {segment}");
                 await _calls.SetAsync(OrderKey, order, cancellation);
                 await MirrorUsersAsync(settings.FindAll(UserSettings.IsUser), caller, cancellation);
-                await _calls.RestoreAsync(settings.FindAll(setting => !UserSettings.IsUser(setting)), cancellation);
+                await MirrorAsync(settings.FindAll(setting => !UserSettings.IsUser(setting)), cancellation);
             }
 
             return Encoding.UTF8.GetBytes(UserSettings.WithheldIn(Topology)?.Name ?? "");
@@ -119,6 +121,17 @@ internal sealed class SourceSettings(NodeContext node, KeyValueServer keys)
         Topology.SettingOf(OrderKey)?.Split(' ') is [var lastGeneration, var lastSegment]
         && ulong.Parse(lastGeneration, CultureInfo.InvariantCulture) == generation
         && ulong.Parse(lastSegment, CultureInfo.InvariantCulture) > segment;
+
+    private async Task MirrorAsync(List<Setting> wanted, CancellationToken cancellation)
+    {
+        var byKind = wanted.ToLookup(setting => setting.Key == PortableSettings.MemoryKey);
+        await Memory.FollowAsync(byKind[true].Select(limit => limit.Value).FirstOrDefault(), cancellation);
+        await _calls.RestoreAsync([.. byKind[false]], cancellation);
+        foreach (var key in PortableSettings.ToReset(Topology, wanted))
+        {
+            await _calls.SetAsync(key, "", cancellation);
+        }
+    }
 
     private async Task MirrorUsersAsync(List<Setting> wanted, Caller caller, CancellationToken cancellation)
     {

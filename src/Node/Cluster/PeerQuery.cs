@@ -45,6 +45,14 @@ internal static class PeerQuery
             : null;
     }
 
+    /// <summary>The fields of TREFOIL.PEER that need no login; null if the node does not answer.</summary>
+    public static async Task<IReadOnlyDictionary<string, string>?> FieldsAsync(
+        HostPort address, TlsDialer? tls, TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
+    {
+        var (reply, _) = await CallAsync(address, new() { Dialer = tls }, new("TREFOIL.PEER"), timeout, time, cancellation);
+        return reply is { IsError: false } ? FieldsOf(reply) : null;
+    }
+
     private static async Task<(RespReply? Reply, string Problem)> CallAsync(
         HostPort address, ClusterClientOptions login, RespCommand command, TimeSpan timeout, TimeProvider time,
         CancellationToken cancellation)
@@ -72,7 +80,7 @@ internal static class PeerQuery
         }
     }
 
-    private static SeedAnswer? Read(HostPort address, RespReply reply)
+    private static SortedDictionary<string, string> FieldsOf(RespReply reply)
     {
         var fields = new SortedDictionary<string, string>(StringComparer.Ordinal);
         for (var i = 0; reply.Items is { } items && i + 1 < items.Count; i += 2)
@@ -80,6 +88,12 @@ internal static class PeerQuery
             fields[items[i].Text ?? ""] = items[i + 1].Text ?? "";
         }
 
+        return fields;
+    }
+
+    private static SeedAnswer? Read(HostPort address, RespReply reply)
+    {
+        var fields = FieldsOf(reply);
         return fields.TryGetValue("id", out var id) && NodeId.TryParse(id, out var node)
             && fields.TryGetValue("cluster-id", out var cluster) && NodeId.TryParse(cluster, out var clusterId)
             && fields.TryGetValue("cluster-name", out var name)

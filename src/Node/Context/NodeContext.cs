@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Trefoil.Assertions.Http;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Backup;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Lifetime;
@@ -33,6 +34,8 @@ internal sealed record NodeContext(
     public Vitals Vitals { get; } = new();
 
     public BackupCalls Backup { get; } = new();
+
+    public RestoreFence Restore => field ??= new(this);
 
     public BarrierService Barriers { get; } = new();
 
@@ -71,6 +74,9 @@ internal sealed record NodeContext(
 
     /// <summary>The gRPC server. A model adds its methods once it has recovered.</summary>
     public RpcServer Calls { get; set; } = null!;
+
+    /// <summary>What this node adds to TREFOIL.PEER.</summary>
+    public IEnumerable<KeyValuePair<string, string>> PeerFields() => Status.Fields().Concat(Restore.Fields());
 
     public IPEndPoint Endpoint(int port) => new(IPAddress.Parse(Config.Bind), port);
 

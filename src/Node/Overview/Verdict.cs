@@ -18,7 +18,7 @@ internal static class Verdict
         models = [.. models.Where(model => model.Enabled && model.Ranges > 0)];
         List<string> faults = [.. Faults(view), .. Texts(FindingKind.LinkDown).Take(MostNamed)];
         List<string> outages = [.. Outages(view, models), .. Texts(FindingKind.ShardsOffline)];
-        outages.AddRange(Texts(FindingKind.StandbyCopying));
+        outages.AddRange([.. Texts(FindingKind.StandbyCopying), .. Texts(FindingKind.RestoreUnfinished)]);
         List<string> risks = outages.Count > 0 ? [] : [.. Risks(view, models, asynchronous), .. Texts(FindingKind.ShardsReadOnly)];
         if (faults.Count + outages.Count == 0 && findings.FirstOrDefault(found => found.Severity == Severity.Error) is { } error)
         {

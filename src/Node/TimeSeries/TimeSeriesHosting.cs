@@ -152,6 +152,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         {
             NotJoined = () => node.Status.Refusal ?? node.Status.LostPoints ?? node.Status.Clock.PointRefusal(),
             Disk = node.Status.Requests,
+            Role = node.Role.Points,
             Unready = () => node.Status.Unready(this),
             Guard = node.Guard,
             Grace = QueryGrace,
@@ -258,7 +259,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             IsClockDoubted = () => node.Status.Clock.Doubt is not null,
             ClockRefusal = node.Status.Clock.AdmitPoints,
             QuorumClockRefusal = () => node.Status.Clock.BlockingDoubt,
-            Role = node.Role.Gate,
+            Role = node.Role.StoredPoints,
             Shards = shards,
             BecomeSoleOwner = agreed is null ? null : agreed.BecomeSoleOwnerAsync,
             Barriers = _barriers,

@@ -58,6 +58,8 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     internal DiskGate Disk { get; init; } = new();
 
+    internal RoleGate Role { get; init; } = new();
+
     /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
     internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
 
@@ -97,7 +99,7 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
         (_metrics.Service, _metrics.Coordinator) = (service, coordinator);
         service.Queries.Sink = async (database, policy, batch) =>
         {
-            if (service.Role.WriteRefusal() is { } role)
+            if (Role.WriteRefusal() is { } role)
             {
                 throw new QueryFailure(role);
             }
@@ -256,11 +258,12 @@ public sealed class TimeSeriesApi : IDisposable, IHttpApi
             return new Refusal(StatusCodes.Status503ServiceUnavailable, obstacle);
         }
 
-        var role = _opened!.Service.Role;
-        var refusal = identity.Rule.Writes ? role.WriteRefusal() : role.ReadRefusal();
+        // Every request counts as a write, because a query can be one.
+        using var write = Role.BeginWrite();
+        var refusal = identity.Rule.Writes ? write.Refusal : Role.ReadRefusal();
         return refusal is not null && path != "/ping"
             ? new Refusal(StatusCodes.Status503ServiceUnavailable, refusal)
-            : await ServeAsync(_opened, context, identity, path);
+            : await ServeAsync(_opened!, context, identity, path);
     }
 
     private static async Task<Refusal?> ServeAsync(
