@@ -22,7 +22,9 @@ internal sealed class TopologyPublisher(LocalMember local)
             IsSame(topology.Ranges, _published?.Ranges) && IsSame(topology.TimeSeries, _published?.TimeSeries);
         var hasNewOwners = !hasSameOwners && !local.IsLone && FeatureLevel.Of(topology) >= FeatureLevel.ReadBarriers;
         var hasNewRole = ClusterRole.Of(topology).Generation != ClusterRole.Of(_published ?? Topology.Empty).Generation;
-        if (hasNewOwners || hasNewRole)
+        var hasNewMark =
+            topology.SettingOf(PortableSettings.RestoreKey) != _published?.SettingOf(PortableSettings.RestoreKey);
+        if (hasNewOwners || hasNewRole || hasNewMark)
         {
             local.SaveTopology(durable: true);
         }

@@ -54,7 +54,7 @@ public static class ProblemCodes
         (BatchTooLong, 413, "The batch has too many lines or bytes."),
         (Busy, 503, "The server is overloaded; nothing was stored. Retry."),
         (DiskFull, 503, "Too many disks are full; nothing was stored."),
-        (NotActive, 503, "The cluster is a standby, or is sealed; nothing was stored."),
+        (NotActive, 503, "The cluster is a standby, sealed or partly restored; nothing was stored."),
         (Starting, 503, "The server is still recovering."),
         (AssertionsOff, 503, "Assertions are off on this node."),
         (Stopping, 503, "The server is shutting down; nothing was stored."),

@@ -9,7 +9,7 @@ internal interface IClusterState
     /// <summary>Sets the mark, a line of at most 1000 bytes, or clears it.</summary>
     Task WriteRestoreMarkAsync(string? mark, CancellationToken cancellation);
 
-    /// <summary>Notes which cluster this one was restored from. A static cluster forgets it.</summary>
+    /// <summary>Notes which cluster this one was restored from. A static one, or one below level 6, does not.</summary>
     Task WriteOriginAsync(Lineage origin, CancellationToken cancellation);
 
     /// <summary>Tells the nodes of a backup in a repository, or with 0 only asks. Returns the latest begin that one of

@@ -20,8 +20,13 @@ internal sealed class ClusterState(IClusterLink link) : IClusterState
     public Task WriteRestoreMarkAsync(string? mark, CancellationToken cancellation) =>
         WriteAsync([new(PortableSettings.RestoreKey, mark ?? "")], cancellation);
 
-    public Task WriteOriginAsync(Lineage origin, CancellationToken cancellation) =>
-        WriteAsync([new(PortableSettings.OriginKey, origin.Encode())], cancellation);
+    public async Task WriteOriginAsync(Lineage origin, CancellationToken cancellation)
+    {
+        if (FeatureLevel.Of(await link.RetryAsync(Task.FromResult, cancellation)) >= PortableSettings.Level)
+        {
+            await WriteAsync([new(PortableSettings.OriginKey, origin.Encode())], cancellation);
+        }
+    }
 
     /// <summary>A change of the restore mark is in force on all nodes when this returns.</summary>
     /// <remarks>Each node of a static cluster keeps its own mark. The first node's is the one that is read, so it is

@@ -153,13 +153,35 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         {
             id, source, until, model, abandon,
         };
-        return WithCluster(command, From, async (session, cluster, cancellation) =>
+        var repository = new RepositoryOptions(command, From);
+        repository.Location.Required = false;
+        command.Validators.Add(result =>
         {
-            var options = RestoreOf(session, id, source, until) with { Model = session.Parsed.GetValue(model) };
-            return session.Parsed.GetValue(abandon)
-                ? RunOutcomes.OfAbandoning(await RestoreRun.AbandonAsync(cluster, cancellation))
-                : RunOutcomes.Of(await RestoreRun.RunAsync(session.Repository, cluster, options, cancellation));
+            if (result.GetResult(repository.Location) is null && !result.GetValue(abandon))
+            {
+                result.AddError($"Option '{From}' is required.");
+            }
         });
+        HttpPort.Api.Does(command, time, (parsed, access, url, cancellation) =>
+        {
+            return parsed.GetValue(abandon)
+                ? BackupSession.RunAsync(parsed, () => UseAsync(AbandonAsync))
+                : repository.RunAsync(
+                    parsed, terminal, time, session => UseAsync(cluster => RestoreAsync(session, cluster)), cancellation);
+
+            Task<BackupOutcome> UseAsync(Func<BackupCluster, Task<BackupOutcome>> work) =>
+                ClusterConnection.UseAsync(url, access, time, work, cancellation);
+
+            async Task<BackupOutcome> AbandonAsync(BackupCluster cluster) =>
+                RunOutcomes.OfAbandoning(await RestoreRun.AbandonAsync(cluster, cancellation));
+
+            async Task<BackupOutcome> RestoreAsync(BackupSession session, BackupCluster cluster)
+            {
+                var options = RestoreOf(session, id, source, until) with { Model = parsed.GetValue(model) };
+                return RunOutcomes.Of(await RestoreRun.RunAsync(session.Repository, cluster, options, cancellation));
+            }
+        });
+        return command;
     }
 
     private Command Drill()

@@ -40,6 +40,19 @@ internal sealed record BackupSession(ParseResult Parsed, BackupRepository Reposi
         }
     }
 
+    /// <summary>The same for work that needs no repository.</summary>
+    public static async Task<CliFailure?> RunAsync(ParseResult parsed, Func<Task<BackupOutcome>> work)
+    {
+        try
+        {
+            return await (await work()).PrintAsync(parsed);
+        }
+        catch (BackupFailure failure)
+        {
+            return FailureOf(failure);
+        }
+    }
+
     public static CliFailure FailureOf(BackupFailure failure)
     {
         var exitCode = failure.IsMisconfigured || failure.Status == 401 ? ExitCodes.Usage

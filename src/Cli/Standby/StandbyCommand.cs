@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Trefoil.Backup;
 using Trefoil.Backup.Repository;
 using Trefoil.Backup.Runs;
 using Trefoil.Backup.Standby;
@@ -80,7 +79,7 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
             if (parsed.GetValue(repository.Location) is null)
             {
                 return repository.AccessOf(parsed) == default
-                    ? await GuardAsync(parsed, () => RunAsync(null))
+                    ? await BackupSession.RunAsync(parsed, () => RunAsync(null))
                     : CliFailure.Usage("--key-file and --aws-credential-chain need --from.");
             }
 
@@ -140,17 +139,5 @@ internal sealed class StandbyCommand(TimeProvider time, Terminal terminal)
             }
         });
         return command;
-    }
-
-    private static async Task<CliFailure?> GuardAsync(ParseResult parsed, Func<Task<BackupOutcome>> work)
-    {
-        try
-        {
-            return await (await work()).PrintAsync(parsed);
-        }
-        catch (BackupFailure failure)
-        {
-            return BackupSession.FailureOf(failure);
-        }
     }
 }

@@ -53,7 +53,7 @@ public sealed class UnfinishedRestoreTests
         // A dead node holds up neither the mark nor its end.
         site.Running.Except(await site.PrimariesAsync()).Last().Dispose();
         await state.WriteRestoreMarkAsync($"{mark} * -", Token);
-        (await repository.RunAsync("restore", site, "--abandon")).Ok();
+        (await Tool.TrefoilAsync(["backup", "restore", "--abandon", .. site.Options])).Ok();
         Assert.Equal("", await RefusedAsync(site));
     }
 

@@ -1,6 +1,5 @@
 using Trefoil.Backup;
 using Trefoil.Backup.Repository;
-using Trefoil.Backup.Runs;
 using Trefoil.Primitives;
 using Xunit;
 
