@@ -38,8 +38,7 @@ internal sealed record ClusterRole(RoleKind Kind, ulong Generation, ClusterId Pe
     public const string Key = "role";
     public const string Conflict = "TRYAGAIN The cluster's role was changed at the same time";
 
-    public const string NotSharded =
-        "ERR Only an active cluster can become sharded, and a sharded one has no standby";
+    public const string NotSharded = "ERR Only an active cluster can become sharded";
 
     private const string Absent = "-";
     private const int Words = 17;

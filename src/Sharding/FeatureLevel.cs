@@ -151,6 +151,9 @@ internal static class FeatureLevel
     /// <summary>A point, claim, vote or review that an earlier write would beat gets a later time.</summary>
     public const int Restamps = 6;
 
+    /// <summary>A standby stores a checkpoint with its position, for the follower of a sharded source.</summary>
+    public const int ShardedSources = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

@@ -87,7 +87,7 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         }
     }
 
-    private static Cursor Parse(ReadOnlySpan<byte> bytes)
+    public static Cursor Parse(ReadOnlySpan<byte> bytes)
     {
         var reader = new ByteReader(bytes);
         KeyMessages.RequireStored(reader.Byte() == Version);
@@ -163,5 +163,5 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
             gaps is [] ? null : new ArchiveGap(gaps.Min(gap => gap.FromMs), gaps.Max(gap => gap.ToMs), gaps[0].Reason));
     }
 
-    private sealed record Cursor(ClusterId Cluster, ulong Version, long ReadMs, List<LogPlace> Places);
+    internal sealed record Cursor(ClusterId Cluster, ulong Version, long ReadMs, List<LogPlace> Places);
 }

@@ -5,7 +5,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Keys;
 
-/// <summary>Follows the keys of a standalone cluster. The standby's primary knows which records it has applied.</summary>
+/// <summary>Gives a standby one log of keys. The standby's primary knows which records it has applied.</summary>
 internal sealed class KeyFollower(IClusterLink link, TimeProvider time) : IModelFollower
 {
     private readonly KeyBackup _backup = new(link, time);
@@ -21,6 +21,11 @@ internal sealed class KeyFollower(IClusterLink link, TimeProvider time) : IModel
     public static async Task<(NodeId Shard, ulong Epoch, ulong Lsn)> PositionOfAsync(
         IRestoreSource source, CancellationToken cancellation)
     {
+        if (!IsStandalone(source.Parts.Select(part => part.Name)))
+        {
+            return (MergedLog.Shard, 0, 0);
+        }
+
         using var plan = new RestorePlan(source);
         await plan.ReadAsync(cancellation);
         var (shard, end) = plan.OnlyShard;
@@ -57,22 +62,39 @@ internal sealed class KeyFollower(IClusterLink link, TimeProvider time) : IModel
             }
             while (next < changes.Count && frames.Length + changes[next].Length < KeyMessages.MaxRequestBytes);
 
-            await SendAsync(frames.WrittenMemory, cancellation);
+            await SendChangesAsync(frames.WrittenMemory, cancellation);
         }
     }
 
     /// <summary>The LSN of the source's last record that the standby has.</summary>
-    public Task<ulong> ReachedAsync(CancellationToken cancellation) => SendAsync(default, cancellation);
+    public Task<ulong> ReachedAsync(CancellationToken cancellation) => SendChangesAsync(frames: default, cancellation);
+
+    /// <summary>Empty if the standby has none.</summary>
+    public Task<ReadOnlyMemory<byte>> ReadCheckpointAsync(CancellationToken cancellation) =>
+        SendAsync(KeyCallNames.Checkpoint, frames: default, cancellation);
+
+    /// <summary>The standby must have all records that came before the checkpoint.</summary>
+    public Task StoreCheckpointAsync(byte[] checkpoint, CancellationToken cancellation)
+    {
+        var frame = new ByteWriter();
+        frame.UInt32((uint)checkpoint.Length);
+        frame.Raw(checkpoint);
+        return SendAsync(KeyCallNames.Checkpoint, frame.WrittenMemory, cancellation);
+    }
 
     private static NodeRecord PrimaryIn(Topology topology) =>
         topology.OwnerOf(0) ?? throw new BackupFailure("The keys have no primary.") { IsTransient = true };
 
-    private Task<ulong> SendAsync(ReadOnlyMemory<byte> frames, CancellationToken cancellation) => link.RetryAsync(
-        async topology =>
-        {
-            var primary = PrimaryIn(topology);
-            var request = await link.CarryAsync(primary, frames, cancellation);
-            return KeyMessages.NumberIn(await link.AskAsync(primary, KeyCallNames.Apply, request, cancellation));
-        },
-        cancellation);
+    private async Task<ulong> SendChangesAsync(ReadOnlyMemory<byte> frames, CancellationToken cancellation) =>
+        KeyMessages.NumberIn(await SendAsync(KeyCallNames.Apply, frames, cancellation));
+
+    private Task<ReadOnlyMemory<byte>> SendAsync(string call, ReadOnlyMemory<byte> frames, CancellationToken cancellation) =>
+        link.RetryAsync(
+            async topology =>
+            {
+                var primary = PrimaryIn(topology);
+                var request = await link.CarryAsync(primary, frames, cancellation);
+                return await link.AskAsync(primary, call, request, cancellation);
+            },
+            cancellation);
 }

@@ -22,7 +22,7 @@ internal static class KeyMessages
     public static async Task<ReadOnlyMemory<byte>> AskAsync(
         this IClusterLink link, NodeRecord node, string call, ByteWriter request, CancellationToken cancellation)
     {
-        var path = call is KeyCallNames.Import or KeyCallNames.Stage or KeyCallNames.Apply
+        var path = call is KeyCallNames.Import or KeyCallNames.Stage or KeyCallNames.Apply or KeyCallNames.Checkpoint
             ? "/v1/restore/"
             : "/v1/backup/";
         path += KeyCallNames.At(call, node.IsHosted ? node.Id : NodeId.None);

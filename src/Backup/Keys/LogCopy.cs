@@ -41,7 +41,7 @@ internal sealed class LogCopy(IClusterLink link, TimeProvider time)
                 step = await link.RetryAsync(topology => ReadAsync(topology, step.Place, cancellation), cancellation);
                 if (!step.Record.IsEmpty)
                 {
-                    Follow(step.Record.Span);
+                    _history.Follow(new(step.Record.Span), untilMs: null, spill: null, ref _order);
                     await part.AddAsync(step.Record, items: 0, cancellation);
                 }
             }
@@ -65,14 +65,6 @@ internal sealed class LogCopy(IClusterLink link, TimeProvider time)
     private static NodeRecord OwnerIn(Topology topology) => !topology.IsStandalone()
         ? throw new BackupFailure("The cluster became sharded during the backup. Run it again.")
         : topology.OwnerOf(0) ?? throw new BackupFailure("The keys have no primary.") { IsTransient = true };
-
-    private void Follow(ReadOnlySpan<byte> record)
-    {
-        var reader = new ByteReader(record);
-        KeyMessages.RequireAnswer(reader.Byte() == ChangeRecord.Version);
-        reader.Node();
-        _history.Follow(ref reader, untilMs: null, spill: null, ref _order);
-    }
 
     /// <summary>A primary logs moved values in full while it is asked for copies. A new one, or one that was not asked
     /// for a while, does not know of the backup.</summary>

@@ -120,9 +120,8 @@ internal sealed class RestorePlan(IRestoreSource source) : IDisposable
 
     private void Follow(ReadOnlySpan<byte> record, long? untilMs)
     {
-        var reader = new ByteReader(record);
-        KeyMessages.RequireStored(reader.Byte() == ChangeRecord.Version);
-        ShardOf(reader.Node()).Follow(ref reader, untilMs, Changes, ref _order);
+        var reader = new ChangeReader(record);
+        ShardOf(reader.Shard).Follow(reader, untilMs, Changes, ref _order);
     }
 
     /// <summary>The owner was copied first, and so in the older topology.</summary>

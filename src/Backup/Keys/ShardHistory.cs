@@ -72,53 +72,34 @@ internal sealed class ShardHistory(int number)
         }
     }
 
-    /// <summary>Processes the rest of a <see cref="ChangeRecord"/>, after its shard field, and spills its WAL records.
+    /// <summary>Processes a <see cref="ChangeRecord"/>, and spills its WAL records.
     /// <paramref name="untilMs"/> is the restore point, or null for the backup's own log, which is applied in full.
     /// <paramref name="order"/> counts the WAL records and moves of all shards.</summary>
-    public void Follow(ref ByteReader reader, long? untilMs, SlotSpill? spill, ref long order)
+    public void Follow(ChangeReader reader, long? untilMs, SlotSpill? spill, ref long order)
     {
-        var (epoch, lsn, timeMs) = (reader.Varint(), reader.Varint(), 0L);
-        while (!reader.Ended)
+        while (reader.Next())
         {
-            switch ((ChangeEntry)reader.Byte())
+            _isPast |= reader.TimeMs > untilMs;
+            switch (reader.Kind)
             {
-                case ChangeEntry.Time:
-                    timeMs += (long)reader.Varint();
-                    _isPast |= timeMs > untilMs;
+                case ChangeEntry.Record when !_isPast:
+                    Take(reader.Bytes, reader.Epoch, reader.Lsn, spill, ref order);
                     break;
-                case ChangeEntry.Record:
-                    var record = reader.Bytes(int.MaxValue);
-                    if (!_isPast)
-                    {
-                        Take(record, ref epoch, ++lsn, spill, ref order);
-                    }
-
+                case ChangeEntry.Slots when !_isPast:
+                    Change(reader.Version, RolesIn(reader.Bytes), order);
                     break;
-                case ChangeEntry.Slots:
-                    var version = reader.Varint();
-                    var slots = reader.Bytes(int.MaxValue);
-                    if (!_isPast)
-                    {
-                        Change(version, RolesIn(slots), order);
-                    }
-
-                    break;
-                case ChangeEntry.Unknown:
-                    var (fromMs, toMs) = ((long)reader.Varint(), (long)reader.Varint());
-                    Unknown = fromMs < untilMs && untilMs < toMs ? (fromMs, toMs) : Unknown;
-                    break;
-                default:
-                    reader.Fail();
+                case ChangeEntry.Unknown when reader.Unknown.FromMs < untilMs && untilMs < reader.Unknown.ToMs:
+                    Unknown = reader.Unknown;
                     break;
             }
-
-            KeyMessages.RequireStored(!reader.Failed);
         }
 
-        _backupEnd = untilMs is null ? new LogPosition(epoch, lsn) : _backupEnd;
+        KeyMessages.RequireStored(!reader.Failed);
+        _backupEnd = untilMs is null ? new LogPosition(reader.Epoch, reader.Lsn) : _backupEnd;
     }
 
-    private static SlotRole[] RolesIn(ReadOnlySpan<byte> slots)
+    /// <summary>Decodes the slots of <see cref="ChangeEntry.Slots"/>.</summary>
+    public static SlotRole[] RolesIn(ReadOnlySpan<byte> slots)
     {
         var reader = new ByteReader(slots);
         var roles = new SlotRole[HashSlot.Count];
@@ -136,17 +117,10 @@ internal sealed class ShardHistory(int number)
         return roles;
     }
 
-    private void Take(ReadOnlySpan<byte> record, ref ulong epoch, ulong lsn, SlotSpill? spill, ref long order)
+    private void Take(ReadOnlySpan<byte> record, ulong epoch, ulong lsn, SlotSpill? spill, ref long order)
     {
         order++;
-        if (EpochRecord.TryRead(record, out _, out var begun))
-        {
-            // Epoch 0 only marks a copy as different from all others.
-            epoch = begun == 0 ? epoch : begun;
-            return;
-        }
-
-        if (!_backupEnd.IsBefore(new LogPosition(epoch, lsn)))
+        if (EpochRecord.TryRead(record, out _, out _) || !_backupEnd.IsBefore(new LogPosition(epoch, lsn)))
         {
             return;
         }

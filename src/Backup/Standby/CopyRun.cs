@@ -74,10 +74,12 @@ internal sealed class CopyRun(
 
     private async Task RequireModelsAsync(Manifest manifest, Topology target)
     {
-        if (!KeyFollower.IsStandalone(manifest.Models.SelectMany(model => model.Parts).Select(part => part.Name)))
+        var isSharded = !KeyFollower.IsStandalone(manifest.Models.SelectMany(model => model.Parts).Select(part => part.Name));
+        if (isSharded && FeatureLevel.Of(target) < FeatureLevel.ShardedSources)
         {
             throw new BackupFailure(
-                "The source's keys are sharded, and a standby cannot follow those. Use 'trefoil backup restore' for it.");
+                $"The source's keys are sharded, so its standby needs feature level {FeatureLevel.ShardedSources}. "
+                + "Run 'trefoil cluster upgrade' on this cluster.");
         }
 
         foreach (var model in manifest.Models)

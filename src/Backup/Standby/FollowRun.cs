@@ -113,7 +113,7 @@ internal sealed class FollowRun(BackupRepository repository, BackupCluster clust
 
             _role = follower.Role;
             Announce($"Following the cluster {_role.Peer} from {UnixTime.Text(_role.Applied.AllMs)} on.");
-            await note.RenewAsync(_role.Peer, _role.Segment, stop);
+            await note.RenewAsync(_role.Peer, await follower.NeededFromAsync(stop), stop);
             await Task.Delay(hasAdvanced ? TimeSpan.Zero : PollInterval, repository.Time, stop);
         }
     }

@@ -1,3 +1,4 @@
+using Trefoil.Backup.Keys;
 using Trefoil.Backup.Models;
 using Trefoil.Backup.Repository;
 using Trefoil.Backup.Runs;
@@ -11,6 +12,7 @@ namespace Trefoil.Backup.Standby;
 internal sealed class Follower(BackupRepository repository, IClusterLink link, ClusterRole first)
 {
     private readonly RoleClient _roles = new(link, repository.Time);
+    private ShardedFollower? _sharded;
 
     public ClusterRole Role { get; private set; } = first;
 
@@ -23,6 +25,15 @@ internal sealed class Follower(BackupRepository repository, IClusterLink link, C
 
     /// <summary>The bound for the standby's clocks, also after a segment that was applied only in part.</summary>
     public long ClockMs => Math.Max(Role.ClockMs, Models.ClockMs);
+
+    private KeyArchive Keys => new(repository, Archive, Role.Backup, Models.Keys.Name);
+
+    /// <summary>Null if the source is standalone.</summary>
+    private ShardedFollower? Sharded => Role.KeysFrom.Shard == MergedLog.Shard ? _sharded ??= new(Models.Keys, Keys) : null;
+
+    public static IEnumerable<ReadOnlyMemory<byte>> ChangesOf(BackupRepository repository, string model, CheckedSegment each) =>
+        Records.Split(
+            each.Segment.ChangesOf(model), repository.Where(Layout.Segment(each.Segment.Header.ClusterId, each.Sequence)));
 
     public static string WithheldAdvice(string user) =>
         $"The source has changed or lacks the user '{user}', which would end this login. The standby keeps its own "
@@ -74,6 +85,10 @@ internal sealed class Follower(BackupRepository repository, IClusterLink link, C
         }
     }
 
+    /// <summary>The oldest segment that a prune must keep for this standby.</summary>
+    public async Task<long> NeededFromAsync(CancellationToken cancellation) =>
+        Sharded is { } sharded ? Math.Min(Role.Segment, await sharded.NeededFromAsync(cancellation)) : Role.Segment;
+
     /// <summary>Notes that another follower has advanced the standby, or that its role has changed.</summary>
     public void See(ClusterRole role)
     {
@@ -83,16 +98,21 @@ internal sealed class Follower(BackupRepository repository, IClusterLink link, C
     }
 
     /// <summary>The first segments are older than the backup that the standby began with.</summary>
-    private long TimeOf(Track track) => Math.Max(track.ThroughMs, Math.Max(Role.CoveredMs, 1));
+    private long TimeOf(Track track)
+    {
+        var throughMs = track.Model == Models.Keys.Name && Sharded is { } sharded ? sharded.ThroughMs : track.ThroughMs;
+        return Math.Max(throughMs, Math.Max(Role.CoveredMs, 1));
+    }
 
     private bool IsKnown(string model) => model == BackupCluster.Settings || Models.All.Any(known => known.Name == model);
 
-    private IEnumerable<ReadOnlyMemory<byte>> ChangesOf(string model, CheckedSegment each) => Records.Split(
-        each.Segment.ChangesOf(model), repository.Where(Layout.Segment(each.Segment.Header.ClusterId, each.Sequence)));
-
     private async Task ApplyAsync(IModelFollower model, List<CheckedSegment> segments, CancellationToken cancellation)
     {
-        if (segments.SelectMany(each => ChangesOf(model.Name, each)).ToList() is [_, ..] changes)
+        if (model == Models.Keys && Sharded is { } sharded)
+        {
+            await sharded.ApplyAsync(segments.ConvertAll(Keys.KeysOf), cancellation);
+        }
+        else if (segments.SelectMany(each => ChangesOf(repository, model.Name, each)).ToList() is [_, ..] changes)
         {
             await model.ApplyAsync(changes, cancellation);
         }
@@ -106,7 +126,7 @@ internal sealed class Follower(BackupRepository repository, IClusterLink link, C
             return;
         }
 
-        var record = ChangesOf(BackupCluster.Settings, last).Last();
+        var record = ChangesOf(repository, BackupCluster.Settings, last).Last();
         if (await _roles.FollowSettingsAsync(Role, last.Sequence, record, cancellation) is { } user)
         {
             repository.Say(WithheldAdvice(user));

@@ -40,6 +40,10 @@ internal static class KeyCallNames
     /// source's log that the standby has reached.</summary>
     public const string Apply = "keys/apply";
 
+    /// <summary>As <see cref="Apply"/>, with one frame that becomes the <see cref="SourcePosition.Checkpoint"/> →
+    /// nothing. Without a frame → the stored one.</summary>
+    public const string Checkpoint = "keys/checkpoint";
+
     /// <summary>Minimum topology version → the epoch and LSN of the log's end, once running commands have finished and
     /// no failover can undo it.</summary>
     public const string End = "keys/end";

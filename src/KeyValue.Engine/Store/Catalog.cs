@@ -31,8 +31,19 @@ internal static class Catalog
             ? SourcePosition.TryRead(entry.Text(default))
             : null;
 
-    public static void SetPosition(SlotTable catalog, SourcePosition position) =>
-        catalog.SetString(SourcePosition.Key, position.ToBytes(), Entry.NoExpiry);
+    /// <summary>A checkpoint may be long, so one that is stored already is not logged again.</summary>
+    public static void SetPosition(SlotTable catalog, SourcePosition position)
+    {
+        var (bytes, checkpoint) = (position.ToBytes(), position.Checkpoint);
+        if (checkpoint is not [] && PositionOf(catalog)?.Checkpoint.SequenceEqual(checkpoint) == true)
+        {
+            catalog.WriteRange(SourcePosition.Key, 0, bytes.AsSpan(..^checkpoint.Length), 0);
+        }
+        else
+        {
+            catalog.SetString(SourcePosition.Key, bytes, Entry.NoExpiry);
+        }
+    }
 
     /// <summary>The key of a library, from the <c>name=</c> in its first line; null if there is none.</summary>
     public static byte[]? KeyOfLibrary(ReadOnlySpan<byte> code)

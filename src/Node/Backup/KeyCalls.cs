@@ -29,6 +29,7 @@ internal sealed class KeyCalls : IDisposable
         var following = new KeyFollowing(server, restore);
         calls.Reads[Name(KeyCallNames.End)] = following.EndAsync;
         calls.Follows[Name(KeyCallNames.Apply)] = following.ApplyAsync;
+        calls.Follows[Name(KeyCallNames.Checkpoint)] = following.CheckpointAsync;
         calls.Writes[Name(KeyCallNames.Import)] = restore.ImportAsync;
         calls.Writes[Name(KeyCallNames.Stage)] = (request, _) => Task.FromResult(restore.Stage(request));
 

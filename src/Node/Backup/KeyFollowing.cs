@@ -36,6 +36,36 @@ internal sealed class KeyFollowing(KeyValueServer server, KeyRestore restore)
         return answer.WrittenMemory;
     }
 
+    /// <summary>Serves <see cref="KeyCallNames.Checkpoint"/>.</summary>
+    public async Task<ReadOnlyMemory<byte>> CheckpointAsync(
+        ReadOnlyMemory<byte> request, ClusterRole role, CancellationToken cancellation)
+    {
+        var (term, frames, answer) = (new KeyTerm(server), restore.FramesOf(request), KeyCalls.Answer());
+        KeyCalls.Require(frames.Count <= 1);
+        if (server.Member.View.LevelProblem(FeatureLevel.ShardedSources, "Sharded sources") is { } problem)
+        {
+            throw BackupRefusal.Malformed(problem);
+        }
+
+        using (server.Store.Locks.Enter())
+        {
+            var position = PositionIn(role, term);
+            if (frames is [var checkpoint])
+            {
+                restore.RequireDisk(checkpoint.Length);
+                Catalog.SetPosition(
+                    server.Store.Locks.Join(Tables.Catalog), position with { Checkpoint = checkpoint.ToArray() });
+            }
+            else
+            {
+                answer.Raw(position.Checkpoint);
+            }
+        }
+
+        await term.AwaitHeldAsync(server.Store.LastLsn, cancellation);
+        return answer.WrittenMemory;
+    }
+
     public async Task<ReadOnlyMemory<byte>> EndAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         var term = new KeyTerm(server, version: VersionIn(request.Span));

@@ -9,58 +9,32 @@ namespace Trefoil.Node.Backup;
 /// <summary>A WAL record of a standby's source.</summary>
 internal readonly record struct SourceRecord(ulong Epoch, ulong Lsn, ReadOnlyMemory<byte> Bytes);
 
-/// <summary>Reads and checks a <see cref="ChangeRecord"/> for a standby, which follows one shard with all
-/// slots.</summary>
+/// <summary>Reads and checks a <see cref="ChangeRecord"/> for a standby, which follows one log with all
+/// slots: that of a standalone source, or the one into which the follower has merged those of a sharded source.</summary>
 internal static class SourceLog
 {
     /// <summary>The records of <paramref name="followed"/>. Another shard must have none that stores a key.</summary>
     public static List<SourceRecord> Read(ReadOnlyMemory<byte> change, NodeId followed)
     {
-        var reader = new ByteReader(change.Span);
-        KeyCalls.Require(reader.Byte() == ChangeRecord.Version);
-        var (isFollowed, epoch, lsn) = (reader.Node() == followed, reader.Varint(), reader.Varint());
+        var reader = new ChangeReader(change.Span);
+        var isFollowed = reader.Shard == followed;
         List<SourceRecord> records = [];
-        while (reader is { Remaining: > 0, Failed: false })
+        while (reader.Next())
         {
-            if (NextRecord(ref reader, isFollowed) is { IsEmpty: false } record)
+            if (reader.Kind == ChangeEntry.Record)
             {
-                KeyCalls.Require(SourceReplay.IsReadable(record));
-                RequireStandalone(isFollowed || !HasKeys(record));
-                epoch = EpochRecord.TryRead(record, out _, out var begun) && begun > 0 ? begun : epoch;
-                records.Add(new(epoch, ++lsn, change[^(reader.Remaining + record.Length)..^reader.Remaining]));
+                KeyCalls.Require(SourceReplay.IsReadable(reader.Bytes));
+                RequireStandalone(isFollowed || !HasKeys(reader.Bytes));
+                records.Add(new(reader.Epoch, reader.Lsn, reader.BytesIn(change)));
+            }
+            else if (reader.Kind == ChangeEntry.Slots)
+            {
+                RequireStandalone(!isFollowed || OwnsAll(new(reader.Bytes)));
             }
         }
 
-        KeyCalls.Require(reader.Ended);
+        KeyCalls.Require(!reader.Failed);
         return isFollowed ? records : [];
-    }
-
-    /// <summary>Empty for an entry of another kind.</summary>
-    private static ReadOnlySpan<byte> NextRecord(scoped ref ByteReader reader, bool isFollowed)
-    {
-        switch ((ChangeEntry)reader.Byte())
-        {
-            case ChangeEntry.Record:
-                var record = reader.Bytes(int.MaxValue);
-                KeyCalls.Require(!record.IsEmpty);
-                return record;
-            case ChangeEntry.Time:
-                reader.Varint();
-                break;
-            case ChangeEntry.Slots:
-                reader.Varint();
-                var ownsAll = OwnsAll(new(reader.Bytes(int.MaxValue)));
-                RequireStandalone(ownsAll || !isFollowed);
-                break;
-            case ChangeEntry.Unknown:
-                _ = (reader.Varint(), reader.Varint());
-                break;
-            default:
-                reader.Fail();
-                break;
-        }
-
-        return default;
     }
 
     /// <summary>Also true for a shard without slots, as it is before its cluster has assigned them.</summary>
@@ -74,7 +48,9 @@ internal static class SourceLog
     {
         if (!isStandalone)
         {
-            throw BackupRefusal.Malformed("the source's keys have become sharded, and a standby cannot follow those");
+            throw BackupRefusal.Malformed(
+                "the source's keys have become sharded since the standby's backup. Promote the standby, or take a "
+                + "backup and start again with an empty one");
         }
     }
 }
