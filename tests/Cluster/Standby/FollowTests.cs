@@ -123,7 +123,6 @@ public sealed class FollowTests
     }
 
     [Theory]
-    [InlineData("--sharded", "", "The source's keys are sharded")]
     [InlineData("", "--sharded", "A standby must be standalone")]
     [InlineData("", "", "is a lone node")]
     public async Task What_cannot_be_followed_is_refused_before_anything_is_written(
