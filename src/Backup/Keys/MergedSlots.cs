@@ -126,6 +126,11 @@ internal sealed class MergedSlots(MergedLog log)
                 shard.Slots[slot] = (roles[slot], version);
                 See(shard, slot);
             }
+
+            if (Shown[slot] == shard && shard.Is(SlotRole.Owner, slot))
+            {
+                shard.Unshown.ExistingTable(slot)?.Clear();
+            }
         }
     }
 
@@ -184,9 +189,16 @@ internal sealed class MergedSlots(MergedLog log)
             var isLate = table != Tables.Catalog && shard.Is(SlotRole.Owner, table) && Owners[table].Shard != shard;
             KeyMessages.RequireStored(shard.TryApply(part) || isLate);
         }
-        else if (_waiting.ContainsKey(table) || !shard.Is(SlotRole.Owner, table))
+        else if (!shard.Is(SlotRole.Owner, table))
         {
+            // It may be importing the slot again, and needs its own copy if the standby changes to another one first.
+            // Late records of its time as the owner need not fit that copy, since it deletes all before it imports.
+            _ = shard.TryApply(part);
             Wait(table).Add(part);
+        }
+        else if (_waiting.TryGetValue(table, out var waiting))
+        {
+            waiting.Add(part);
         }
         else if (isAlone)
         {

@@ -84,6 +84,44 @@ public sealed class ShardedFollowingTests : IDisposable
         await CompareAsync();
     }
 
+    [Fact]
+    public async Task A_slot_that_is_on_its_way_back_when_its_move_is_archived_loses_nothing()
+    {
+        Do(From, "RPUSH {a}list 1");
+        await _source.StepAsync();
+        var slots = TwoShards.SlotsOf("a");
+        Shards.MoveAll(slots);
+        Clean();
+        Shards.Commit(id => new TopologyCommand.BeginMigrations(id, Shards.TargetId, [new(Shards.SourceId, slots)], 1000));
+        var copy = new ByteWriter();
+        Shards.To.CopySlot(slots[0].Start, copy);
+        Assert.All(TwoShards.Records(copy), record => Assert.Null(Shards.From.Apply(record)));
+        Shards.From.Commit();
+        await _source.StepAsync();
+        Shards.Complete();
+        Do(From, "RPUSH {a}list 2");
+        await CompareAsync();
+    }
+
+    [Fact]
+    public async Task A_key_does_not_vanish_if_its_deletion_has_an_earlier_time_than_the_importers_mark()
+    {
+        Do(From, "SET {a}1 1");
+        await _source.StepAsync();
+        Do(From, "DEL {a}1");
+        Shards.Clock.Advance(TimeSpan.FromMilliseconds(1));
+        await _source.ArchiveAsync();
+        Open(Shards.SourceId, Shards.TargetId);
+        Do(To, "ASKING", "SET {a}1 1");
+        await _source.ArchiveAsync();
+        var (deleted, marked) = (_source.Segments[^2], _source.Segments[^1]);
+        _source.Segments.RemoveAt(_source.Segments.Count - 1);
+        _source.Segments[^1] = deleted with { Changes = [.. deleted.Changes, .. marked.Changes], Cursor = marked.Cursor };
+
+        using var standby = await FollowAsync(_source.Steps[0]);
+        Assert.Equal(_source.Steps[0].Keys, standby.Lines);
+    }
+
     /// <summary>Its deletions then come before its report of the loss, and all have the time of the restart.</summary>
     [Fact]
     public async Task A_slot_is_kept_whose_former_owner_restarted_before_it_was_archived()
@@ -245,6 +283,7 @@ public sealed class ShardedFollowingTests : IDisposable
         await own.ArchiveAsync(standby.Keys.Link.Model);
 
         Assert.InRange(own.Changes.Sum(record => record.Length), 1, 1000);
+        Assert.True(standby.Keys.Node.Storage.Snapshots.TryStart(isRewrite: true, out var saved) && await saved);
         standby.Keys.Restart();
         Assert.Equal(1UL, await follower.ReachedAsync(Cancellation));
         Assert.Equal(checkpoint, (await follower.ReadCheckpointAsync(Cancellation)).ToArray());
