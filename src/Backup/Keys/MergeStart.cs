@@ -38,7 +38,10 @@ internal static class MergeStart
         {
             await foreach (var (table, run, record) in part.ReadAsync(backup, cancellation))
             {
-                KeyMessages.RequireStored(!IsUnshown(run, table) || merge.ShardOf(run.Section!.Shard).TryApply(record.Span));
+                if (IsUnshown(run, table))
+                {
+                    KeyMessages.RequireStored(merge.ShardOf(run.Section!.Shard).TryApply(record.Span));
+                }
             }
         }
 

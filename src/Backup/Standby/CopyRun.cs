@@ -74,8 +74,8 @@ internal sealed class CopyRun(
 
     private async Task RequireModelsAsync(Manifest manifest, Topology target)
     {
-        var isSharded = !KeyFollower.IsStandalone(manifest.Models.SelectMany(model => model.Parts).Select(part => part.Name));
-        if (isSharded && FeatureLevel.Of(target) < FeatureLevel.ShardedSources)
+        var parts = manifest.Models.SelectMany(model => model.Parts).Select(part => part.Name);
+        if (!KeyFollower.IsStandalone(parts) && FeatureLevel.Of(target) < FeatureLevel.ShardedSources)
         {
             throw new BackupFailure(
                 $"The source's keys are sharded, so its standby needs feature level {FeatureLevel.ShardedSources}. "

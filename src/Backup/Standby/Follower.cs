@@ -29,10 +29,11 @@ internal sealed class Follower(BackupRepository repository, IClusterLink link, C
     private KeyArchive Keys => new(repository, Archive, Role.Backup, Models.Keys.Name);
 
     /// <summary>Null if the source is standalone.</summary>
-    private ShardedFollower? Sharded => Role.KeysFrom.Shard == MergedLog.Shard ? _sharded ??= new(Models.Keys, Keys) : null;
+    private ShardedFollower? Sharded =>
+        Role.KeysFrom.Shard == MergedLog.Shard ? _sharded ??= new(Models.Keys, Keys) : null;
 
-    public static IEnumerable<ReadOnlyMemory<byte>> ChangesOf(BackupRepository repository, string model, CheckedSegment each) =>
-        Records.Split(
+    public static IEnumerable<ReadOnlyMemory<byte>> ChangesOf(
+        BackupRepository repository, string model, CheckedSegment each) => Records.Split(
             each.Segment.ChangesOf(model), repository.Where(Layout.Segment(each.Segment.Header.ClusterId, each.Sequence)));
 
     public static string WithheldAdvice(string user) =>

@@ -16,7 +16,8 @@ internal sealed class KeyArchive(BackupRepository repository, SourceArchive arch
         var keys = manifest.Models.First(stored => stored.Name == model);
 
         // A backup without changes needs no temporary files.
-        var backup = new RestoreSource(repository, plan, keys, new(RunPhase.Check, model, null)) { HorizonMs = 0, Scratch = "" };
+        var meter = new ProgressMeter(RunPhase.Check, model, null);
+        var backup = new RestoreSource(repository, plan, keys, meter) { HorizonMs = 0, Scratch = "" };
         return (backup, manifest.FirstSegment);
     }
 

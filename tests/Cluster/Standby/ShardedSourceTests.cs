@@ -92,14 +92,16 @@ public sealed class ShardedSourceTests
 
         await west.CaughtUpAsync();
         var refused = await west.TakeOverAsync(east);
-        Assert.Contains("is sharded, so it cannot become a standby. Nothing was changed", refused.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "is sharded, so it cannot become a standby. Nothing was changed", refused.Error, StringComparison.Ordinal);
         Assert.True((await east.RoleAsync()).IsActive);
 
         (await west.StandbyAsync("promote", "--from", east.Location, "--yes")).Ok();
         Assert.Equal(await KeysOfAsync(east), await KeysOfAsync(west));
         Assert.Equal(1, (await west.Site.Keys.SendAsync("FCALL", "greet", "0")).Integer);
         Assert.Equal(1, (await west.Site.Keys.SendAsync("INCR", "promoted")).Integer);
-        await Eventually.See("the old source", "sealed", east.RoleAsync, role => role.Kind == RoleKind.Sealed, Site.Deadline);
+        await Eventually.See(
+            "the old source", "sealed", east.RoleAsync, role => role.Kind == RoleKind.Sealed, Site.Deadline);
         await Eventually.See(
             "a write", "refused", () => east.Site.Keys.SendAsync("SET", "late", "1"),
             reply => reply.Text?.StartsWith("READONLY", StringComparison.Ordinal) == true, Site.Deadline);

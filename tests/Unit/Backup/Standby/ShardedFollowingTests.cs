@@ -11,7 +11,7 @@ using static Trefoil.Unit.Backup.Standby.ShardedHistory;
 
 namespace Trefoil.Unit.Backup.Standby;
 
-/// <summary>A standby follows two shards from a backup of each step, with one follower and with a new one each time.</summary>
+/// <summary>A standby follows two shards from the backup of each step, also with a new follower each time.</summary>
 public sealed class ShardedFollowingTests : IDisposable
 {
     private readonly ShardedHistory _source = new();
@@ -138,6 +138,20 @@ public sealed class ShardedFollowingTests : IDisposable
         _source.Link.Serve(To);
         await _source.ArchiveAsync();
         await CompareAsync();
+    }
+
+    [Fact]
+    public async Task The_standby_claims_no_time_at_which_a_shards_state_is_unknown()
+    {
+        await _source.StepAsync();
+        Do(From, "INCR {a}n");
+        await _source.NoteAsync();
+        _source.Link.Serve(From);
+        await _source.ArchiveAsync();
+        _source.Segments[^1] = _source.Segments[^1] with { ThroughMs = _source.Steps[^1].Ms };
+
+        using var standby = await FollowAsync(_source.Steps[0]);
+        Assert.Equal(_source.Steps[0].Ms, standby.Follower.ThroughMs);
     }
 
     [Fact]
