@@ -10,7 +10,7 @@ namespace Trefoil.Backup.Keys;
 /// <summary>What one shard gave. One that is idle has no slots, and does not hold up the time.</summary>
 internal sealed record ShardStep(
     LogPlace Place, ReadOnlyMemory<byte> Record = default, bool HasMore = false, ArchiveGap? Gap = null,
-    bool IsIdle = false);
+    bool IsIdle = false, bool IsAnswer = false);
 
 /// <summary>Reads the logs of all shards. One that does not answer holds up the time, but not the others.</summary>
 /// <remarks>
@@ -108,7 +108,7 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         KeyMessages.RequireAnswer(!reader.Failed && place.Shard == asked.Shard);
         var gap = lost.Length == 0 ? null
             : new ArchiveGap(asked.ThroughMs, place.ThroughMs + 1, $"keys of shard {asked.Shard}: {lost}");
-        return new ShardStep(place, answer[^reader.Remaining..], hasMore, gap);
+        return new ShardStep(place, answer[^reader.Remaining..], hasMore, gap, IsAnswer: true);
     }
 
     /// <summary>A shard without slots cannot be read: its last writes are known only from their new owner.</summary>
@@ -118,6 +118,12 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         record.Unknown(place.ThroughMs, NowMs);
         return new ShardStep(place with { HasSlots = false }, place.HasSlots ? record.Written : default, IsIdle: true);
     }
+
+    /// <summary>Whether a shard imports a slot, and may not have told so. If the owner's clock is behind, its
+    /// deletions of the moved keys could then count before the mark.</summary>
+    private async Task<bool> LacksMarkAsync(Topology asked, HashSet<NodeId> caughtUp, CancellationToken cancellation) =>
+        (await link.TopologyAsync(cancellation)).Marks.Where(mark => mark.Kind == SlotMarkKind.Importing)
+            .Any(mark => !caughtUp.Contains(mark.Holder) || !asked.Marks.Contains(mark));
 
     private async Task<ChangeBatch> ReadAsync(
         Topology topology, Cursor? before, long nowMs, CancellationToken cancellation)
@@ -156,10 +162,17 @@ internal sealed class KeyChanges(IClusterLink link, TimeProvider time)
         Array.ForEach(steps, step => step.Place.Write(cursor));
         var left = known.Values.Where(place => topology.PrimaryOf(place.Shard) is null).Select(Ended).ToArray();
         var gaps = steps.Select(step => step.Gap).OfType<ArchiveGap>().ToArray();
+        var throughMs = steps.Where(step => !step.IsIdle).Select(step => step.Place.ThroughMs).DefaultIfEmpty().Min();
+        var caughtUp = primaries.Zip(steps).Where(each => each.Second is { HasMore: false, IsAnswer: true })
+            .Select(each => each.First.Id).ToHashSet();
+        if (primaries.Length > 1 && await LacksMarkAsync(topology, caughtUp, cancellation))
+        {
+            throughMs = 0;
+        }
+
         return new ChangeBatch(
             [.. steps.Concat(left).Select(step => step.Record).Where(record => !record.IsEmpty)], cursor.WrittenMemory,
-            steps.Where(step => !step.IsIdle).Select(step => step.Place.ThroughMs).DefaultIfEmpty().Min(),
-            steps.Any(step => step.HasMore),
+            throughMs, steps.Any(step => step.HasMore),
             gaps is [] ? null : new ArchiveGap(gaps.Min(gap => gap.FromMs), gaps.Max(gap => gap.ToMs), gaps[0].Reason));
     }
 

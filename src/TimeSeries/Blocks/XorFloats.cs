@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Trefoil.Primitives;
 
 namespace Trefoil.TimeSeries.Blocks;
@@ -125,18 +126,14 @@ internal static class XorFloats
         public readonly int Bytes => (int)Math.Min((_at + 7) / 8, int.MaxValue);
 
         /// <summary>At least the next 57 bits; zeros behind the end.</summary>
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public readonly ulong Peek()
         {
             var start = (int)(_at >> 3);
-            if (start <= _bytes.Length - 8)
-            {
-                return BinaryPrimitives.ReadUInt64LittleEndian(_bytes[start..]) >> (int)(_at & 7);
-            }
-
-            Span<byte> last = stackalloc byte[sizeof(ulong)];
-            last.Clear();
-            _bytes[Math.Min(start, _bytes.Length)..].CopyTo(last);
-            return BinaryPrimitives.ReadUInt64LittleEndian(last) >> (int)(_at & 7);
+            var word = start <= _bytes.Length - 8
+                ? BinaryPrimitives.ReadUInt64LittleEndian(_bytes[start..])
+                : Last(_bytes, start);
+            return word >> (int)(_at & 7);
         }
 
         public void Skip(int count) => _at += count;
@@ -152,6 +149,15 @@ internal static class XorFloats
             var value = Peek() & ((1ul << count) - 1);
             _at += count;
             return value;
+        }
+
+        /// <summary>Apart from <see cref="Peek"/>, because a method with a stackalloc is never inlined.</summary>
+        private static ulong Last(ReadOnlySpan<byte> bytes, int start)
+        {
+            Span<byte> last = stackalloc byte[sizeof(ulong)];
+            last.Clear();
+            bytes[Math.Min(start, bytes.Length)..].CopyTo(last);
+            return BinaryPrimitives.ReadUInt64LittleEndian(last);
         }
     }
 }

@@ -122,6 +122,26 @@ public sealed class ShardedFollowingTests : IDisposable
         Assert.Equal(_source.Steps[0].Keys, standby.Lines);
     }
 
+    /// <summary>With a slow clock, the owner's deletions could otherwise count before the importer's mark is read.</summary>
+    [Fact]
+    public async Task No_time_is_complete_while_a_slot_is_opened_between_the_reads_of_two_shards()
+    {
+        await _source.StepAsync();
+        var reads = 0;
+        _source.Link.Before = _ =>
+        {
+            if (++reads == 2)
+            {
+                Open(Shards.SourceId, Shards.TargetId);
+            }
+        };
+
+        await _source.ArchiveAsync();
+        await _source.ArchiveAsync();
+
+        Assert.Equal([0, From.Server.NowMs - 1], _source.Segments[^2..].Select(segment => segment.ThroughMs));
+    }
+
     /// <summary>Its deletions then come before its report of the loss, and all have the time of the restart.</summary>
     [Fact]
     public async Task A_slot_is_kept_whose_former_owner_restarted_before_it_was_archived()
