@@ -12,7 +12,7 @@ internal sealed record ClusterWitness(string Id, string ActiveId, long NowMs, lo
 internal sealed class RepositoryCheck(
     BackupRepository repository, Inventory inventory, TimeSpan maxLag, CancellationToken cancellation)
 {
-    private const int MaxSuspects = 20;
+    private const int MaxProblems = 20;
 
     private readonly RestorePoints _points = new(inventory);
     private readonly List<string> _problems = [];
@@ -109,12 +109,14 @@ internal sealed class RepositoryCheck(
         var (cluster, segments) = (backup.ClusterId, _points.SegmentsAfter(backup).ToList());
         var blocks = segments.Select(sequence => Layout.Block(cluster, sequence / Layout.BlockSegments)).Distinct();
         var listing = await ObjectListing.ReadAsync(repository, [Layout.Chunks, .. blocks], cancellation);
-        var chunks = listing.SuspectsOf(await repository.ReadManifestAsync(backup.Id, cancellation)).Take(MaxSuspects);
+        var verifier = new Verifier(repository, null);
+        var chunks = listing.SuspectsOf(await repository.ReadManifestAsync(backup.Id, cancellation))
+            .TakeWhile(_ => verifier.Problems.Count < MaxProblems);
 
         // A segment may be wrong only in that it does not continue the one before.
         var suspects = segments.Where(sequence => !listing.IsSound(Layout.Segment(cluster, sequence), null))
-            .Take(MaxSuspects).SelectMany(sequence => new[] { Math.Max(segments[0], sequence - 1), sequence }).Distinct();
-        var verifier = new Verifier(repository, null);
+            .SelectMany(sequence => new[] { Math.Max(segments[0], sequence - 1), sequence }).Distinct()
+            .TakeWhile(_ => verifier.Problems.Count < MaxProblems);
         await verifier.CheckChunksAsync(chunks, _ => "", cancellation);
         await verifier.CheckSegmentsAsync(cluster, suspects, cancellation).CountAsync(cancellation);
         if (verifier.Problems.Count > 0)

@@ -305,6 +305,22 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public async Task The_check_finds_a_missing_segment_behind_many_that_only_look_wrong()
+    {
+        await BeginAsync();
+        for (var count = 0; count < 30; count++)
+        {
+            await _bench.ArchiveAsync();
+        }
+
+        var names = _bench.Store.Names("archive/");
+        Array.ForEach(names, name => _bench.Store.Objects[Layout.Findings + name] = []);
+        _bench.Store.Damage(names[^2], "missing");
+
+        Assert.Contains($"{names[^2]} is missing", Assert.Single((await _bench.CheckAsync()).Problems));
+    }
+
+    [Fact]
     public async Task Old_segments_that_cannot_be_read_stop_no_restore_of_the_newest_data()
     {
         await BeginAsync();
