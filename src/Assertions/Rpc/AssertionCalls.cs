@@ -99,9 +99,9 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             return new GrpcStatus(GrpcCode.InvalidArgument, $"merkle_root has {request.MerkleRoot.Length} bytes, not {Blake3.HashSize}");
         }
 
-        if (Find(request.RangeId, service, out var range) is { } unknown)
+        if ((Find(request.RangeId, service, out var range) ?? ReadRefusal()) is { } refusal)
         {
-            return unknown;
+            return refusal;
         }
 
         var (root, count) = await _root.GetAsync(range, ended);
@@ -118,6 +118,11 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
         if (request.Hashes.Count > CallLimits.Hashes)
         {
             return Task.FromResult<RpcAnswer<FetchResponse>>(RecordCalls.TooMany("hashes", request.Hashes.Count, CallLimits.Hashes));
+        }
+
+        if (ReadRefusal() is { } refusal)
+        {
+            return Task.FromResult<RpcAnswer<FetchResponse>>(refusal);
         }
 
         using var reader = service.Read();
@@ -174,9 +179,9 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             after = AssertionId.Read(request.Cursor.Span);
         }
 
-        if (Find(request.RangeId, service, out var range) is { } unknown)
+        if ((Find(request.RangeId, service, out var range) ?? ReadRefusal()) is { } refusal)
         {
-            return Task.FromResult<RpcAnswer<GetLeavesResponse>>(unknown);
+            return Task.FromResult<RpcAnswer<GetLeavesResponse>>(refusal);
         }
 
         var most = request.MaxLeaves is 0 or > CallLimits.Leaves ? CallLimits.Leaves : (int)request.MaxLeaves;
@@ -215,6 +220,9 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
     private Invalid? CheckAuthor(ReadOnlyMemory<byte> body) =>
         AssertionCodec.TryDecode(body, out var claim)
             ?? service.Signatures.CheckUnsigned(claim!.Agent) ?? service.CheckUpdate(claim!);
+
+    private GrpcStatus? ReadRefusal() =>
+        service.Role.ReadRefusal() is { } reason ? new GrpcStatus(GrpcCode.Unavailable, reason) : null;
 
     private bool Contains(AssertionId id)
     {

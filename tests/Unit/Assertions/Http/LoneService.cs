@@ -20,9 +20,10 @@ internal static class LoneService
     /// <param name="self">Another node than <see cref="Self"/>.</param>
     /// <param name="requireSignatures">As the setting.</param>
     /// <param name="level">The feature level; null for the newest.</param>
+    /// <param name="closed">Why clients cannot read; null if they can.</param>
     public static AssertionService Open(
         TimeProvider time, Func<HybridTime>? clock = null, NodeId? self = null, bool requireSignatures = false,
-        Func<int>? level = null)
+        Func<int>? level = null, string? closed = null)
     {
         var opened = (StoreOpenResult.Opened)AssertionStore.Open(
             new MemoryDisk(), StoreWorld.LogDirectory, new MemoryOrderedStore(), new AssertionStoreOptions());
@@ -31,6 +32,7 @@ internal static class LoneService
         {
             Signatures = new(requireSignatures),
             Level = level ?? (() => FeatureLevel.Newest),
+            Role = new() { ReadRefusal = () => closed },
         };
     }
 }

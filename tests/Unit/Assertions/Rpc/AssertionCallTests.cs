@@ -66,6 +66,19 @@ public sealed class AssertionCallTests : CallTests
     }
 
     [Fact]
+    public async Task Nothing_is_read_while_a_restore_is_unfinished()
+    {
+        using var closed = LoneService.Open(TimeProvider.System, closed: "a restore is unfinished");
+        var calls = new AssertionCalls(closed, null, Observed.Add);
+        var roots = new RootExchangeRequest { MerkleRoot = ByteString.CopyFrom(new byte[Blake3.HashSize]) };
+        var refusal = new GrpcStatus(GrpcCode.Unavailable, "a restore is unfinished");
+
+        Assert.Equal(refusal, (await calls.ExchangeRootsAsync(roots, Cancellation)).Status);
+        Assert.Equal(refusal, (await calls.FetchAsync(new FetchRequest(), Cancellation)).Status);
+        Assert.Equal(refusal, (await calls.GetLeavesAsync(new GetLeavesRequest(), Cancellation)).Status);
+    }
+
+    [Fact]
     public async Task Gossip_cannot_name_an_agent_where_signatures_are_required()
     {
         using var strict = LoneService.Open(Service.Time, requireSignatures: true);
