@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
-using System.Runtime.Intrinsics.X86;
 
 namespace Trefoil.Primitives;
 
@@ -61,18 +60,6 @@ public static class Hash64
         return word;
     }
 
-    /// <summary>The native executable cannot use BMI2, and without it <c>BigMul</c> is a call.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ulong Fold(ulong left, ulong right) => X86Base.IsSupported && !Bmi2.X64.IsSupported
-        ? FoldFromHalves(left, right)
-        : Math.BigMul(left, right, out var low) ^ low;
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static ulong FoldFromHalves(ulong left, ulong right)
-    {
-        ulong leftLow = (uint)left, rightLow = (uint)right;
-        var middle = ((left >> 32) * rightLow) + ((leftLow * rightLow) >> 32);
-        var carried = (leftLow * (right >> 32)) + (uint)middle;
-        return (((left >> 32) * (right >> 32)) + (middle >> 32) + (carried >> 32)) ^ (left * right);
-    }
+    private static ulong Fold(ulong left, ulong right) => Math.BigMul(left, right, out var low) ^ low;
 }

@@ -73,7 +73,7 @@ internal static class DecimalFloats
     public static bool IsExponent(int exponent) => exponent < Powers.Length;
 
     /// <summary>The nearest integer, and of two the even one. If it is too large, one of the limits.</summary>
-    /// <remarks>The native executable cannot assume SSE4.1, so there <c>Math.Round</c> is a call.</remarks>
+    /// <remarks>This is one instruction, while a cast of <c>Math.Round</c> also tests for the limits.</remarks>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long Nearest(double value) =>
         Sse2.X64.IsSupported ? Sse2.X64.ConvertToInt64(Vector128.CreateScalarUnsafe(value)) : (long)Math.Round(value);

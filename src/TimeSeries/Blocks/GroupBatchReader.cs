@@ -1,4 +1,5 @@
-using System.Runtime.CompilerServices;
+using System.Numerics;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
 using Trefoil.Primitives;
@@ -238,11 +239,38 @@ internal sealed class GroupBatchReader
         return !reader.Failed && (_isChecked || AreValues(type, _values.AsSpan(0, count)));
     }
 
-    private bool AreValues(FieldType type, ReadOnlySpan<ulong> values)
+    private static bool AreFinite(ReadOnlySpan<ulong> floats)
     {
-        foreach (var value in values)
+        var exponent = new Vector<ulong>(BitConverter.DoubleToUInt64Bits(double.PositiveInfinity));
+        var vectors = MemoryMarshal.Cast<ulong, Vector<ulong>>(floats);
+        var found = Vector<ulong>.Zero;
+        foreach (var bits in vectors)
         {
-            if (!IsValue(type, value))
+            found |= Vector.Equals(bits & exponent, exponent);
+        }
+
+        var isFinite = found == Vector<ulong>.Zero;
+        foreach (var bits in floats[(vectors.Length * Vector<ulong>.Count)..])
+        {
+            isFinite &= double.IsFinite(BitConverter.UInt64BitsToDouble(bits));
+        }
+
+        return isFinite;
+    }
+
+    private bool AreValues(FieldType type, ReadOnlySpan<ulong> values) => type switch
+    {
+        FieldType.Float => AreFinite(values),
+        FieldType.Boolean => !values.ContainsAnyExceptInRange(0ul, 1ul),
+        FieldType.Text => AreTexts(values),
+        _ => true,
+    };
+
+    private bool AreTexts(ReadOnlySpan<ulong> numbers)
+    {
+        foreach (var number in numbers)
+        {
+            if (!Utf8.IsValid(_texts.Text(number)))
             {
                 return false;
             }
@@ -250,15 +278,6 @@ internal sealed class GroupBatchReader
 
         return true;
     }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private bool IsValue(FieldType type, ulong bits) => type switch
-    {
-        FieldType.Float => double.IsFinite(BitConverter.UInt64BitsToDouble(bits)),
-        FieldType.Boolean => bits <= 1,
-        FieldType.Text => Utf8.IsValid(_texts.Text(bits)),
-        _ => true,
-    };
 
     private bool TryReadVersions(ref ByteReader reader, int count, int lastCount)
     {

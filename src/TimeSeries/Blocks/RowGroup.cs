@@ -133,7 +133,10 @@ internal sealed class RowGroup(bool keepsVersions)
         var lowest = ulong.MaxValue;
         foreach (var column in Columns)
         {
-            for (var row = 0; row < Count; row++)
+            // The rows of a restore have one version.
+            var isUniform = keepsVersions && Count > 0 && column.Has(0)
+                && !column.Versions[..Count].ContainsAnyExcept(column.Versions[0]);
+            for (var row = 0; row < (isUniform ? 1 : Count); row++)
             {
                 lowest = column.Has(row) ? Math.Min(lowest, column.VersionAt(row)) : lowest;
             }

@@ -67,6 +67,22 @@ internal struct DigestSum
         Count++;
     }
 
+    /// <summary>Adds the values from a row on that have its version, up to a time. Returns how many.</summary>
+    /// <remarks>The column must have a version and a value in each of the rows, and no texts.</remarks>
+    public int AddRun(ulong hash, RowColumn column, ReadOnlySpan<long> times, int start, long lastNs)
+    {
+        var values = column.Values[..times.Length];
+        var versions = column.Versions[..times.Length];
+        var (row, version, digest) = (start, versions[start], 0ul);
+        for (; row < times.Length && times[row] <= lastNs && versions[row] == version; row++)
+        {
+            digest += PointHash.OfValue(hash, times[row], values[row], version);
+        }
+
+        Add(new() { Digest = digest, Count = row - start, Highest = version });
+        return row - start;
+    }
+
     /// <summary>Adds the values of some rows.</summary>
     /// <param name="series">Of <see cref="PointHash.OfSeries"/>.</param>
     /// <param name="slice">The rows.</param>

@@ -40,10 +40,17 @@ internal sealed class SumChanges(SumGrain grain)
         foreach (var column in slice.Rows.Columns)
         {
             var hash = PointHash.OfColumn(seriesHash, column.Field);
+            var isPlain = subtracts is null && column is { Texts: null, Versions.IsEmpty: false }
+                && column.CountIn(slice.Start, slice.End) == slice.End - slice.Start;
             for (var row = slice.Start; row < times.Length && !column.Field.IsReplaced;)
             {
                 var (cell, sum) = (grain.CellOf(times[row], column.VersionAt(row)), default(DigestSum));
                 var lastNs = cell.StartNs | ((1L << cell.Bits) - 1);
+                if (isPlain)
+                {
+                    row += sum.AddRun(hash, column, times, row, lastNs);
+                }
+
                 for (; row < times.Length && times[row] <= lastNs; row++)
                 {
                     var version = column.VersionAt(row);

@@ -42,6 +42,9 @@ internal sealed class SumTable(Dictionary<PolicyShard, Dictionary<long, SumPage>
             .Where(page => page.Value.Cells.Length > 0 && TimeBounds.Around(page.Key, SumPage.Bits).Overlaps(kept))
             .ToDictionary(page => page.Key, page => Coarsen(page.Value));
 
-        SumPage Coarsen(SumPage page) => page.HasSmallCells ? new(page.Cells, grain.Coarsen) : page;
+        SumPage Coarsen(SumPage page) =>
+            page.HasSmallCells && Array.Exists(page.Cells, cell => grain.Coarsen(cell.Key) != cell.Key)
+                ? new(page.Cells, grain.Coarsen)
+                : page;
     }
 }
