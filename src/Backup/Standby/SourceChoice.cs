@@ -27,7 +27,10 @@ internal sealed class SourceChoice(BackupRepository repository, ClusterId standb
             throw NotYet();
         }
 
-        var backup = new RestorePoints(inventory).Choose(request with { UntilMs = null }, $"{standby}").Backup;
+        // The backup may be from before its cluster took over, since the archive continues it.
+        var points = new RestorePoints(inventory);
+        var source = points.ClusterFor(request, $"{standby}");
+        var backup = points.Choose(request with { UntilMs = null, Cluster = source }).Backup;
         var history = inventory.ArchiveOf(backup.ClusterId);
         var promotion = await new StandbyNotes(repository, backup.ClusterId).PromotedAsync(cancellation);
         if (history.Head is { IsPassive: true } || promotion is not null)

@@ -1,5 +1,6 @@
 using Trefoil.Backup.Repository;
 using Trefoil.Backup.Runs;
+using Trefoil.Backup.Standby;
 using Xunit;
 using static Trefoil.Unit.Backup.BackupBench;
 
@@ -35,6 +36,19 @@ public sealed class HistoryTests
         Assert.Equal("new", await _bench.ValueAtAsync(Latest));
         await _bench.CreateAsync(standby);
         Assert.Equal(standby.Id, Assert.Single((await _bench.PruneAsync()).Kept).ClusterId);
+    }
+
+    [Fact]
+    public async Task A_new_standby_follows_a_promoted_cluster_that_has_no_backup_since()
+    {
+        var promoted = await PairAsync();
+        await _bench.PromoteAsync(promoted, isNoted: true);
+        var choice = new SourceChoice(_bench.Repository, new(7, 7), Cancellation);
+        Assert.Contains("has taken over", await FailureAsync(choice.ChooseAsync(new())));
+
+        await _bench.WriteAsync("new", promoted);
+
+        Assert.Equal(promoted.Id, (await choice.ChooseAsync(new()))?.ClusterId);
     }
 
     [Fact]
