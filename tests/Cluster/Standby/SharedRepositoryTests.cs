@@ -3,7 +3,6 @@ using Trefoil.Backup.Repository;
 using Trefoil.Cluster.Backup;
 using Trefoil.Cluster.Compatibility;
 using Trefoil.Cluster.Harness;
-using Trefoil.Cluster.Machines;
 using Xunit;
 
 namespace Trefoil.Cluster.Standby;
@@ -12,19 +11,15 @@ namespace Trefoil.Cluster.Standby;
 [Interop]
 public sealed class SharedRepositoryTests : IDisposable
 {
-    private readonly TestRepository _repository = new();
-    private readonly WallClocks _clocks = new();
-    private int _machines;
+    private readonly SharedRepository _shared = new();
 
-    private string[] From => ["--from", _repository.Location];
+    private TestRepository Repository => _shared.Plain;
 
-    private string[] To => ["--to", _repository.Location];
+    private string[] From => _shared.From;
 
-    public void Dispose()
-    {
-        _repository.Dispose();
-        _clocks.Dispose();
-    }
+    private string[] To => _shared.To;
+
+    public void Dispose() => _shared.Dispose();
 
     [Fact]
     public async Task After_a_promotion_the_newest_data_and_a_time_before_a_mistake_are_restored()
@@ -33,10 +28,10 @@ public sealed class SharedRepositoryTests : IDisposable
         await using var first = east;
         await using var second = west;
         var data = await FixedData.WriteAsync(east.Site, bulkKeys: 10);
-        using var eastArchiver = new BackgroundVerb(Verb("+1d", ["backup", "archive", .. To, .. east.Site.Options]));
-        using var follower = new BackgroundVerb(Verb("-1d", ["standby", "follow", .. From, .. west.Site.Options]));
+        using var eastArchiver = _shared.Start("+1d", ["backup", "archive", .. To, .. east.Site.Options]);
+        using var follower = _shared.Start("-1d", ["standby", "follow", .. From, .. west.Site.Options]);
         await follower.SaysAsync("Following");
-        using var westArchiver = new BackgroundVerb(Verb("-1h", ["backup", "archive", .. To, .. west.Site.Options]));
+        using var westArchiver = _shared.Start("-1h", ["backup", "archive", .. To, .. west.Site.Options]);
         await westArchiver.SaysAsync("is complete");
         await RunAsync("+1d", ["backup", "create", .. To, .. east.Site.Options]);
         await eastArchiver.KillAsync();
@@ -53,7 +48,7 @@ public sealed class SharedRepositoryTests : IDisposable
         (await westArchiver.TerminateAsync()).Ok();
 
         await Task.WhenAll(RestoresAsync("mistake", "latest"), RestoresAsync("wanted", UnixTime.Text(beforeMs)));
-        var manifests = Directory.GetFiles(Path.Combine(_repository.Location, "backups")).Select(File.ReadAllText).ToList();
+        var manifests = Directory.GetFiles(Path.Combine(Repository.Location, "backups")).Select(File.ReadAllText).ToList();
         Assert.Equal(2, manifests.Count);
         Assert.All(manifests, text => Assert.Matches("""{"database":"","first":"[^"]*","last":"[a-z]""", text));
         Assert.All(manifests, text => Assert.Contains("""{"database":"d","first":"r""", text, StringComparison.Ordinal));
@@ -78,35 +73,34 @@ public sealed class SharedRepositoryTests : IDisposable
         await follower.SaysAsync("Following");
         (await before.TerminateAsync()).Ok();
 
-        using var archiver = _repository.Start("archive", source);
+        using var archiver = Repository.Start("archive", source);
         await source.ChangeAsync("SET", "a", "new");
-        await _repository.JsonAsync("create", source);
+        await Repository.JsonAsync("create", source);
 
         await Eventually.Equals(
             "the key", "new", async () => (await standby.Keys.SendAsync("GET", "a")).Text ?? "", Site.Deadline);
-        await _repository.JsonAsync("check", null);
-        Assert.Empty((await _repository.JsonAsync("list", null)).GetProperty("gaps").EnumerateArray());
+        await Repository.JsonAsync("check", null);
+        Assert.Empty((await Repository.JsonAsync("list", null)).GetProperty("gaps").EnumerateArray());
         Assert.Contains("the digests match", (await Tool.RunLongAsync(old, ["backup", "drill", .. From])).Ok().Output);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task Random_verbs_and_faults_never_give_a_wrong_restore(int seed)
+    {
+        await using var model = new SiteModel(_shared, (ulong)((2 * Soak.Seed) + seed));
+
+        await model.RunAsync(steps: 60);
+
+        Assert.InRange(model.Restores, 3, int.MaxValue);
+    }
+
     private Task<ToolResult> ArchivedAsync(long afterMs) => Eventually.See(
-        "the archive", "a later time", () => _repository.RunAsync("check", null, "-o", "json"),
+        "the archive", "a later time", () => Repository.RunAsync("check", null, "-o", "json"),
         check => check.ExitCode == 0 && Disaster.TimeOf(JsonElement.Parse(check.Output), "archived_through") > afterMs,
         Site.Deadline);
 
-    private async Task RunAsync(string offset, string[] arguments) =>
-        (await Tool.RunLongAsync("env", Verb(offset, arguments))).Ok();
-
-    /// <summary>The arguments of <c>env</c> for a machine whose clock is off by so much.</summary>
-    private string[] Verb(string offset, string[] arguments)
-    {
-        Dictionary<string, string> variables = new() { ["TMPDIR"] = _repository.Folder };
-        lock (_clocks)
-        {
-            _clocks.Attach(++_machines, variables);
-            _clocks.Set(_machines, offset);
-        }
-
-        return [.. variables.Select(pair => $"{pair.Key}={pair.Value}"), Tool.Trefoil, .. arguments];
-    }
+    private async Task RunAsync(string offset, string[] arguments) => (await _shared.RunAsync(offset, arguments)).Ok();
 }
