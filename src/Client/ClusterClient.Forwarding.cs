@@ -60,7 +60,7 @@ public sealed partial class ClusterClient
 
     /// <summary>Rents an exclusive connection to the slot's owner, or returns null and an error reply. Dispose it or
     /// return it with <see cref="ReturnAsync"/>.</summary>
-    public async Task<(RespConnection? Connection, byte[] Error)> RentAsync(int slot, CancellationToken cancellation)
+    internal async Task<(RespConnection? Connection, byte[] Error)> RentAsync(int slot, CancellationToken cancellation)
     {
         RespConnection? rented = null;
         var error = await PersistAsync(

@@ -70,7 +70,7 @@ public sealed partial class ClusterClient
             alone: true);
 
     /// <summary>Scans keys from the slot of a cursor on, and returns with the reply what the scanned node says it owned then; null if it could not be asked.</summary>
-    public async Task<(byte[] Reply, SlotMap? Map)> ScanAsync(int slot, RespCommand scan, CancellationToken cancellation)
+    internal async Task<(byte[] Reply, SlotMap? Map)> ScanAsync(int slot, RespCommand scan, CancellationToken cancellation)
     {
         SlotMap? map = null;
         var reply = await PersistAsync(
@@ -100,7 +100,7 @@ public sealed partial class ClusterClient
     }
 
     /// <summary>A connection of its own to the slot's owner, on which <paramref name="unasked"/> gets all that answers no command.</summary>
-    public async Task<(RespConnection? Connection, byte[] Error)> OpenAsync(int slot, IReplyReceiver unasked, CancellationToken cancellation)
+    internal async Task<(RespConnection? Connection, byte[] Error)> OpenAsync(int slot, IReplyReceiver unasked, CancellationToken cancellation)
     {
         RespConnection? opened = null;
         var error = await PersistAsync(

@@ -19,10 +19,10 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
     private long _redirects;
 
     /// <summary>The last known slot map; <see cref="RefreshAsync"/> fetches it.</summary>
-    public SlotMap Map => _map;
+    internal SlotMap Map => _map;
 
     /// <summary>Redirects followed so far.</summary>
-    public long RedirectsFollowed => Interlocked.Read(ref _redirects);
+    internal long RedirectsFollowed => Interlocked.Read(ref _redirects);
 
     /// <summary>Fetches the slot map for this client, whose user may lack permission, and counts redirects.</summary>
     internal ClusterClient? Guide { get; init; }
@@ -47,7 +47,7 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
 
     /// <summary>Fetches the slot map from the known nodes, then the seeds; false if none replies. Concurrent callers
     /// share one fetch.</summary>
-    public Task<bool> RefreshAsync(CancellationToken cancellation)
+    internal Task<bool> RefreshAsync(CancellationToken cancellation)
     {
         Task<bool> refreshing;
         lock (_lock)
@@ -59,7 +59,7 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
     }
 
     /// <summary>Sets a slot's owner from outside information. If it is wrong, the next MOVED corrects it.</summary>
-    public void Correct(int slot, HostPort owner)
+    internal void Correct(int slot, HostPort owner)
     {
         lock (_lock)
         {
@@ -68,14 +68,14 @@ public sealed partial class ClusterClient(IReadOnlyList<HostPort> seeds, Cluster
     }
 
     /// <summary>The shared connection to a node, if open. For posting commands without a task for each.</summary>
-    public RespConnection? OpenTo(HostPort node) => _pool.OpenTo(node);
+    internal RespConnection? OpenTo(HostPort node) => _pool.OpenTo(node);
 
     /// <summary>Ends shared connections whose node has not answered for <paramref name="limit"/>.</summary>
-    public void EndSilent(TimeSpan limit) => _pool.EndSilent(limit);
+    internal void EndSilent(TimeSpan limit) => _pool.EndSilent(limit);
 
     /// <summary>Closes connections to all other nodes, unless a reply is pending. A client outlives many cluster
     /// members.</summary>
-    public void CloseOthers(IReadOnlyCollection<HostPort> nodes) => _pool.CloseOthers(nodes);
+    internal void CloseOthers(IReadOnlyCollection<HostPort> nodes) => _pool.CloseOthers(nodes);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _pool.DisposeAsync();

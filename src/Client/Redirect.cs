@@ -8,7 +8,7 @@ namespace Trefoil.Client;
 /// <param name="Ask">True: for this one command only, with ASKING before it. False: the slot lives there now.</param>
 /// <param name="Slot">0..16383.</param>
 /// <param name="Target">Where to send the command next.</param>
-public readonly record struct Redirect(bool Ask, int Slot, HostPort Target)
+internal readonly record struct Redirect(bool Ask, int Slot, HostPort Target)
 {
     /// <summary>As <see cref="Parse(RespReply, HostPort)"/>, from the reply as it came.</summary>
     public static Redirect? Parse(ReadOnlySpan<byte> reply, HostPort asked) =>

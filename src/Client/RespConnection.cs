@@ -12,7 +12,7 @@ namespace Trefoil.Client;
 public sealed partial class RespConnection : IAsyncDisposable
 {
     /// <summary>Callers that may wait for replies; the next one waits for one of them.</summary>
-    public const int MostInFlight = 4096;
+    internal const int MostInFlight = 4096;
 
     private readonly RespSocket _socket;
     private readonly TimeProvider _time;
@@ -53,7 +53,7 @@ public sealed partial class RespConnection : IAsyncDisposable
     /// <param name="time">For time-outs.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <param name="unasked">Gets what answers no command: pushes, and a subscriber's messages; null: they are dropped.</param>
-    public static async Task<(RespConnection? Connection, string? Failure)> ConnectAsync(
+    internal static async Task<(RespConnection? Connection, string? Failure)> ConnectAsync(
         HostPort address, TimeSpan timeout, TimeProvider time, CancellationToken cancellation, IReplyReceiver? unasked = null)
     {
         var opened = await OpenAsync(address, new() { ConnectTimeout = timeout }, time, unasked, cancellation);
@@ -107,7 +107,7 @@ public sealed partial class RespConnection : IAsyncDisposable
     }
 
     /// <summary>Sends commands with nothing between them and returns their replies as RESP: for transactions, and for prefixes such as ASKING.</summary>
-    public async Task<byte[][]> ExchangeAsync(IReadOnlyList<RespCommand> commands, CancellationToken cancellation)
+    internal async Task<byte[][]> ExchangeAsync(IReadOnlyList<RespCommand> commands, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(commands);
         await _room.WaitAsync(cancellation);
@@ -120,7 +120,7 @@ public sealed partial class RespConnection : IAsyncDisposable
     /// <param name="command">Its bytes.</param>
     /// <param name="receiver">Gets the reply; null: it is one of those nobody asked for.</param>
     /// <returns>False if the connection has ended: the command did not leave, and the receiver hears nothing.</returns>
-    public bool TryPost(ReadOnlySpan<byte> command, IReplyReceiver? receiver)
+    internal bool TryPost(ReadOnlySpan<byte> command, IReplyReceiver? receiver)
     {
         lock (_lock)
         {
@@ -140,7 +140,7 @@ public sealed partial class RespConnection : IAsyncDisposable
     }
 
     /// <summary>Sends commands whose answers go to whoever gets what nobody asked for.</summary>
-    public void Post(IReadOnlyList<RespCommand> commands)
+    internal void Post(IReadOnlyList<RespCommand> commands)
     {
         ArgumentNullException.ThrowIfNull(commands);
         lock (_lock)
@@ -155,7 +155,7 @@ public sealed partial class RespConnection : IAsyncDisposable
     }
 
     /// <summary>Ends the connection if its oldest command has waited for longer than <paramref name="limit"/>: a frozen node closes nothing.</summary>
-    public void EndIfSilent(TimeSpan limit)
+    internal void EndIfSilent(TimeSpan limit)
     {
         bool silent;
         lock (_lock)
@@ -170,7 +170,7 @@ public sealed partial class RespConnection : IAsyncDisposable
     }
 
     /// <summary>Takes no command any more, if none is under way; false if one is. Whoever comes later is told that it surely did not run.</summary>
-    public bool TryRetire()
+    internal bool TryRetire()
     {
         lock (_lock)
         {

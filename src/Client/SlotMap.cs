@@ -4,7 +4,7 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.Client;
 
 /// <summary>Which node serves each slot, as one node told it. Immutable.</summary>
-public sealed class SlotMap
+internal sealed class SlotMap
 {
     private const short Nobody = -1;
     private readonly short[] _owners; // index into Nodes

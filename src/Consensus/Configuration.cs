@@ -2,7 +2,7 @@ namespace Trefoil.Consensus;
 
 /// <summary>Who belongs to the group. Immutable; the lists are sorted and free of duplicates.</summary>
 /// <remarks>While <see cref="Outgoing"/> is not empty the configuration is joint: every decision needs a majority of both (paper, 6).</remarks>
-public sealed record Configuration
+internal sealed record Configuration
 {
     /// <summary>Most members of all kinds; a codec refuses more.</summary>
     public const int MaxMembers = 64;

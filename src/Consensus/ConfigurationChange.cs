@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>What happens to one member. Persisted: append-only.</summary>
-public enum MemberChangeKind : byte
+internal enum MemberChangeKind : byte
 {
     /// <summary>Becomes a voter, whether it was a learner or nothing.</summary>
     AddVoter = 0,
@@ -14,10 +14,10 @@ public enum MemberChangeKind : byte
 }
 
 /// <summary>One step of a change.</summary>
-public readonly record struct MemberChange(MemberChangeKind Kind, ulong Id);
+internal readonly record struct MemberChange(MemberChangeKind Kind, ulong Id);
 
 /// <summary>Whether a change goes through a joint configuration. Persisted: append-only.</summary>
-public enum ConfigurationTransition : byte
+internal enum ConfigurationTransition : byte
 {
     /// <summary>Directly if there is one member change, else joint and left by itself.</summary>
     Auto = 0,
@@ -30,7 +30,7 @@ public enum ConfigurationTransition : byte
 }
 
 /// <summary>A proposed change of the group; applied in order when its entry commits.</summary>
-public sealed record ConfigurationChange(IReadOnlyList<MemberChange> Changes, ConfigurationTransition Transition = ConfigurationTransition.Auto)
+internal sealed record ConfigurationChange(IReadOnlyList<MemberChange> Changes, ConfigurationTransition Transition = ConfigurationTransition.Auto)
 {
     /// <summary>Ends a joint configuration.</summary>
     public static ConfigurationChange LeaveJoint { get; } = new([]);

@@ -8,7 +8,7 @@ namespace Trefoil.Consensus;
 /// A configuration entry's data is a form byte, then either a change (0) or a whole configuration (1): the latter is the first
 /// entry of a new group's log, so that a member that was not there at the start learns who was.
 /// </remarks>
-public static class ConfigurationCodec
+internal static class ConfigurationCodec
 {
     private const byte ChangeForm = 0;
     private const byte WholeForm = 1;

@@ -3,7 +3,7 @@ using Trefoil.Storage;
 namespace Trefoil.Consensus;
 
 /// <summary>What an entry is for. Persisted and sent: append-only.</summary>
-public enum EntryKind : byte
+internal enum EntryKind : byte
 {
     /// <summary>A command of the state machine.</summary>
     Command = 0,
@@ -20,7 +20,7 @@ public enum EntryKind : byte
 /// <param name="Term">Term of the leader that created it; (index, term) names an entry for ever.</param>
 /// <param name="Kind">Who interprets <paramref name="Data"/>.</param>
 /// <param name="Data">Opaque here; immutable once handed over.</param>
-public sealed record Entry(ulong Index, ulong Term, EntryKind Kind, ReadOnlyMemory<byte> Data)
+internal sealed record Entry(ulong Index, ulong Term, EntryKind Kind, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Index, term and kind, counted against the byte limits beside the data.</summary>
     internal const int Overhead = 16;
@@ -33,7 +33,7 @@ public sealed record Entry(ulong Index, ulong Term, EntryKind Kind, ReadOnlyMemo
 /// <param name="Term">Term of that entry.</param>
 /// <param name="Configuration"><see cref="RaftNode.Configuration"/> when <see cref="RaftNode.AppliedIndex"/> was Index.</param>
 /// <param name="Data">The state machine's own encoding.</param>
-public sealed record Snapshot(ulong Index, ulong Term, Configuration Configuration, ReadOnlyMemory<byte> Data)
+internal sealed record Snapshot(ulong Index, ulong Term, Configuration Configuration, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Replaces <see cref="Data"/> on a node that has <see cref="RaftFiles"/>.</summary>
     internal SnapshotData? File { get; init; }

@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>What became of a proposal at once; whether it commits is seen in <see cref="Ready.Committed"/>.</summary>
-public enum ProposeStatus : byte
+internal enum ProposeStatus : byte
 {
     /// <summary>In the leader's log. Committed when (index, term) is; lost when another term's entry commits at that index.</summary>
     Accepted,
@@ -24,7 +24,7 @@ public enum ProposeStatus : byte
 /// <param name="Index">Its index if accepted, else 0.</param>
 /// <param name="Term">Its term if accepted, else 0.</param>
 /// <param name="Reason">Why a configuration change was refused, else null.</param>
-public readonly record struct ProposeResult(ProposeStatus Status, ulong Index, ulong Term, string? Reason)
+internal readonly record struct ProposeResult(ProposeStatus Status, ulong Index, ulong Term, string? Reason)
 {
     /// <summary>True when the entry is in this leader's log.</summary>
     public bool IsAccepted => Status == ProposeStatus.Accepted;
@@ -41,7 +41,7 @@ public readonly record struct ProposeResult(ProposeStatus Status, ulong Index, u
 }
 
 /// <summary>What became of a read request at once; the answer itself comes in <see cref="Ready.Reads"/>.</summary>
-public enum ReadIndexResult : byte
+internal enum ReadIndexResult : byte
 {
     /// <summary>Will be answered by exactly one <see cref="ReadState"/>.</summary>
     Accepted,
@@ -56,7 +56,7 @@ public enum ReadIndexResult : byte
 /// <summary>The answer to a read request.</summary>
 /// <param name="Token">The caller's own number for the request.</param>
 /// <param name="Index">The state machine may answer once it has applied this index; 0 if leadership was lost first.</param>
-public readonly record struct ReadState(ulong Token, ulong Index)
+internal readonly record struct ReadState(ulong Token, ulong Index)
 {
     /// <summary>Leadership was lost before a quorum confirmed it: ask the next leader.</summary>
     public bool IsLost => Index == 0;

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Consensus;
 
-public static partial class RaftCodec
+internal static partial class RaftCodec
 {
     /// <summary>Reads one message and leaves the reader behind it; false on anything malformed or beyond a limit.</summary>
     public static bool TryRead(ref ByteReader reader, [NotNullWhen(true)] out RaftMessage? message)

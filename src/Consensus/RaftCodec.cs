@@ -7,7 +7,7 @@ namespace Trefoil.Consensus;
 /// A message is: kind (byte), from, to, term (varints), then its fields in declaration order as varints, booleans as a byte,
 /// data with a varint length. Entries carry no index: they follow PrevIndex. Reading never throws; what exceeds a limit fails.
 /// </remarks>
-public static partial class RaftCodec
+internal static partial class RaftCodec
 {
     /// <summary>Most entries in one append.</summary>
     public const int MaxEntries = 1 << 20;

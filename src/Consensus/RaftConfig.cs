@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>The timing and the limits of one Raft participant. Immutable; impossible values cannot be constructed.</summary>
-public sealed record RaftConfig
+internal sealed record RaftConfig
 {
     /// <summary>This participant's id in the group: minted at the join, never reused, never 0.</summary>
     public required ulong Id

@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>What happened so far, for metrics. Only grows.</summary>
-public sealed class RaftCounters
+internal sealed class RaftCounters
 {
     /// <summary>Messages that were misaddressed, malformed, or larger than a limit.</summary>
     public ulong MessagesDropped { get; internal set; }

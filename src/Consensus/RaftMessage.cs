@@ -5,13 +5,13 @@ namespace Trefoil.Consensus;
 /// Carried by elections, because a configuration counts from its commit on: a voter that misses the commit of another one's removal
 /// would go on asking that one for its vote, and be refused for its shorter log, for ever.
 /// </remarks>
-public readonly record struct CommitPoint(ulong Index, ulong Term);
+internal readonly record struct CommitPoint(ulong Index, ulong Term);
 
 /// <summary>Everything participants say to each other.</summary>
 /// <param name="From">Sender.</param>
 /// <param name="To">Receiver; a message for somebody else is counted and dropped.</param>
 /// <param name="Term">The sender's term; of a pre-vote and its grant, the term the candidate would start.</param>
-public abstract record RaftMessage(ulong From, ulong To, ulong Term)
+internal abstract record RaftMessage(ulong From, ulong To, ulong Term)
 {
     /// <summary>"Would you vote for me in <c>Term</c>?" Changes nothing at the receiver (thesis, 9.6).</summary>
     public sealed record PreVote(ulong From, ulong To, ulong Term, ulong LastIndex, ulong LastTerm, CommitPoint Commit)

@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>Becoming follower, candidate and leader; votes; abstention.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly List<(ulong Id, bool Granted)> _votes = [];
     private TimeSpan _electionDeadline;

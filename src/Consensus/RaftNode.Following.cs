@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>The follower's side of the log.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>A leader has contradicted what is committed here, so a member of its majority has lost entries.</summary>
     internal bool HasDiverged { get; private set; }

@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>Changes of the group (paper, 6; thesis, 4): proposed one at a time, in force when applied.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private ulong _pendingChange;
     private ulong _configurationIndex;

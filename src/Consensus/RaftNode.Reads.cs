@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>Linearizable reads without a log entry (thesis, 6.4).</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly ReadQueue _reads;
     private ulong _round;

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Consensus;
 
 /// <summary>Output: what was decided since the last Ready, in the order it must be performed.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly List<ReadState> _answers = [];
     private (ulong Term, ulong Vote) _handedBallot;

@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>The leader's side of the log: proposals, appends and their answers, commitment.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private long _uncommittedBytes;
     private ulong _termStart;

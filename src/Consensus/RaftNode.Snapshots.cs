@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>Compaction, and sending and receiving snapshots in chunks (paper, 7).</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private Snapshot? _snapshot;
     private SnapshotAssembly? _assembly;

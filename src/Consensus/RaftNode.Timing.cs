@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>What happens because time passed: elections, heartbeats, check-quorum.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private TimeSpan _heartbeatAt;
 

@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>Handing leadership to a chosen voter (thesis, 3.10).</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private ulong _transferTo;
     private TimeSpan _transferDeadline;

@@ -10,7 +10,7 @@ namespace Trefoil.Consensus;
 /// <para>Performs no I/O and reads no clock: <c>now</c> is the time since start and never goes backwards. The same seed and inputs
 /// give the same outputs. Not thread-safe: one driver owns one node.</para>
 /// </remarks>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly RaftConfig _config;
     private readonly Prng _random;

@@ -10,7 +10,7 @@ namespace Trefoil.Consensus;
 /// The members of a brand-new group, identical on each of them. Ignored once there is a snapshot or a log: the first leader
 /// writes it as the first entry, so that the log describes itself. Null on a node that joins an existing group.
 /// </param>
-public sealed record RaftRestore(
+internal sealed record RaftRestore(
     ulong Term, ulong Vote, ulong Commit, Snapshot? Snapshot, IReadOnlyList<Entry> Entries, Configuration? BootstrapConfiguration)
 {
     /// <summary>A participant without history.</summary>

@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>What a participant wants done, performed by the caller in declaration order; then <see cref="RaftNode.Advance"/>.</summary>
-public sealed record Ready
+internal sealed record Ready
 {
     internal static readonly IReadOnlyList<RaftMessage> NoMessages = [];
     internal static readonly IReadOnlyList<Entry> NoEntries = [];

@@ -1,7 +1,7 @@
 namespace Trefoil.Consensus;
 
 /// <summary>What a participant is doing at the moment.</summary>
-public enum Role : byte
+internal enum Role : byte
 {
     /// <summary>Follows a leader or waits for one; so does every learner.</summary>
     Follower,
@@ -17,7 +17,7 @@ public enum Role : byte
 }
 
 /// <summary>How a leader sends to one follower.</summary>
-public enum ProgressState : byte
+internal enum ProgressState : byte
 {
     /// <summary>Where the logs agree is unknown: one append at a time.</summary>
     Probe,
@@ -35,4 +35,4 @@ public enum ProgressState : byte
 /// <param name="State">How it is being sent to.</param>
 /// <param name="RecentlyActive">It was heard within an election timeout; always true of the leader itself.</param>
 /// <param name="IsLearner">It does not count in any quorum.</param>
-public readonly record struct ProgressView(ulong Id, ulong Match, ProgressState State, bool RecentlyActive, bool IsLearner);
+internal readonly record struct ProgressView(ulong Id, ulong Match, ProgressState State, bool RecentlyActive, bool IsLearner);

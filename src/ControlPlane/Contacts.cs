@@ -6,7 +6,7 @@ namespace Trefoil.ControlPlane;
 /// <summary>What a member still knows of its cluster when its copy of the topology is damaged: whom to ask, and whose answer is too old.</summary>
 /// <param name="Version">Of a topology that counts this node. An older one without it says nothing about a removal.</param>
 /// <param name="Addresses">Control addresses of other members at that version, <see cref="Most"/> at most.</param>
-public sealed record Contacts(ulong Version, IReadOnlyList<HostPort> Addresses)
+internal sealed record Contacts(ulong Version, IReadOnlyList<HostPort> Addresses)
 {
     /// <summary>So many are kept; one that answers is enough.</summary>
     public const int Most = 8;

@@ -5,7 +5,7 @@ using Trefoil.Sharding;
 namespace Trefoil.ControlPlane;
 
 /// <summary>The wire form of <see cref="ControlMessage"/>: a kind byte, then the fields. Kinds are append-only.</summary>
-public static class ControlCodec
+internal static class ControlCodec
 {
     /// <summary>A command, delta or reason that is larger is malformed: no topology command comes near it.</summary>
     public const int MaxCommandBytes = 1 << 20;

@@ -4,7 +4,7 @@ using Trefoil.Sharding.Ranges;
 namespace Trefoil.ControlPlane;
 
 /// <summary>The timing and limits of the control plane. Immutable; the defaults suit a LAN.</summary>
-public sealed record ControlConfig
+internal sealed record ControlConfig
 {
     /// <summary>
     /// The kinds for which members report <see cref="ControlInput.RangesSynced"/>, so that the leader can wait.

@@ -5,7 +5,7 @@ using Trefoil.Storage;
 namespace Trefoil.ControlPlane;
 
 /// <summary>Everything a control node asks of the world. The list order is the order in which it must be performed.</summary>
-public abstract record ControlEffect
+internal abstract record ControlEffect
 {
     private ControlEffect()
     {
@@ -70,7 +70,7 @@ public abstract record ControlEffect
 }
 
 /// <summary>What a control node reports to the log; names once published stay.</summary>
-public enum ControlEvent : byte
+internal enum ControlEvent : byte
 {
     Founded,
     Offered,

@@ -6,7 +6,7 @@ using Trefoil.Sharding.Routing;
 namespace Trefoil.ControlPlane;
 
 /// <summary>Everything the world tells a control node.</summary>
-public abstract record ControlInput
+internal abstract record ControlInput
 {
     private ControlInput()
     {
@@ -79,7 +79,7 @@ public abstract record ControlInput
 }
 
 /// <summary>What SWIM thinks of a member, as far as the control plane cares.</summary>
-public enum PeerHealth : byte
+internal enum PeerHealth : byte
 {
     Unknown,
     Alive,
@@ -91,8 +91,8 @@ public enum PeerHealth : byte
 /// <param name="Node">Sender's node id.</param>
 /// <param name="Cluster">The cluster the sender was in when it sent.</param>
 /// <param name="Address">Where the sender accepts control messages.</param>
-public readonly record struct PeerIdentity(NodeId Node, ClusterId Cluster, HostPort Address);
+internal readonly record struct PeerIdentity(NodeId Node, ClusterId Cluster, HostPort Address);
 
 /// <summary>What the other side of a MEET said of itself.</summary>
-public sealed record MeetPeer(
+internal sealed record MeetPeer(
     NodeId Node, ClusterId Cluster, string ClusterName, int Members, long Keys, HostPort ControlAddress);

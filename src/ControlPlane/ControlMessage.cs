@@ -6,7 +6,7 @@ using Trefoil.Sharding.Ranges;
 namespace Trefoil.ControlPlane;
 
 /// <summary>What control nodes say to each other. <see cref="ControlCodec"/> holds the wire form.</summary>
-public abstract record ControlMessage
+internal abstract record ControlMessage
 {
     private ControlMessage()
     {
@@ -82,4 +82,4 @@ public abstract record ControlMessage
 }
 
 /// <summary>One committed entry: a command's bytes, or empty for an entry that only advances the version.</summary>
-public sealed record Delta(ulong Index, byte[] Command);
+internal sealed record Delta(ulong Index, byte[] Command);

@@ -10,7 +10,7 @@ namespace Trefoil.ControlPlane;
 /// <param name="Identity">The identity file, its boot epoch already raised for this start.</param>
 /// <param name="Log">The log of the identity's cluster; null when this node never kept one.</param>
 /// <param name="SavedTopology">The last saved copy of the topology; may be older than the log, or absent.</param>
-public sealed record ControlRestore(Identity Identity, RaftRecovery? Log, byte[]? SavedTopology);
+internal sealed record ControlRestore(Identity Identity, RaftRecovery? Log, byte[]? SavedTopology);
 
 /// <summary>One node's part in the control plane. Routes inputs and time to the classes that own the state.</summary>
 /// <remarks>
@@ -22,7 +22,7 @@ public sealed record ControlRestore(Identity Identity, RaftRecovery? Log, byte[]
 /// published and then answered. A proposer is answered when <i>its own</i> machine has applied the request, so OK means
 /// that this node shows it. Raft and deltas carry the same committed sequence, so the later copy is ignored.</para>
 /// </remarks>
-public sealed class ControlNode
+internal sealed class ControlNode
 {
     /// <summary>
     /// How long a new leader of replicated shards plans no placement. Its predecessor may have been a primary, and the

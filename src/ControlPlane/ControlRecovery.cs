@@ -5,7 +5,7 @@ using Trefoil.Sharding;
 namespace Trefoil.ControlPlane;
 
 /// <summary>Writes a directory anew as a member of a recovered cluster, while its node is down. What it did before it may have voted for: that cluster is no more.</summary>
-public static class ControlRecovery
+internal static class ControlRecovery
 {
     /// <summary>The newest topology that a directory holds, log included.</summary>
     public static Topology TopologyOf(ControlRestore restore)

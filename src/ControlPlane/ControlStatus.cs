@@ -12,7 +12,7 @@ namespace Trefoil.ControlPlane;
 /// <param name="Commit">Highest committed index known.</param>
 /// <param name="Version">Version of the topology that this node shows.</param>
 /// <param name="Elections">Elections this node has started since it was started.</param>
-public sealed record ControlStatus(
+internal sealed record ControlStatus(
     string Role, ulong Term, NodeId Leader, IReadOnlyList<NodeId> Voters, ulong Commit, ulong Version, long Elections)
 {
     /// <summary>This node has committed changes that the leader's log contradicts.</summary>

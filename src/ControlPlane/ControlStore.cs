@@ -5,7 +5,7 @@ using Trefoil.Storage;
 namespace Trefoil.ControlPlane;
 
 /// <summary>What <see cref="ControlStore.Open"/> found.</summary>
-public abstract record ControlOpenResult
+internal abstract record ControlOpenResult
 {
     private ControlOpenResult()
     {
@@ -27,7 +27,7 @@ public abstract record ControlOpenResult
 /// saving the identity, so a crash between the two leaves the old membership whole. The member id is part of the name because
 /// a node may come back to a cluster it has left: what a crash left of its former log must never pass for the new one.
 /// </remarks>
-public sealed class ControlStore : IDisposable
+internal sealed class ControlStore : IDisposable
 {
     private const string IdentityFile = "identity";
     private const string TopologyFile = "topology";

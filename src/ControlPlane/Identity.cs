@@ -12,7 +12,7 @@ namespace Trefoil.ControlPlane;
 /// <param name="Offer">Set while it has offered itself to another cluster: it then refuses writes, over restarts too.</param>
 /// <param name="Dissolved">The cluster that ended when this node was last absorbed or recovered:
 /// nothing will ever be committed there.</param>
-public sealed record Identity(
+internal sealed record Identity(
     NodeId Node, uint BootEpoch, string ClusterName, ClusterId Cluster, ulong MemberId, Offer? Offer, ClusterId Dissolved = default)
 {
     private const byte Format = 2;
@@ -78,4 +78,4 @@ public sealed record Identity(
 /// <param name="Target">The member it was offered to.</param>
 /// <param name="TargetId">That member's id.</param>
 /// <param name="Cluster">The cluster it was offered to. No other may take it, even if the member has moved there since.</param>
-public sealed record Offer(RequestId Join, HostPort Target, NodeId TargetId, ClusterId Cluster);
+internal sealed record Offer(RequestId Join, HostPort Target, NodeId TargetId, ClusterId Cluster);

@@ -8,7 +8,7 @@ namespace Trefoil.ControlPlane;
 /// <param name="Zone">Failure domain label; empty when not set.</param>
 /// <param name="IsAlive">Alive to SWIM: may be given ranges now.</param>
 /// <param name="IsGone">Draining, or dead for so long that others take its place.</param>
-public sealed record RangeCandidate(NodeId Node, string Zone, bool IsAlive, bool IsGone = false);
+internal sealed record RangeCandidate(NodeId Node, string Zone, bool IsAlive, bool IsGone = false);
 
 /// <summary>Decides who keeps the ranges of assertions: a pure function of the map and the members' health.</summary>
 /// <remarks>
@@ -17,7 +17,7 @@ public sealed record RangeCandidate(NodeId Node, string Zone, bool IsAlive, bool
 /// <para>A move that only levels brings its range into more zones, or takes it from a node that has at least two ranges more than the one that gets it. Either makes
 /// the next such move less likely, so they come to an end.</para>
 /// </remarks>
-public sealed class RangeController
+internal sealed class RangeController
 {
     private readonly MetaRange _map;
     private readonly RangeLoads _loads;

@@ -6,7 +6,7 @@ namespace Trefoil.ControlPlane;
 /// <param name="Epoch">The epoch of its last record; 0 if that is not of this cluster.</param>
 /// <param name="Lsn">Its last record.</param>
 /// <param name="IsUsable">False while what it holds is no state of a single moment (a snapshot not yet followed to its end): it can serve nobody.</param>
-public readonly record struct LogPosition(ulong Epoch, ulong Lsn, bool IsUsable) : IComparable<LogPosition>
+internal readonly record struct LogPosition(ulong Epoch, ulong Lsn, bool IsUsable) : IComparable<LogPosition>
 {
     /// <summary>The member may have lost records that it acknowledged. It may win, but it is no witness.</summary>
     internal bool IsIncomplete { get; init; }

@@ -9,7 +9,7 @@ namespace Trefoil.ControlPlane;
 /// <param name="Usable">Alive to SWIM: may become a voter now.</param>
 /// <param name="GoneForGood">Silent to Raft and dead to SWIM for the stability time: may be replaced. Never by gossip alone.</param>
 /// <param name="Leaving">Being removed: must leave the voters before the removal is proposed.</param>
-public sealed record VoterCandidate(
+internal sealed record VoterCandidate(
     ulong MemberId, NodeId Node, string Zone, bool Usable, bool GoneForGood, bool Leaving);
 
 /// <summary>Decides who votes: a pure function of the members and the present voters.</summary>
@@ -17,7 +17,7 @@ public sealed record VoterCandidate(
 /// One voter below three members, three up to six, five from seven on: with spares at hand a voter that is gone for good
 /// can be replaced at once, where five voters of five members could only be outvoted. Never an even number.
 /// </remarks>
-public static class VoterController
+internal static class VoterController
 {
     /// <summary>How many voters a cluster of this many members rests on.</summary>
     public static int TargetCount(int members) => members < 3 ? 1 : members < 7 ? 3 : 5;

@@ -6,7 +6,7 @@ namespace Trefoil.Gateway;
 /// <summary>The cluster as a gateway goes by it. Immutable: the same object while nothing has changed.</summary>
 /// <param name="Topology">What was agreed on; empty until a node has answered.</param>
 /// <param name="Dead">Members that the others think dead: they are asked when nobody else is left.</param>
-public sealed record SeenCluster(Topology Topology, IReadOnlyCollection<NodeId> Dead)
+internal sealed record SeenCluster(Topology Topology, IReadOnlyCollection<NodeId> Dead)
 {
     /// <summary>Nothing is known yet.</summary>
     public static SeenCluster Empty { get; } = new(Topology.Empty, []);

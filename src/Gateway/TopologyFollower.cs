@@ -8,7 +8,7 @@ namespace Trefoil.Gateway;
 
 /// <summary>Tracks a cluster from outside, polling its nodes in turn for topology changes and dead nodes.</summary>
 /// <remarks>A node that has left reports its new cluster. It is ignored while the other nodes still reply.</remarks>
-public sealed class TopologyFollower : IAsyncDisposable
+internal sealed class TopologyFollower : IAsyncDisposable
 {
     private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);

@@ -5,7 +5,7 @@ namespace Trefoil.Membership;
 /// Only the member itself makes new ones. The boot epoch is persisted and grows with each start of the process, so a
 /// restarted node is never older than its own ghost, whose counter it does not know (SWIM, section 4.2, has only the counter).
 /// </remarks>
-public readonly record struct Incarnation(uint BootEpoch, uint Counter) : IComparable<Incarnation>
+internal readonly record struct Incarnation(uint BootEpoch, uint Counter) : IComparable<Incarnation>
 {
     /// <summary>The next newer one. It saturates at the largest, which no honest member ever reaches.</summary>
     public Incarnation Next() =>

@@ -4,7 +4,7 @@ namespace Trefoil.Membership;
 
 /// <summary>What is believed about a member. On the wire: append-only, never renumbered.</summary>
 /// <remarks>The order is the order of precedence at one incarnation: a later state overrides an earlier one.</remarks>
-public enum MemberState : byte
+internal enum MemberState : byte
 {
     /// <summary>It answers.</summary>
     Alive = 0,
@@ -26,7 +26,7 @@ public enum MemberState : byte
 /// <param name="State">Alive, suspect, dead or left.</param>
 /// <param name="Version">The highest topology version it has said to have seen.</param>
 /// <param name="Metadata">What its application announced: at most <see cref="SwimLimits.MaxMetadataBytes"/>.</param>
-public sealed record Member(
+internal sealed record Member(
     NodeId Id,
     HostPort Address,
     Incarnation Incarnation,

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Membership;
 
 /// <summary>How long a suspicion lasts (Lifeguard, section IV-B), as pure arithmetic that a table can test.</summary>
-public static class SuspicionTimeout
+internal static class SuspicionTimeout
 {
     /// <summary>The least a suspicion lasts with <paramref name="members"/> live members: α · max(1, log10 n) intervals.</summary>
     public static TimeSpan Min(SwimConfig config, int members)

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Membership;
 
 /// <summary>What is believed: every claim, heard or decided here, goes through <see cref="Merge"/>.</summary>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     /// <summary>The members under suspicion, by id: the only ones whose timers run.</summary>
     private readonly SortedDictionary<NodeId, Peer> _suspects = [];

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Membership;
 
 /// <summary>Packets: what they carry along, the gossip between probes, and saying goodbye.</summary>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     private TimeSpan _nextGossip;
     private TimeSpan _leaveDeadline = TimeSpan.MaxValue;

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Membership;
 
 /// <summary>The failure detector: probe, then helpers and TCP, then suspicion (SWIM, section 3.1); and being a helper.</summary>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     private const int WorstHealth = 8;
 

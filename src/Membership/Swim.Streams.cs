@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Membership;
 
 /// <summary>Streams: joining, digest-first push/pull, finding lost members again, and the probe where packets do not get through.</summary>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     /// <summary>Seeds asked at one attempt to join; the next attempt asks the next ones.</summary>
     private const int JoinFanout = 3;

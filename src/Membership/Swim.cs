@@ -9,7 +9,7 @@ namespace Trefoil.Membership;
 /// effect at the next tick; <see cref="Deadline"/> then lies in the past. <c>now</c> is the time since some start, and never
 /// goes backwards. One owner; no clock, no I/O; the same seed and inputs give the same effects.
 /// </remarks>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     private readonly SwimConfig _config;
     private readonly string _clusterName;

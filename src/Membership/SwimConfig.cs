@@ -2,7 +2,7 @@ namespace Trefoil.Membership;
 
 /// <summary>The timing of membership. Immutable; vary a profile with <c>with</c>. Values that make no sense cannot be set.</summary>
 /// <remarks>The values of the three profiles are memberlist's (<c>config.go</c>), proven in Consul, unless a comment says otherwise.</remarks>
-public sealed record SwimConfig
+internal sealed record SwimConfig
 {
     /// <summary>One data centre: round trips below 10 ms, a crash known to all in about 7 s.</summary>
     public static SwimConfig Lan { get; } = new();

@@ -1,7 +1,7 @@
 namespace Trefoil.Membership;
 
 /// <summary>What happened so far; all counts only grow. The core changes its own; copy with <c>with { }</c> to publish.</summary>
-public sealed record SwimCounters
+internal sealed record SwimCounters
 {
     public long PacketsSent { get; internal set; }
 

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Membership;
 
 /// <summary>Everything a <see cref="Swim"/> asks of the world. Their order does not matter to correctness.</summary>
-public abstract record SwimEffect
+internal abstract record SwimEffect
 {
     private SwimEffect() { }
 

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Membership;
 
 /// <summary>What the application hears about. A decision made here raises the same event as one heard from others.</summary>
-public abstract record SwimEvent
+internal abstract record SwimEvent
 {
     private SwimEvent() { }
 

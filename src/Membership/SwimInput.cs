@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Membership;
 
 /// <summary>Everything the world tells a <see cref="Swim"/>. The bytes are unsealed, and otherwise trusted by nobody.</summary>
-public abstract record SwimInput
+internal abstract record SwimInput
 {
     private SwimInput() { }
 

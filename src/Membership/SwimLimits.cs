@@ -1,7 +1,7 @@
 namespace Trefoil.Membership;
 
 /// <summary>The limits that hold in every profile, because the peers rely on them.</summary>
-public static class SwimLimits
+internal static class SwimLimits
 {
     /// <summary>Bytes of a UDP packet as it leaves the node, seal included: below every common MTU. Larger ones are dropped.</summary>
     public const int MaxPacketBytes = 1400;

@@ -13,7 +13,7 @@ namespace Trefoil.Migration;
 /// <para>Once this node records no commands any more (it was deposed, and the core is about to hear of it) nothing here changes a slot:
 /// <see cref="Apply"/>, <see cref="Clear"/> and <see cref="BeginImport"/> do nothing and refuse nothing.</para>
 /// </remarks>
-public interface IMigratingSlots
+internal interface IMigratingSlots
 {
     /// <summary>Newest record that <see cref="Read"/> gives: handed to the kernel.</summary>
     ulong LastLsn { get; }

@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Migration;
 
 /// <summary>The wire form of <see cref="MigrationMessage"/>: a kind byte, always ≥ <see cref="FirstKind"/>, then the fields. Kinds are append-only.</summary>
-public static class MigrationCodec
+internal static class MigrationCodec
 {
     /// <summary>Messages of control and of replication, on the same transport, are below.</summary>
     public const byte FirstKind = 0xC0;

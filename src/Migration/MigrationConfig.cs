@@ -1,7 +1,7 @@
 namespace Trefoil.Migration;
 
 /// <summary>Timing and limits of migrations. Immutable; the defaults suit a LAN.</summary>
-public sealed record MigrationConfig
+internal sealed record MigrationConfig
 {
     /// <summary>How often retries and time-outs are looked at while there is a migration. Smaller reacts sooner, costs wake-ups.</summary>
     public TimeSpan Housekeeping { get; init; } = TimeSpan.FromMilliseconds(50);

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Migration;
 
 /// <summary>Everything a migration node asks of the world, performed in list order and before the next input is handed in.</summary>
-public abstract record MigrationEffect
+internal abstract record MigrationEffect
 {
     private MigrationEffect()
     {
@@ -20,7 +20,7 @@ public abstract record MigrationEffect
 }
 
 /// <summary>What a migration node reports to the log; names once published stay.</summary>
-public enum MigrationEvent : byte
+internal enum MigrationEvent : byte
 {
     Exporting,
     Importing,

@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Migration;
 
 /// <summary>Everything the world tells a migration node.</summary>
-public abstract record MigrationInput
+internal abstract record MigrationInput
 {
     private MigrationInput()
     {

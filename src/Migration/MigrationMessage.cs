@@ -7,7 +7,7 @@ namespace Trefoil.Migration;
 /// An attempt runs in one epoch of each shard, hence between two processes that neither restart nor forget within it: offsets of one attempt mean
 /// the same bytes however late or often a message comes. Of another attempt than the receiver's topology shows it is dropped.
 /// </remarks>
-public abstract record MigrationMessage(MigrationId Migration, uint Attempt)
+internal abstract record MigrationMessage(MigrationId Migration, uint Attempt)
 {
     /// <summary>Target: the stream up to <paramref name="Received"/> is here and applied, up to <paramref name="Held"/> my replica set holds it. The first one, at 0, asks for it.</summary>
     public sealed record Ack(MigrationId Migration, uint Attempt, long Received, long Held) : MigrationMessage(Migration, Attempt);

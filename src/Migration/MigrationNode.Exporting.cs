@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Migration;
 
 /// <content>Source: copying, following, freezing.</content>
-public sealed partial class MigrationNode
+internal sealed partial class MigrationNode
 {
     private const int LeastCost = 256;
 

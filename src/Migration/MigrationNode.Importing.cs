@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Migration;
 
 /// <content>Target: receiving the stream, and reporting when the slots can be transferred.</content>
-public sealed partial class MigrationNode
+internal sealed partial class MigrationNode
 {
     private const int MaxUnheldMarks = 1024;
 

@@ -3,7 +3,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Migration;
 
 /// <content>Proposals and status reporting.</content>
-public sealed partial class MigrationNode
+internal sealed partial class MigrationNode
 {
     private void Want(
         PendingProposal pending, MigrationProposal wanted, MigrationRecord record, List<MigrationEffect> effects)

@@ -10,7 +10,7 @@ namespace Trefoil.Migration;
 /// time since start. The slots are called directly, because the next message depends on their contents.</para>
 /// <para>The topology drives everything. All state belongs to one attempt of one migration and one epoch of this node's
 /// shard, and is dropped when either ends. Nothing else ends a freeze, not even a timeout.</para></remarks>
-public sealed partial class MigrationNode
+internal sealed partial class MigrationNode
 {
     private static readonly TimeSpan SyncPoll = TimeSpan.FromMilliseconds(1);
 

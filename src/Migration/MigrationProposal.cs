@@ -4,7 +4,7 @@ namespace Trefoil.Migration;
 
 /// <summary>A command that a migration node wants committed. The driver adds a request id and the clock.</summary>
 /// <remarks>It may be proposed several times under several tokens; the rules make it take effect at most once.</remarks>
-public abstract record MigrationProposal(MigrationId Migration)
+internal abstract record MigrationProposal(MigrationId Migration)
 {
     /// <summary>This attempt is void or cannot go on: begin the next in the present epochs.</summary>
     public sealed record Restart(MigrationId Migration, uint Attempt, string Reason) : MigrationProposal(Migration);

@@ -3,7 +3,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Migration;
 
 /// <summary>Which end of a migration this node is.</summary>
-public enum MigrationRole : byte
+internal enum MigrationRole : byte
 {
     /// <summary>Its shard gives the slots away.</summary>
     Export,
@@ -13,7 +13,7 @@ public enum MigrationRole : byte
 }
 
 /// <summary>What an end is doing. Names once published stay.</summary>
-public enum MigrationPhase : byte
+internal enum MigrationPhase : byte
 {
     /// <summary>For the other end, an election, or earlier migrations.</summary>
     Waiting,
@@ -35,7 +35,7 @@ public enum MigrationPhase : byte
 }
 
 /// <summary>One migration as one of its ends sees it.</summary>
-public sealed record MigrationProgress
+internal sealed record MigrationProgress
 {
     /// <summary>Which.</summary>
     public required MigrationId Id { get; init; }
@@ -72,7 +72,7 @@ public sealed record MigrationProgress
 }
 
 /// <summary>The migrations of which this node is an end, and that are not clean: exports first, each in order of beginning.</summary>
-public sealed record MigrationStatus(IReadOnlyList<MigrationProgress> Migrations)
+internal sealed record MigrationStatus(IReadOnlyList<MigrationProgress> Migrations)
 {
     /// <summary>None.</summary>
     public static MigrationStatus Empty { get; } = new([]);

@@ -4,7 +4,7 @@ namespace Trefoil.Primitives;
 
 /// <summary>BLAKE3 in its three modes, each an extendable output: the output may have any length.</summary>
 /// <remarks>One-shot and single-threaded calls of the managed Blake3 package.</remarks>
-public static class Blake3
+internal static class Blake3
 {
     /// <summary>Length of the default output, in bytes; a shorter or longer output has the same beginning.</summary>
     public const int HashSize = 32;

@@ -4,7 +4,7 @@ namespace Trefoil.Primitives;
 
 /// <summary>A first-in first-out queue with a limit, in a ring that is allocated as it fills.</summary>
 /// <remarks>At the limit <see cref="TryEnqueue"/> refuses and counts, and <see cref="EnqueueDroppingOldest"/> makes room. One owner.</remarks>
-public sealed class BoundedQueue<T>
+internal sealed class BoundedQueue<T>
 {
     private const int FirstCapacity = 16;
     private T[] _ring = [];

@@ -8,7 +8,7 @@ namespace Trefoil.Primitives;
 /// It never throws on bad input: the first value that does not fit sets <see cref="Failed"/>, and every later read
 /// returns zero or empty. A codec reads its fields straight through and looks at <see cref="Ended"/> once at the end.
 /// </remarks>
-public ref struct ByteReader(ReadOnlySpan<byte> bytes)
+internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> _rest = bytes;
 

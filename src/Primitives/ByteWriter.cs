@@ -6,7 +6,7 @@ namespace Trefoil.Primitives;
 
 /// <summary>Appends primitive values to a growing buffer: what every codec of our own messages is written with.</summary>
 /// <remarks>Integers are little-endian or LEB128 varints. Not thread-safe. Reuse it with <see cref="Clear"/>.</remarks>
-public sealed class ByteWriter(int capacity = 256)
+internal sealed class ByteWriter(int capacity = 256)
 {
     private byte[] _buffer = new byte[capacity];
 

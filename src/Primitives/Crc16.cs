@@ -1,7 +1,7 @@
 namespace Trefoil.Primitives;
 
 /// <summary>CRC16/XMODEM (polynomial 0x1021, initial 0, not reflected): the checksum Redis Cluster hashes keys with.</summary>
-public static class Crc16
+internal static class Crc16
 {
     private const int Slices = 8;
 

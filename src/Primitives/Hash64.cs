@@ -9,7 +9,7 @@ namespace Trefoil.Primitives;
 /// roots of 2, 3 and 5. The last block is padded with zeros, and the length goes in at the end. It is no secret, so whoever may write can build
 /// collisions: what is stored under a hash compares the bytes as well.
 /// </remarks>
-public static class Hash64
+internal static class Hash64
 {
     private const ulong Root2 = 0x6A09E667F3BCC909;
     private const ulong Root3 = 0xBB67AE8584CAA73B;

@@ -1,7 +1,7 @@
 namespace Trefoil.Primitives;
 
 /// <summary>The 16384 hash slots of Redis Cluster: which one a key belongs to.</summary>
-public static class HashSlot
+internal static class HashSlot
 {
     /// <summary>Number of slots.</summary>
     public const int Count = 16384;

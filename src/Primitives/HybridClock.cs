@@ -7,7 +7,7 @@ namespace Trefoil.Primitives;
 /// The owner persists <see cref="BoundToPersist"/> when it changes and confirms it with <see cref="Persisted"/>; until
 /// then <see cref="TryRead"/> refuses readings at or above the old bound.
 /// </remarks>
-public sealed class HybridClock
+internal sealed class HybridClock
 {
     /// <summary>A remote reading further ahead of our wall clock than this is refused, in milliseconds.</summary>
     public const long MaxAheadMs = 500;

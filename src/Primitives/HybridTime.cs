@@ -4,7 +4,7 @@ namespace Trefoil.Primitives;
 /// <param name="PhysicalMs">Milliseconds since 1970, 48 bits.</param>
 /// <param name="Counter">Orders the readings of one millisecond.</param>
 /// <param name="Node">Who read it; breaks ties between nodes.</param>
-public readonly record struct HybridTime(long PhysicalMs, ushort Counter, NodeId Node) : IComparable<HybridTime>
+internal readonly record struct HybridTime(long PhysicalMs, ushort Counter, NodeId Node) : IComparable<HybridTime>
 {
     /// <summary>Length on the wire and on disk, in bytes.</summary>
     public const int Size = 8 + NodeId.Size;

@@ -1,7 +1,7 @@
 namespace Trefoil.Primitives;
 
 /// <summary>Jump consistent hash (Lamping, Veach, 2014): a bucket for a number, so that one more bucket moves only what goes into it.</summary>
-public static class JumpHash
+internal static class JumpHash
 {
     /// <summary>The bucket (0..<paramref name="buckets"/> − 1) of <paramref name="key"/>. O(log buckets).</summary>
     /// <exception cref="ArgumentOutOfRangeException">There is no bucket.</exception>

@@ -1,7 +1,7 @@
 namespace Trefoil.Primitives;
 
 /// <summary>Finds what a misspelt key was meant to be.</summary>
-public static class NearestKey
+internal static class NearestKey
 {
     /// <summary>The known key with the smallest edit distance, the first of equals; null if none is near.</summary>
     /// <remarks>Near means at most a third of the longer one's length, and at least one edit.</remarks>

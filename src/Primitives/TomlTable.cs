@@ -1,14 +1,14 @@
 namespace Trefoil.Primitives;
 
 /// <summary>One key of a table, with the place where it is written.</summary>
-public sealed record TomlEntry(string Key, TomlLocation At, TomlValue Value);
+internal sealed record TomlEntry(string Key, TomlLocation At, TomlValue Value);
 
 /// <summary>A TOML table: keys in the order of the text, and typed access that explains itself.</summary>
 /// <remarks>
 /// Each getter returns null for a missing key, and null after adding a located error for a value of another type or out
 /// of range: a reader gets all its keys, then looks at the errors once.
 /// </remarks>
-public sealed class TomlTable
+internal sealed class TomlTable
 {
     private readonly List<TomlEntry> _entries = [];
     private readonly Dictionary<string, int> _index = new(StringComparer.Ordinal);

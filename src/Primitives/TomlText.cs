@@ -4,7 +4,7 @@ using System.Text;
 namespace Trefoil.Primitives;
 
 /// <summary>Writes what <see cref="TomlTable"/> reads.</summary>
-public static class TomlText
+internal static class TomlText
 {
     /// <summary>The text as a basic TOML string, quotes included.</summary>
     public static string Quote(string text)

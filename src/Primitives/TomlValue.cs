@@ -1,21 +1,21 @@
 namespace Trefoil.Primitives;
 
 /// <summary>A place in a TOML text: line and column from 1, the column in UTF-16 units.</summary>
-public readonly record struct TomlLocation(int Line, int Column)
+internal readonly record struct TomlLocation(int Line, int Column)
 {
     /// <summary>As in <c>line 3, column 7</c>.</summary>
     public override string ToString() => $"line {Line}, column {Column}";
 }
 
 /// <summary>What is wrong, and where.</summary>
-public sealed record TomlError(TomlLocation At, string Message)
+internal sealed record TomlError(TomlLocation At, string Message)
 {
     /// <summary>As in <c>line 3, column 7: unknown key 'prot'; did you mean 'port'?</c></summary>
     public override string ToString() => $"{At}: {Message}";
 }
 
 /// <summary>A value of a TOML text, with the place where it begins.</summary>
-public abstract record TomlValue(TomlLocation At)
+internal abstract record TomlValue(TomlLocation At)
 {
     /// <summary>What error texts call this kind of value.</summary>
     public abstract string Kind { get; }
@@ -64,7 +64,7 @@ public abstract record TomlValue(TomlLocation At)
 }
 
 /// <summary>A table, or the first error of the text.</summary>
-public abstract record TomlResult
+internal abstract record TomlResult
 {
     private TomlResult()
     {

@@ -9,7 +9,7 @@ namespace Trefoil.Replication;
 /// An epoch is begun once, by one primary, at one place. So two logs that share an entry share every record before it, and of
 /// that epoch they share as much as the shorter of the two has. That is how logs are compared without reading them.
 /// </remarks>
-public sealed class EpochHistory
+internal sealed class EpochHistory
 {
     /// <summary>Entries kept; the oldest go first. A log that is further behind takes a snapshot.</summary>
     public const int MaxEntries = 64;

@@ -6,4 +6,4 @@ namespace Trefoil.Replication;
 /// <param name="Cluster">Epochs are ordered only within one cluster.</param>
 /// <param name="Epoch">Minted by the topology, unique in its cluster, and begun at most once by the one primary it was minted for.</param>
 /// <param name="FirstLsn">Where the epoch record itself stands.</param>
-public readonly record struct EpochStart(ClusterId Cluster, ulong Epoch, ulong FirstLsn);
+internal readonly record struct EpochStart(ClusterId Cluster, ulong Epoch, ulong FirstLsn);

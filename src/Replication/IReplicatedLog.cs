@@ -4,7 +4,7 @@ namespace Trefoil.Replication;
 
 /// <summary>The log that <see cref="ReplicaNode"/> ships or fills, with the state it describes. Called only by the core's owner.</summary>
 /// <remarks>Two implementations: the key-value log, and the simulator's model.</remarks>
-public interface IReplicatedLog
+internal interface IReplicatedLog
 {
     /// <summary>Oldest record that <see cref="Read"/> still gives; <see cref="LastLsn"/> + 1 if none.</summary>
     ulong FirstLsn { get; }

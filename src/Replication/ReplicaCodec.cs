@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Replication;
 
 /// <summary>The wire form of <see cref="ReplicaMessage"/>: a kind byte, always ≥ <see cref="FirstKind"/>, then the fields. Kinds are append-only.</summary>
-public static class ReplicaCodec
+internal static class ReplicaCodec
 {
     /// <summary>Control messages of the same transport are below.</summary>
     public const byte FirstKind = 0x80;

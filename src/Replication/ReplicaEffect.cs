@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Replication;
 
 /// <summary>Everything a replica node asks of the world, performed in list order and before the next input is handed in.</summary>
-public abstract record ReplicaEffect
+internal abstract record ReplicaEffect
 {
     private ReplicaEffect()
     {
@@ -65,7 +65,7 @@ public abstract record ReplicaEffect
 }
 
 /// <summary>What a replica node reports to the log; names once published stay.</summary>
-public enum ReplicaEvent : byte
+internal enum ReplicaEvent : byte
 {
     BeganEpoch,
     NotBegun,

@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Replication;
 
 /// <summary>Everything the world tells a replica node.</summary>
-public abstract record ReplicaInput
+internal abstract record ReplicaInput
 {
     private ReplicaInput()
     {

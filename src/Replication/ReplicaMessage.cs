@@ -6,7 +6,7 @@ namespace Trefoil.Replication;
 /// repeats its number, so that nothing said before a restart, a gap or an installed snapshot is taken for something said after it.
 /// </remarks>
 /// <param name="Epoch">A message of another epoch than the receiver's is dropped.</param>
-public abstract record ReplicaMessage(ulong Epoch)
+internal abstract record ReplicaMessage(ulong Epoch)
 {
     /// <summary>Follower: this is my log. Repeated until something comes back under its session.</summary>
     public sealed record Hello(ulong Epoch, ulong Session, ulong LastLsn, ulong ConsistentLsn, EpochHistory History) : ReplicaMessage(Epoch)

@@ -5,7 +5,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Replication;
 
 /// <content>Replica: greeting a primary, taking records, saying what is held.</content>
-public sealed partial class ReplicaNode
+internal sealed partial class ReplicaNode
 {
     private const int FrameHeader = 4;
     private Following? _follow;

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Replication;
 
 /// <content>CLUSTER FAILOVER: the primary pauses until a successor is level with it, then asks for an election with that candidate.</content>
-public sealed partial class ReplicaNode
+internal sealed partial class ReplicaNode
 {
     private const string OtherWon = "another epoch began first";
     private Asking? _asking;

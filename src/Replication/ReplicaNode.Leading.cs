@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Replication;
 
 /// <content>Primary: beginning and ending an epoch, what followers say, shipping records.</content>
-public sealed partial class ReplicaNode
+internal sealed partial class ReplicaNode
 {
     /// <summary>The session of a heartbeat that asks for a hello.</summary>
     private const ulong NoSession = 0;

@@ -1,7 +1,7 @@
 namespace Trefoil.Replication;
 
 /// <content>Replica: rewinding its log, or taking a snapshot in place of it.</content>
-public sealed partial class ReplicaNode
+internal sealed partial class ReplicaNode
 {
     /// <summary>While it lasts, nobody knows where this log ends; it outlives the view in which it began.</summary>
     private (ulong Local, ulong Shared, ulong OpenedAt, bool IsRewind)? _installing;

@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Replication;
 
 /// <content>Primary: what is acknowledged, by whom it must be, and who belongs to the set (correctness.md, 1).</content>
-public sealed partial class ReplicaNode
+internal sealed partial class ReplicaNode
 {
     private readonly List<ulong> _positions = [];
 

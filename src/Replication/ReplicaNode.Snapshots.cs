@@ -1,7 +1,7 @@
 namespace Trefoil.Replication;
 
 /// <content>Primary: snapshots for followers that records cannot bring up.</content>
-public sealed partial class ReplicaNode
+internal sealed partial class ReplicaNode
 {
     private void TendTransfers(Leadership lead, List<ReplicaEffect> effects)
     {

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Replication;
 
 /// <content>Where a node stands.</content>
-public sealed partial class ReplicaNode
+internal sealed partial class ReplicaNode
 {
     /// <summary>Where this node stands, after the effects of the last call.</summary>
     public ReplicaStatus Status() => new()

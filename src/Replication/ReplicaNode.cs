@@ -11,7 +11,7 @@ namespace Trefoil.Replication;
 /// <para>The topology drives everything: a view (<see cref="ReplicaInput.ShardChanged"/>) makes this node primary, replica or fenced.
 /// The log is called directly, since what may be said next depends on what it holds.</para>
 /// </remarks>
-public sealed partial class ReplicaNode
+internal sealed partial class ReplicaNode
 {
     private readonly ReplicationConfig _config;
     private readonly IReplicatedLog _log;

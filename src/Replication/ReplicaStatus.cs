@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Replication;
 
 /// <summary>What a node is in its shard.</summary>
-public enum ReplicaRole : byte
+internal enum ReplicaRole : byte
 {
     /// <summary>In no shard.</summary>
     None,
@@ -19,7 +19,7 @@ public enum ReplicaRole : byte
 }
 
 /// <summary>What a primary is doing for a follower.</summary>
-public enum FollowerState : byte
+internal enum FollowerState : byte
 {
     /// <summary>Nothing was heard in this epoch.</summary>
     Unknown,
@@ -44,7 +44,7 @@ public enum FollowerState : byte
 /// <param name="LastHeard">On the core's clock; when the epoch began if never.</param>
 /// <param name="SnapshotBytes">Of the transfer, acknowledged.</param>
 /// <param name="SnapshotLength">Of the transfer, in all; 0 when there is none.</param>
-public sealed record FollowerStatus(
+internal sealed record FollowerStatus(
     NodeId Id, bool InSet, FollowerState State, ulong ReceivedLsn, ulong DurableLsn, ulong LagRecords, TimeSpan LastHeard,
     long SnapshotBytes, long SnapshotLength)
 {
@@ -59,7 +59,7 @@ public sealed record FollowerStatus(
 internal readonly record struct SyncCounts(long Full, long Resumed, long NotResumed);
 
 /// <summary>Where this node stands: what ROLE, INFO replication, WAIT, the lease request and the election need.</summary>
-public sealed record ReplicaStatus
+internal sealed record ReplicaStatus
 {
     /// <summary>What it is.</summary>
     public ReplicaRole Role { get; init; }

@@ -1,7 +1,7 @@
 namespace Trefoil.Replication;
 
 /// <summary>Timing and limits of replication. Immutable; the defaults suit a LAN.</summary>
-public sealed record ReplicationConfig
+internal sealed record ReplicationConfig
 {
     /// <summary>Number of this process: higher at every start of this node (its boot epoch), so that no session comes twice.</summary>
     public uint Incarnation { get; init; } = 1;

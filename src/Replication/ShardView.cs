@@ -12,7 +12,7 @@ namespace Trefoil.Replication;
 /// <param name="ReplicaSet">C, the committed replica set: sorted, with the primary.</param>
 /// <param name="Mode">The committed mode.</param>
 /// <param name="Members">All nodes of the shard, in C or not, sorted.</param>
-public sealed record ShardView(
+internal sealed record ShardView(
     NodeId Id,
     NodeId Primary,
     ulong Epoch,

@@ -9,7 +9,7 @@ namespace Trefoil.Rpc;
 /// It proves who wrote the request, not that it is fresh: what members ask each other may be repeated without harm. Answers are not proven, and nothing is
 /// hidden; TLS is for that. Thread-safe.
 /// </remarks>
-public sealed class CallProof
+internal sealed class CallProof
 {
     /// <summary>The header; its value is in Base64.</summary>
     public const string Header = "trefoil-proof";

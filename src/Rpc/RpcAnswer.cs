@@ -5,7 +5,7 @@ namespace Trefoil.Rpc;
 /// <summary>What a call came to: a message, or a status that says why there is none.</summary>
 /// <param name="Status">OK exactly if there is a message.</param>
 /// <param name="Message">The answer.</param>
-public readonly record struct RpcAnswer<T>(GrpcStatus Status, T? Message)
+internal readonly record struct RpcAnswer<T>(GrpcStatus Status, T? Message)
     where T : class
 {
     /// <summary>True if there is a message.</summary>

@@ -14,7 +14,7 @@ namespace Trefoil.Rpc;
 
 /// <summary>Calls peers: a connection to each, opened when it is needed and kept, with any number of calls on it. Any thread.</summary>
 /// <remarks>A peer that is away is a status (<see cref="GrpcCode.Unavailable"/>), and so is a deadline that ends; only who cancels gets an exception.</remarks>
-public sealed class RpcClient : IDisposable
+internal sealed class RpcClient : IDisposable
 {
     /// <summary>Carries <see cref="Caller"/>. Releases up to 0.4.0 neither send nor read it.</summary>
     internal const string CallerHeader = "trefoil-node";

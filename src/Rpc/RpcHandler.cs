@@ -6,7 +6,7 @@ using Trefoil.Wire.Grpc;
 namespace Trefoil.Rpc;
 
 /// <summary>A method and what answers it.</summary>
-public sealed class RpcHandler
+internal sealed class RpcHandler
 {
     internal RpcHandler(
         string service, string name, RpcRight right, Func<FileDescriptor> file, Func<ServerServiceDefinition> define) =>

@@ -8,7 +8,7 @@ namespace Trefoil.Rpc;
 /// <param name="Service">Package and service, as in <c>stemedb.sync.v1.SyncService</c>.</param>
 /// <param name="Name">As in the service's description.</param>
 /// <param name="IsForMembers">Where the cluster has a secret, the caller must prove that it knows it (<see cref="CallProof"/>).</param>
-public sealed record RpcMethod<TRequest, TResponse>(string Service, string Name, bool IsForMembers = false)
+internal sealed record RpcMethod<TRequest, TResponse>(string Service, string Name, bool IsForMembers = false)
     where TRequest : IMessage<TRequest>, new()
     where TResponse : IMessage<TResponse>, new()
 {

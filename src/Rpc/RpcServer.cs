@@ -17,7 +17,7 @@ namespace Trefoil.Rpc;
 
 /// <summary>Answers gRPC calls on connections that others accept: a Kestrel host of its own, for HTTP/2.</summary>
 /// <remarks>The port belongs to the transport between nodes, whose threads wait for nobody; whoever begins with HTTP/2 on it is handed over to here.</remarks>
-public sealed class RpcServer : IAsyncDisposable
+internal sealed class RpcServer : IAsyncDisposable
 {
     /// <summary>Connections at once; one more is closed.</summary>
     public const int MaxConnections = 1024;

@@ -7,7 +7,7 @@ namespace Trefoil.Rpc;
 /// <param name="limits">How much at once.</param>
 /// <param name="whenFull">The answer to what is not sent because too much waits.</param>
 /// <param name="call">One call: an answer for each item, in their order. It throws nothing.</param>
-public sealed class SharedCalls<TItem, TAnswer>(SharedCallLimits limits, TAnswer whenFull, Func<IReadOnlyList<TItem>, Task<IReadOnlyList<TAnswer>>> call)
+internal sealed class SharedCalls<TItem, TAnswer>(SharedCallLimits limits, TAnswer whenFull, Func<IReadOnlyList<TItem>, Task<IReadOnlyList<TAnswer>>> call)
 {
     private readonly Lock _gate = new();
     private readonly Queue<Post> _waiting = []; // bounded by limits.Waiting
@@ -86,4 +86,4 @@ public sealed class SharedCalls<TItem, TAnswer>(SharedCallLimits limits, TAnswer
 /// <param name="Calls">Under way at the same time: while one is on its peer's disk, others are on the wire.</param>
 /// <param name="OneCall">Of one call, unless a single item has more.</param>
 /// <param name="Waiting">Beyond it nothing is sent, unless nothing waits.</param>
-public sealed record SharedCallLimits(int Calls, long OneCall, long Waiting);
+internal sealed record SharedCallLimits(int Calls, long OneCall, long Waiting);

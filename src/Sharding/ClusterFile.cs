@@ -9,7 +9,7 @@ namespace Trefoil.Sharding;
 /// <param name="Shards">Shards it is primary for, ascending.</param>
 /// <param name="ReplicaShards">Shards it keeps copies of, ascending.</param>
 /// <param name="Tags">Labels, in the order of the file; <c>zone</c> becomes the record's zone.</param>
-public sealed record ClusterFileNode(
+internal sealed record ClusterFileNode(
     string Name,
     NodeRecord Record,
     IReadOnlyList<int> Shards,
@@ -17,7 +17,7 @@ public sealed record ClusterFileNode(
     IReadOnlyList<Setting> Tags);
 
 /// <summary>A static cluster: the map as a file gives it, with nothing to coordinate.</summary>
-public sealed record ClusterFile
+internal sealed record ClusterFile
 {
     /// <summary>Most shards a file may ask for.</summary>
     public const int MaxShards = 65_536;
@@ -141,7 +141,7 @@ public sealed record ClusterFile
 }
 
 /// <summary>A cluster file, or everything that is wrong with it.</summary>
-public abstract record ClusterFileResult
+internal abstract record ClusterFileResult
 {
     private ClusterFileResult()
     {

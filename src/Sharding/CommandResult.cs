@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Sharding;
 
 /// <summary>What the state machine said to a command: the same on every node.</summary>
-public abstract record CommandResult
+internal abstract record CommandResult
 {
     /// <summary>Longest refusal kept, in bytes of UTF-8.</summary>
     public const int MaxErrorBytes = 512;

@@ -7,7 +7,7 @@ namespace Trefoil.Sharding;
 /// <param name="Proposer">The node that asked.</param>
 /// <param name="Sequence">The number of its request.</param>
 /// <param name="Ordinal">Which part, from 0.</param>
-public readonly record struct MigrationId(NodeId Proposer, ulong Sequence, ushort Ordinal) : IComparable<MigrationId>
+internal readonly record struct MigrationId(NodeId Proposer, ulong Sequence, ushort Ordinal) : IComparable<MigrationId>
 {
     /// <summary>By proposer, request and part; says nothing about time.</summary>
     public int CompareTo(MigrationId other) =>

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Sharding;
 
 /// <summary>Where a migration stands; only committed commands change it.</summary>
-public enum MigrationState : byte
+internal enum MigrationState : byte
 {
     /// <summary>The source owns the slots; their keys are being copied.</summary>
     Running = 0,
@@ -21,7 +21,7 @@ public enum MigrationState : byte
 /// once one of them elects, since who is primary then neither froze a slot nor knows what it was sent. So completion names the attempt, and
 /// is refused unless both epochs still run: between it and whatever makes the attempt void the log's order decides, never a clock.
 /// </remarks>
-public sealed record MigrationRecord
+internal sealed record MigrationRecord
 {
     /// <summary>Most attempts; what would be one more aborts the migration.</summary>
     public const int MaxAttempts = 32;

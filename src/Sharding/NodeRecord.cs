@@ -68,7 +68,7 @@ public sealed record NodeRecord
     internal NodeId MachineId { get => IsHosted ? field : Id; init; }
 
     /// <summary>Whether ranges of this kind may be given to it.</summary>
-    public bool Keeps(RangeKind kind) => kind == RangeKind.Assertions ? KeepsAssertions : KeepsTimeSeries;
+    internal bool Keeps(RangeKind kind) => kind == RangeKind.Assertions ? KeepsAssertions : KeepsTimeSeries;
 
     /// <summary>The 32 hex digits of <paramref name="id"/> and the first 8 of the BLAKE3 of its 16 bytes.</summary>
     /// <remarks>Redis' ids have 40 digits and clients check the length; a digest makes the tail a checksum of the head.</remarks>

@@ -1,7 +1,7 @@
 namespace Trefoil.Sharding;
 
 /// <summary>Lists of numbers as people write them.</summary>
-public static class Numbers
+internal static class Numbers
 {
     /// <summary>Ascending numbers with runs joined: <c>3-5, 9</c>. Empty for none.</summary>
     public static string Runs(IEnumerable<int> numbers)

@@ -2,7 +2,7 @@ namespace Trefoil.Sharding;
 
 /// <summary>The texts with which the state machine refuses; Redis 7's own wherever it has one.</summary>
 /// <remarks>Tools match on them, so once published they stay.</remarks>
-public static class Refusals
+internal static class Refusals
 {
     /// <summary>No FoundCluster came before.</summary>
     public const string NotFounded = "ERR The cluster is not founded yet";

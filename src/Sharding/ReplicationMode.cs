@@ -1,7 +1,7 @@
 namespace Trefoil.Sharding;
 
 /// <summary>How many of n owners must acknowledge a write before its client hears back.</summary>
-public enum ReplicationMode
+internal enum ReplicationMode
 {
     /// <summary>0; the local append still happens.</summary>
     Asynchronous,

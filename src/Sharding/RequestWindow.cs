@@ -8,7 +8,7 @@ namespace Trefoil.Sharding;
 /// A request more than <see cref="Span"/> below the proposer's highest is refused and not applied again, so the promise
 /// holds for ever with bounded memory: Raft's client sessions (thesis 6.3) with several requests open at a time.
 /// </remarks>
-public sealed class RequestWindow
+internal sealed class RequestWindow
 {
     /// <summary>How many of a proposer's latest numbers are remembered, and so may be open at a time.</summary>
     public const int Span = 256;

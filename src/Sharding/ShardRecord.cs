@@ -7,7 +7,7 @@ namespace Trefoil.Sharding;
 /// The committed replica set (PacificA's configuration, Kafka's ISR) is part of the topology, never "the living": acknowledgements are counted
 /// against it and a successor comes only from it (correctness.md, 1). Every member of a topology made by commands is in exactly one shard.
 /// </remarks>
-public sealed record ShardRecord
+internal sealed record ShardRecord
 {
     /// <summary>Most members of one shard; one more is refused.</summary>
     public const int MaxMembers = 256;

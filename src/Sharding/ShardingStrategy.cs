@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Trefoil.Sharding;
 
 /// <summary>How a series and a time choose their shard.</summary>
-public abstract record ShardingStrategy
+internal abstract record ShardingStrategy
 {
     /// <summary>What <see cref="Parse"/> takes, for help texts and errors.</summary>
     public const string Forms = "BySeries, ByMeasurement, ByTime:1h or Composite:1h (any number of s, m, h, d or w)";

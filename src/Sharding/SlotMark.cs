@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Sharding;
 
 /// <summary>What a mark says of its slot; Redis' two open states.</summary>
-public enum SlotMarkKind
+internal enum SlotMarkKind
 {
     /// <summary>The holder, who owns the slot, hands its keys to the peer one by one.</summary>
     Migrating = 0,
@@ -17,7 +17,7 @@ public enum SlotMarkKind
 /// <param name="Holder">Whose mark it is.</param>
 /// <param name="Kind">Migrating: the holder owns the slot. Importing: it does not.</param>
 /// <param name="Peer">The other end.</param>
-public readonly record struct SlotMark(int Slot, NodeId Holder, SlotMarkKind Kind, NodeId Peer) : IComparable<SlotMark>
+internal readonly record struct SlotMark(int Slot, NodeId Holder, SlotMarkKind Kind, NodeId Peer) : IComparable<SlotMark>
 {
     /// <summary>By slot, then holder. A holder has one mark per slot: it owns the slot or it does not.</summary>
     public int CompareTo(SlotMark other) => Slot != other.Slot ? Slot.CompareTo(other.Slot) : Holder.CompareTo(other.Holder);

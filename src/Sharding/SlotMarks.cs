@@ -8,7 +8,7 @@ namespace Trefoil.Sharding;
 /// Most topologies have none, and tools that move slots have two at a time; a script that marks every slot first still pays one page per mark.
 /// A page without marks is null.
 /// </remarks>
-public sealed class SlotMarks : IEnumerable<SlotMark>
+internal sealed class SlotMarks : IEnumerable<SlotMark>
 {
     /// <summary>Most marks a topology holds; one more is refused.</summary>
     public const int Max = 4 * HashSlot.Count;

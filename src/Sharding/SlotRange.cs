@@ -1,7 +1,7 @@
 namespace Trefoil.Sharding;
 
 /// <summary>The hash slots <paramref name="Start"/>..<paramref name="End"/>, both included (0..16383).</summary>
-public readonly record struct SlotRange(int Start, int End)
+internal readonly record struct SlotRange(int Start, int End)
 {
     /// <summary>How many slots the range names; at most 0 when it is malformed.</summary>
     public int Count => End - Start + 1;

@@ -9,7 +9,7 @@ namespace Trefoil.Sharding;
 /// <summary>A member that was removed: asking to forget it again within a minute answers OK.</summary>
 /// <param name="Id">The node.</param>
 /// <param name="AtMs">When, in milliseconds since 1970 by the clock of whoever proposed it.</param>
-public readonly record struct RemovedNode(NodeId Id, long AtMs);
+internal readonly record struct RemovedNode(NodeId Id, long AtMs);
 
 /// <summary>One cluster-wide setting.</summary>
 public readonly record struct Setting(string Key, string Value);
@@ -57,28 +57,28 @@ public sealed record Topology
     public IReadOnlyList<NodeRecord> Nodes => Members;
 
     /// <summary>Removed within the last minute, oldest first.</summary>
-    public IReadOnlyList<RemovedNode> Removed { get; internal init; } = [];
+    internal IReadOnlyList<RemovedNode> Removed { get; init; } = [];
 
     /// <summary>Cluster-wide settings, sorted by key.</summary>
     public IReadOnlyList<Setting> Settings { get; internal init; } = [];
 
     /// <summary>Slots that are being moved key by key, as each end sees them.</summary>
-    public SlotMarks Marks { get; internal init; } = SlotMarks.None;
+    internal SlotMarks Marks { get; init; } = SlotMarks.None;
 
     /// <summary>The shards, sorted by <see cref="ShardRecord.Id"/>; empty where the map comes from a file, which has no failover.</summary>
-    public IReadOnlyList<ShardRecord> Shards { get; internal init; } = [];
+    internal IReadOnlyList<ShardRecord> Shards { get; init; } = [];
 
     /// <summary>Slots that move with all their keys, in the order in which they began: all that are not clean, and the newest of the others.</summary>
-    public IReadOnlyList<MigrationRecord> Migrations { get; internal init; } = [];
+    internal IReadOnlyList<MigrationRecord> Migrations { get; init; } = [];
 
     /// <summary>Who keeps the assertions about which subjects; without a shard where no member ever kept any.</summary>
-    public MetaRange Ranges { get; internal init; } = MetaRange.None;
+    internal MetaRange Ranges { get; init; } = MetaRange.None;
 
     /// <summary>Who keeps which shards of time series, one range a shard; without a shard where no member ever kept any.</summary>
-    public MetaRange TimeSeries { get; internal init; } = MetaRange.None;
+    internal MetaRange TimeSeries { get; init; } = MetaRange.None;
 
     /// <summary>Which shard of <see cref="TimeSeries"/> a point is in: fixed when they are defined; null before.</summary>
-    public ShardPlacement? Placement { get; internal init; }
+    internal ShardPlacement? Placement { get; init; }
 
     /// <summary>How many of the 16384 slots have an owner.</summary>
     public int AssignedSlots
@@ -140,16 +140,16 @@ public sealed record Topology
     public int SlotCountOf(NodeId id) => IndexOf(id) is var index and >= 0 ? Slots.CountOf(index + 1) : 0;
 
     /// <summary>The slots of <paramref name="id"/> as ascending ranges that do not touch; empty for a stranger.</summary>
-    public IEnumerable<SlotRange> RangesOf(NodeId id) => IndexOf(id) is var index and >= 0 ? Slots.RangesOf(index + 1) : [];
+    internal IEnumerable<SlotRange> RangesOf(NodeId id) => IndexOf(id) is var index and >= 0 ? Slots.RangesOf(index + 1) : [];
 
     /// <summary>The slots nobody owns, as ascending ranges that do not touch.</summary>
-    public IEnumerable<SlotRange> UnassignedRanges => Slots.RangesOf(0);
+    internal IEnumerable<SlotRange> UnassignedRanges => Slots.RangesOf(0);
 
     /// <summary>The shard that a member is in; null for a stranger, and where there are none. O(log nodes + log shards).</summary>
-    public ShardRecord? ShardOf(NodeId node) => Find(node) is { } member ? FindShard(member.ShardId) : null;
+    internal ShardRecord? ShardOf(NodeId node) => Find(node) is { } member ? FindShard(member.ShardId) : null;
 
     /// <summary>The shard with this id, or null.</summary>
-    public ShardRecord? FindShard(NodeId id)
+    internal ShardRecord? FindShard(NodeId id)
     {
         var (low, high) = (0, Shards.Count - 1);
         while (low <= high)
@@ -172,16 +172,16 @@ public sealed record Topology
     }
 
     /// <summary>Who is in a shard, in its replica set or not: sorted by id.</summary>
-    public IEnumerable<NodeRecord> MembersOf(ShardRecord shard) => Members.Where(node => node.ShardId == shard.Id);
+    internal IEnumerable<NodeRecord> MembersOf(ShardRecord shard) => Members.Where(node => node.ShardId == shard.Id);
 
     /// <summary>Nobody but its primary is in a shard, and it owns no slot: whatever keys are there, no client of this cluster waits for them.</summary>
-    public bool IsVacant(ShardRecord shard) => SlotCountOf(shard.Primary) == 0 && !MembersOf(shard).Any(node => node.Id != shard.Primary);
+    internal bool IsVacant(ShardRecord shard) => SlotCountOf(shard.Primary) == 0 && !MembersOf(shard).Any(node => node.Id != shard.Primary);
 
     /// <summary>The replication mode that the settings ask for; a shard's own may still be on its way there.</summary>
-    public ReplicationMode WantedMode => ShardRules.ModeOf(this);
+    internal ReplicationMode WantedMode => ShardRules.ModeOf(this);
 
     /// <summary>The migration with this id, if it is remembered.</summary>
-    public MigrationRecord? FindMigration(MigrationId id)
+    internal MigrationRecord? FindMigration(MigrationId id)
     {
         foreach (var record in Migrations)
         {
@@ -195,7 +195,7 @@ public sealed record Topology
     }
 
     /// <summary>The running migration of <paramref name="slot"/> (0..16383), or null.</summary>
-    public MigrationRecord? MigrationOf(int slot)
+    internal MigrationRecord? MigrationOf(int slot)
     {
         foreach (var record in Migrations)
         {
@@ -209,7 +209,7 @@ public sealed record Topology
     }
 
     /// <summary>Whether the present attempt of a migration is not void: both shards serve the epochs in which it began.</summary>
-    public bool IsCurrent(MigrationRecord record)
+    internal bool IsCurrent(MigrationRecord record)
     {
         ArgumentNullException.ThrowIfNull(record);
         return FindShard(record.Source) is { IsElecting: false } source && source.Epoch == record.SourceEpoch
@@ -217,7 +217,7 @@ public sealed record Topology
     }
 
     /// <summary>Who keeps the ranges of a kind.</summary>
-    public MetaRange MapOf(RangeKind kind) => kind == RangeKind.Assertions ? Ranges : TimeSeries;
+    internal MetaRange MapOf(RangeKind kind) => kind == RangeKind.Assertions ? Ranges : TimeSeries;
 
     /// <summary>The slot (0..16383) of a key.</summary>
     public static int SlotOf(ReadOnlySpan<byte> key) => HashSlot.Of(key);

@@ -9,11 +9,11 @@ namespace Trefoil.Sharding;
 /// Rising over the whole life of that node's id, restarts included: put a boot counter in the high bits.
 /// A proposer may have at most <see cref="RequestWindow.Span"/> numbers open at a time.
 /// </param>
-public readonly record struct RequestId(NodeId Proposer, ulong Sequence);
+internal readonly record struct RequestId(NodeId Proposer, ulong Sequence);
 
 /// <summary>A change of the topology, agreed on by Raft and applied by every node's <see cref="TopologyMachine"/>.</summary>
 /// <param name="Request">Makes the command idempotent.</param>
-public abstract record TopologyCommand(RequestId Request)
+internal abstract record TopologyCommand(RequestId Request)
 {
     /// <summary>The first entry of every log: gives the cluster its identity and its first member.</summary>
     public sealed record FoundCluster(RequestId Request, ClusterId Cluster, string Name, NodeRecord First)
@@ -175,4 +175,4 @@ public abstract record TopologyCommand(RequestId Request)
 /// <summary>Slots that go to one node.</summary>
 /// <param name="Target">A primary.</param>
 /// <param name="Ranges">The slots, each named once.</param>
-public sealed record MigrationPart(NodeId Target, IReadOnlyList<SlotRange> Ranges);
+internal sealed record MigrationPart(NodeId Target, IReadOnlyList<SlotRange> Ranges);

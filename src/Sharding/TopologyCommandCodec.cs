@@ -5,7 +5,7 @@ using Trefoil.Sharding.Ranges;
 namespace Trefoil.Sharding;
 
 /// <summary>The bytes of a command: a kind, the request id, the fields in order. They live in logs for ever.</summary>
-public static class TopologyCommandCodec
+internal static class TopologyCommandCodec
 {
     /// <summary>Most ranges in one command: every second slot.</summary>
     public const int MaxRanges = HashSlot.Count;

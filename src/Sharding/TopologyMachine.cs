@@ -9,7 +9,7 @@ namespace Trefoil.Sharding;
 /// Entries come in log order, each index once and higher than the last. A command either does all it says or nothing,
 /// and one that comes twice acts once: the second gets the first one's answer.
 /// </remarks>
-public sealed class TopologyMachine
+internal sealed class TopologyMachine
 {
     /// <summary>Most proposers remembered; beyond it the one silent for longest is forgotten.</summary>
     public const int MaxProposers = 4096;

@@ -6,7 +6,7 @@ namespace Trefoil.Sharding;
 /// <summary>What is left of a cluster whose majority is gone for good, as a new cluster: an operator's decision, never a rule's.</summary>
 /// <param name="Machine">Its state machine, to be started from.</param>
 /// <param name="Losses">What is or may be lost, one line each.</param>
-public sealed record TopologyRecovery(TopologyMachine Machine, IReadOnlyList<string> Losses)
+internal sealed record TopologyRecovery(TopologyMachine Machine, IReadOnlyList<string> Losses)
 {
     private const ulong AddedVersions = 2;
 

@@ -7,7 +7,7 @@ namespace Trefoil.Simulator.Planting;
 /// <param name="FoundBy">The oracles that must find it: class names in backticks, with the violated rule.</param>
 /// <param name="WithinSeeds">One of the seeds from 1 to this must detect it.</param>
 /// <param name="Seed">The first seed known to have detected it; try this one first.</param>
-public sealed record PlantedBug(string Name, string Breaks, string PlantedIn, string FoundBy, int WithinSeeds, ulong Seed)
+internal sealed record PlantedBug(string Name, string Breaks, string PlantedIn, string FoundBy, int WithinSeeds, ulong Seed)
 {
     /// <summary>The scenario that finds it; null for the one with all layers.</summary>
     internal string? Scenario { get; init; }

@@ -5,10 +5,10 @@ namespace Trefoil.Simulator.Scenarios;
 
 /// <summary>A seed that once violated an oracle and is now always run. <paramref name="Nodes"/> is the node count (0
 /// lets the seed choose), and <paramref name="What"/> describes the failure.</summary>
-public sealed record Regression(ulong Seed, int Nodes, string What);
+internal sealed record Regression(ulong Seed, int Nodes, string What);
 
 /// <summary>The settings that all seeds of a run share. Each seed draws whatever the scenario leaves open.</summary>
-public sealed record Scenario
+internal sealed record Scenario
 {
     /// <summary>The largest node count that a scenario or the command line may request.</summary>
     public const int MostNodes = 32;

@@ -13,7 +13,7 @@ namespace Trefoil.Simulator;
 /// <remarks>One thread, one event queue, one seed. First the workload runs under faults, and every oracle must hold at
 /// every step. Then the faults stop, and every cluster must converge within
 /// <see cref="SimulationOptions.HealLimit"/>.</remarks>
-public sealed class Simulation
+internal sealed class Simulation
 {
     /// <summary>A run that exceeds this event rate is treated as livelocked.</summary>
     private const long MaxEventsPerSecond = 200_000;

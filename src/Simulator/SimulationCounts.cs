@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Simulator;
 
 /// <summary>What happened how often: proof that a run was about something.</summary>
-public sealed class SimulationCounts
+internal sealed class SimulationCounts
 {
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);
 

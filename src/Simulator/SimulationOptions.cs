@@ -1,7 +1,7 @@
 namespace Trefoil.Simulator;
 
 /// <summary>What to simulate. Immutable; everything that is not given is drawn from the seed.</summary>
-public sealed record SimulationOptions
+internal sealed record SimulationOptions
 {
     /// <summary>The same seed and options give the same run, event by event.</summary>
     public required ulong Seed { get; init; }

@@ -10,7 +10,7 @@ namespace Trefoil.Simulator;
 /// <param name="Counts">What happened how often.</param>
 /// <param name="Failure">What an oracle objected to; null when nothing did.</param>
 /// <param name="TraceTail">The last lines of the trace, oldest first; empty without a failure.</param>
-public sealed record SimulationResult(
+internal sealed record SimulationResult(
     ulong Seed, ulong TraceHash, TimeSpan VirtualTime, SimulationCounts Counts, string? Failure, IReadOnlyList<string> TraceTail)
 {
     /// <summary>The oracle that objected; null if none did, also when the code under test threw.</summary>

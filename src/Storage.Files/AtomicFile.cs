@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Storage;
 
 /// <summary>What <see cref="AtomicFile.Read"/> found.</summary>
-public abstract record AtomicFileResult
+internal abstract record AtomicFileResult
 {
     private AtomicFileResult()
     {
@@ -22,7 +22,7 @@ public abstract record AtomicFileResult
 
 /// <summary>A small file that is replaced as a whole: after a crash it holds the old content or the new, never a mixture.</summary>
 /// <remarks>Write a temporary file, sync it, rename it, sync the directory (Pillai et al., "All File Systems Are Not Created Equal", 2014).</remarks>
-public static class AtomicFile
+internal static class AtomicFile
 {
     internal const int HeaderSize = 16;
     private const uint Magic = 0x31464154; // "TAF1"

@@ -6,7 +6,7 @@ namespace Trefoil.Storage;
 
 /// <summary>Keeps a second process out of a data directory, by flock on its <c>LOCK</c> file.</summary>
 /// <remarks>The kernel releases it when the process ends, however it ends, so a stale file never has to be removed.</remarks>
-public sealed partial class DirectoryLock : IDisposable
+internal sealed partial class DirectoryLock : IDisposable
 {
     private const string FileName = "LOCK";
     private const int Exclusive = 2;

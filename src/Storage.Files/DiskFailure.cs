@@ -5,4 +5,4 @@ namespace Trefoil.Storage;
 /// Retrying an fsync is wrong: the kernel may have dropped the dirty pages and would report success (Rebello et al.,
 /// "Can Applications Recover from fsync Failures?", 2020). Nothing catches this in order to go on.
 /// </remarks>
-public sealed class DiskFailure(string message, Exception? cause = null) : IOException(message, cause);
+internal sealed class DiskFailure(string message, Exception? cause = null) : IOException(message, cause);

@@ -4,7 +4,7 @@ namespace Trefoil.Storage;
 
 /// <summary>The real disk, below one root directory.</summary>
 /// <remarks>The directories that it creates and the files that it opens to write are private to their owner.</remarks>
-public sealed class FileDisk : IDisk
+internal sealed class FileDisk : IDisk
 {
     private readonly string _root;
     private readonly string _below; // how the paths in it begin

@@ -6,7 +6,7 @@ namespace Trefoil.Storage;
 /// file contents by <see cref="IDiskFile.Sync"/>, names (created, renamed, deleted) by <see cref="SyncDirectory"/>.
 /// Errors are <see cref="IOException"/>; a failed sync is <see cref="DiskFailure"/>, after which nobody may go on.
 /// </remarks>
-public interface IDisk
+internal interface IDisk
 {
     /// <summary>Opens a file for reading and writing; a missing one is created if <paramref name="create"/>, else FileNotFoundException.</summary>
     IDiskFile Open(string path, bool create);
@@ -31,7 +31,7 @@ public interface IDisk
 }
 
 /// <summary>An open file. One owner; synchronous.</summary>
-public interface IDiskFile : IDisposable
+internal interface IDiskFile : IDisposable
 {
     /// <summary>Length in bytes.</summary>
     long Length { get; }

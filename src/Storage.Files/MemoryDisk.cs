@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Storage;
 
 /// <summary>What a crash does to what was not synced.</summary>
-public enum CrashMode
+internal enum CrashMode
 {
     /// <summary>The process died and the kernel lives: all is there, and what pends goes on pending, until a sync or a crash of another kind.</summary>
     KeepAll,
@@ -21,7 +21,7 @@ public enum CrashMode
 /// dead. A sync that fails drops the file's pending writes from what would survive, as Linux does with dirty pages.
 /// Not thread-safe. Deterministic: the same calls and the same generator give the same disk.
 /// </remarks>
-public sealed class MemoryDisk : IDisk
+internal sealed class MemoryDisk : IDisk
 {
     internal const int SectorSize = 512;
     private readonly SortedDictionary<string, MemoryInode> _names = new(StringComparer.Ordinal);

@@ -1,17 +1,17 @@
 namespace Trefoil.Storage;
 
 /// <summary>One entry of the Raft log as it is stored. <paramref name="Kind"/> is the caller's; persisted, so append-only.</summary>
-public sealed record StoredEntry(ulong Index, ulong Term, byte Kind, ReadOnlyMemory<byte> Data);
+internal sealed record StoredEntry(ulong Index, ulong Term, byte Kind, ReadOnlyMemory<byte> Data);
 
 /// <summary>The state machine at one index, and the voters it was cut under.</summary>
-public sealed record StoredSnapshot(ulong Index, ulong Term, ReadOnlyMemory<byte> Configuration, ReadOnlyMemory<byte> Data)
+internal sealed record StoredSnapshot(ulong Index, ulong Term, ReadOnlyMemory<byte> Configuration, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Replaces <see cref="Data"/> in a store that has a <see cref="SnapshotFolder"/>.</summary>
     internal SnapshotData? File { get; init; }
 }
 
 /// <summary>One step of Raft's persistence. Performed in the order of the members; one fsync of the log at most.</summary>
-public sealed record RaftWrite
+internal sealed record RaftWrite
 {
     /// <summary>Term and vote, always made durable (0 = no vote); null = unchanged.</summary>
     public (ulong Term, ulong Vote)? Ballot { get; init; }
@@ -45,11 +45,11 @@ public sealed record RaftWrite
 /// <param name="Snapshot">The last snapshot, if any.</param>
 /// <param name="Entries">The entries after the snapshot, consecutive.</param>
 /// <param name="TornBytes">Bytes given up as a torn write; a voter that finds any abstains until it has caught up.</param>
-public sealed record RaftRecovery(
+internal sealed record RaftRecovery(
     ulong Term, ulong Vote, ulong Commit, StoredSnapshot? Snapshot, IReadOnlyList<StoredEntry> Entries, long TornBytes);
 
 /// <summary>A store with what it recovered, or the reason why it may not start.</summary>
-public abstract record RaftOpenResult
+internal abstract record RaftOpenResult
 {
     private RaftOpenResult()
     {

@@ -8,7 +8,7 @@ namespace Trefoil.Storage;
 /// Knows nothing of Consensus, and no more of Raft than its log's shape. One owner. After a <see cref="DiskFailure"/> it
 /// refuses everything; the process ends and <see cref="Open(IDisk, string)"/> finds what was durable.
 /// </remarks>
-public sealed class RaftStore : IDisposable
+internal sealed class RaftStore : IDisposable
 {
     private const int EntryHeaderSize = sizeof(ulong) + sizeof(byte); // term, kind
     private const string BallotName = "ballot";

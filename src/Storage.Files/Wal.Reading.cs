@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Storage;
 
 /// <summary>Reading back what was written, for an owner that keeps little of it in memory.</summary>
-public sealed partial class Wal
+internal sealed partial class Wal
 {
     private byte[] _window = []; // kept between reads, because it may be a large object
 

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Storage;
 
 /// <summary>Syncing, rolling and trimming without holding the owner up: each in a Begin, a <see cref="WalTask"/> and an <see cref="End"/>.</summary>
-public sealed partial class Wal
+internal sealed partial class Wal
 {
     private const int RollSyncBytes = 256 << 10;
     private const int MostSyncsBeforeRoll = 3;

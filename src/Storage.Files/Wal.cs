@@ -10,7 +10,7 @@ namespace Trefoil.Storage;
 /// durable when it was written; <see cref="WalReplay"/> turns that into "torn" or "corrupt". Any error of the disk is
 /// final: from then on every call throws <see cref="DiskFailure"/>. One owner; not thread-safe.
 /// </remarks>
-public sealed partial class Wal : IDisposable
+internal sealed partial class Wal : IDisposable
 {
     private const int KeptBufferBytes = 8 << 20;
     private readonly IDisk _disk;

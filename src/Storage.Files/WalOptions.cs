@@ -1,7 +1,7 @@
 namespace Trefoil.Storage;
 
 /// <summary>Limits of one log.</summary>
-public sealed record WalOptions
+internal sealed record WalOptions
 {
     /// <summary>The longest record, in bytes; a longer one is misuse. Redis' longest key and longest value (512 MiB each) fit together.</summary>
     public const int MaxRecordBytes = 1100 << 20;
@@ -35,7 +35,7 @@ public sealed record WalOptions
 }
 
 /// <summary>What replaying a log does next; see <see cref="WalVisitor"/>.</summary>
-public enum WalStep
+internal enum WalStep
 {
     /// <summary>The record at this LSN.</summary>
     Record,
@@ -48,7 +48,7 @@ public enum WalStep
 }
 
 /// <summary>Receives the steps of a log in the order they were written. The bytes are valid during the call only.</summary>
-public delegate void WalVisitor(WalStep step, ulong lsn, ReadOnlySpan<byte> record);
+internal delegate void WalVisitor(WalStep step, ulong lsn, ReadOnlySpan<byte> record);
 
 /// <summary>What opening a log found.</summary>
 /// <param name="FirstLsn">LSN of the oldest record still there, or of the next one if there is none.</param>
@@ -56,10 +56,10 @@ public delegate void WalVisitor(WalStep step, ulong lsn, ReadOnlySpan<byte> reco
 /// <param name="Mark">The mark given to the last Commit that survived; 0 if none did.</param>
 /// <param name="TornBytes">Bytes cut off as the unfinished last write; 0 if the log ended cleanly.</param>
 /// <param name="TornAt">File and offset of the cut; empty if there was none.</param>
-public sealed record WalRecovery(ulong FirstLsn, ulong NextLsn, ulong Mark, long TornBytes, string TornAt);
+internal sealed record WalRecovery(ulong FirstLsn, ulong NextLsn, ulong Mark, long TornBytes, string TornAt);
 
 /// <summary>A log ready to append to, or the reason why it may not be used.</summary>
-public abstract record WalOpenResult
+internal abstract record WalOpenResult
 {
     private WalOpenResult()
     {

@@ -5,7 +5,7 @@ namespace Trefoil.Storage;
 /// <c>Wal.BeginSync / BeginRoll / BeginDrop</c> make it, <see cref="Run"/> touches files only, <c>Wal.End</c> (the owner again) makes its
 /// result known to the log. One at a time per log. While a roll is under way nothing can be committed: records wait in memory.
 /// </remarks>
-public sealed class WalTask
+internal sealed class WalTask
 {
     private readonly Func<IDiskFile?> _work;
 

@@ -3,7 +3,7 @@ using Trefoil.Replication.Quorums;
 namespace Trefoil.Assertions.Cluster;
 
 /// <summary>How many durable copies a write waits for before its client hears back. Names and meanings are published: they stay.</summary>
-public enum AckLevel
+internal enum AckLevel
 {
     /// <summary>One: where it was taken.</summary>
     Local,
@@ -19,7 +19,7 @@ public enum AckLevel
 }
 
 /// <summary>What the levels of acknowledgement ask for.</summary>
-public static class AckLevels
+internal static class AckLevels
 {
     /// <summary>Reads a level; <see cref="AckLevel.Quorum"/> for null, false for what is none.</summary>
     public static bool TryParse(string? text, out AckLevel level)

@@ -14,7 +14,7 @@ using Trefoil.Sharding.Ranges;
 namespace Trefoil.Assertions.Cluster;
 
 /// <summary>Connects this node's assertions to the cluster: range ownership and peer clients. Thread-safe.</summary>
-public sealed class AssertionCluster : IDisposable
+internal sealed class AssertionCluster : IDisposable
 {
     /// <summary>How long a live member may take to persist records: the default timeout of a write.</summary>
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(10);

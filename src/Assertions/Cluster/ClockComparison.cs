@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Cluster;
 /// <summary>What a peer's clock showed, as this node saw it.</summary>
 /// <param name="AheadMs">How far it is ahead of this node's clock; negative: behind.</param>
 /// <param name="WithinMs">How far wrong that may be: half of the time that question and answer took.</param>
-public readonly record struct ClockReading(long AheadMs, long WithinMs)
+internal readonly record struct ClockReading(long AheadMs, long WithinMs)
 {
     /// <summary>From an answer that carries the peer's time.</summary>
     /// <param name="sentMs">This node's clock when it asked.</param>
@@ -16,7 +16,7 @@ public readonly record struct ClockReading(long AheadMs, long WithinMs)
 
 /// <summary>Tells whether this node's clock is the one that is wrong.</summary>
 /// <remarks>Claims are ordered by clocks, so a node whose clock is off would make its claims win or lose wrongly: it accepts nothing.</remarks>
-public static class ClockComparison
+internal static class ClockComparison
 {
     /// <summary>Most that a clock may differ from the median of its peers, in ms. Less than the 500 by which a reading may push another clock.</summary>
     public const long MaxOffsetMs = 400;

@@ -4,7 +4,7 @@ using Trefoil.Rpc;
 namespace Trefoil.Assertions.Cluster;
 
 /// <summary>Compares this node's clock with those of its peers, and has the node refuse writes while it is the one that is wrong.</summary>
-public sealed class ClockWatch : IAsyncDisposable
+internal sealed class ClockWatch : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 

@@ -7,7 +7,7 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="Look">Makes a map of the present; told whether this node answers alone.</param>
 /// <param name="Propose">Has a change of the topology agreed on.</param>
 /// <param name="Records">Gives records to other members and gets theirs.</param>
-public sealed record ClusterAccess(
+internal sealed record ClusterAccess(
     Func<bool, ClusterMap> Look,
     Func<Func<RequestId, TopologyCommand>, CancellationToken, ValueTask<CommandResult>> Propose,
     SyncClient Records);

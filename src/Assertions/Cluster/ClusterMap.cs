@@ -10,10 +10,10 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="Rpc">Its port between nodes.</param>
 /// <param name="IsAlive">It was not found dead.</param>
 /// <param name="KeepsAssertions">It has a store for them.</param>
-public sealed record ClusterPeer(NodeId Id, HostPort Api, HostPort Rpc, bool IsAlive, bool KeepsAssertions);
+internal sealed record ClusterPeer(NodeId Id, HostPort Api, HostPort Rpc, bool IsAlive, bool KeepsAssertions);
 
 /// <summary>Who keeps what and who is there, as this node sees it at one moment. Immutable: a request looks at one map from its beginning to its end.</summary>
-public sealed class ClusterMap
+internal sealed class ClusterMap
 {
     private readonly Dictionary<NodeId, ClusterPeer> _peers; // looked up, never walked
     private readonly bool _hasCaughtUp;

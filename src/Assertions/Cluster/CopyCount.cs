@@ -11,7 +11,7 @@ namespace Trefoil.Assertions.Cluster;
 /// </remarks>
 /// <param name="level">What was asked for.</param>
 /// <param name="serving">The owners that serve the range: they say how many copies a level asks for. One that still catches up counts as one who keeps it for an owner.</param>
-public sealed class CopyCount(AckLevel level, IReadOnlyList<NodeId> serving)
+internal sealed class CopyCount(AckLevel level, IReadOnlyList<NodeId> serving)
 {
     private readonly List<NodeId> _copies = [];
     private readonly List<(NodeId Node, bool IsPending)> _asked = [];

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Assertions.Cluster;
 
 /// <summary>Records that this node keeps for a member that is away: each may be one of the copies that a client was told of.</summary>
-public static class KeptRecords
+internal static class KeptRecords
 {
     /// <summary>Who must have them on its disk before they may be given up here.</summary>
     /// <remarks>

@@ -7,14 +7,14 @@ namespace Trefoil.Assertions.Cluster;
 /// <summary>What one node said of a page: items in the order of their keys, and how far it has looked.</summary>
 /// <param name="Items">JSON objects with a subject and a predicate.</param>
 /// <param name="Through">The last key that it looked at; null: there is nothing more.</param>
-public sealed record PagePart(IReadOnlyList<JsonElement> Items, ClaimKey? Through);
+internal sealed record PagePart(IReadOnlyList<JsonElement> Items, ClaimKey? Through);
 
 /// <summary>Parts of a page from nodes that keep different ranges, as the one page that a node with all ranges would have given.</summary>
 /// <remarks>
 /// Subjects and predicates have one order everywhere, so where one range was left is where all were left: a cursor is the last key, and stays good when
 /// ranges split, merge or change their owners between two pages.
 /// </remarks>
-public static class PageMerge
+internal static class PageMerge
 {
     /// <summary>Merges parts whose keys are disjoint.</summary>
     /// <param name="parts">One or more.</param>

@@ -9,7 +9,7 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="Among">
 /// Empty: the whole answer is wanted. Else the nodes that answer together: each speaks for the ranges that it serves and none before it in the list.
 /// </param>
-public sealed record Passage(ulong RangesVersion, IReadOnlyList<NodeId> Among)
+internal sealed record Passage(ulong RangesVersion, IReadOnlyList<NodeId> Among)
 {
     /// <summary>The header that it is in: <c>version</c> or <c>version;node,node</c>.</summary>
     public const string Header = "X-Trefoil-Passed";

@@ -11,13 +11,13 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="Target">Path and query as the client sent them, undecoded.</param>
 /// <param name="Headers">What goes with it.</param>
 /// <param name="Body">Empty for none.</param>
-public sealed record PeerRequest(string Method, string Target, IReadOnlyList<KeyValuePair<string, string>> Headers, ReadOnlyMemory<byte> Body = default);
+internal sealed record PeerRequest(string Method, string Target, IReadOnlyList<KeyValuePair<string, string>> Headers, ReadOnlyMemory<byte> Body = default);
 
 /// <summary>What another member answered, or this node to itself.</summary>
 /// <param name="Status">Of HTTP.</param>
 /// <param name="Headers">Those that a client gets to see.</param>
 /// <param name="Body">All of it.</param>
-public sealed record PeerAnswer(int Status, IReadOnlyList<KeyValuePair<string, string>> Headers, ReadOnlyMemory<byte> Body)
+internal sealed record PeerAnswer(int Status, IReadOnlyList<KeyValuePair<string, string>> Headers, ReadOnlyMemory<byte> Body)
 {
     /// <summary>The member does not keep what it was asked about: whoever asked went by an old map.</summary>
     public bool IsStaleRoute => Status == (int)HttpStatusCode.MisdirectedRequest;
@@ -38,7 +38,7 @@ public sealed record PeerAnswer(int Status, IReadOnlyList<KeyValuePair<string, s
 }
 
 /// <summary>Asks other members over their HTTP ports: connections are kept, answers are read whole. Any thread.</summary>
-public sealed class PeerHttp : IDisposable
+internal sealed class PeerHttp : IDisposable
 {
     /// <summary>How long the whole answer may take; it travels with the question. A number of seconds.</summary>
     public const string TimeoutHeader = "X-Request-Timeout";

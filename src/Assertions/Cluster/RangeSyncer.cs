@@ -12,7 +12,7 @@ namespace Trefoil.Assertions.Cluster;
 
 /// <summary>Keeps the ranges of this node equal to what their other owners have, and has a new owner promoted once it has everything.</summary>
 /// <remarks>Whatever a write missed (an owner that was away, a lost call, a copy kept elsewhere) is found here, without anybody's hand.</remarks>
-public sealed class RangeSyncer : IAsyncDisposable
+internal sealed class RangeSyncer : IAsyncDisposable
 {
     private static readonly TimeSpan SizingInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProposalTimeout = TimeSpan.FromSeconds(5);

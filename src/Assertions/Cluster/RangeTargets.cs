@@ -4,7 +4,7 @@ using Trefoil.Replication.Merkle;
 namespace Trefoil.Assertions.Cluster;
 
 /// <summary>What a node compares with whom: its ranges with their other owners, and with every member what has no subject any more.</summary>
-public static class RangeTargets
+internal static class RangeTargets
 {
     /// <summary>By the map as it is now, with nodes that are there.</summary>
     public static IEnumerable<SyncTarget> Of(ClusterMap map)

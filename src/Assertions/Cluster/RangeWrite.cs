@@ -7,7 +7,7 @@ namespace Trefoil.Assertions.Cluster;
 /// <summary>What a request writes into one range.</summary>
 /// <param name="range">Which; null where nobody shares any.</param>
 /// <param name="make">Makes its records, at most once, with readings of the clock.</param>
-public sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>, List<Record>> make)
+internal sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>, List<Record>> make)
 {
     /// <summary>The same records as they were sent again, after the range's owners had changed.</summary>
     private List<RangeWrite>? _resent;

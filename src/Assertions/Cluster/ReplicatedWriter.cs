@@ -9,11 +9,11 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="Result">The local store's result. Nothing was sent to peers unless it accepted the write.</param>
 /// <param name="At">The write's newest acceptance time.</param>
 /// <param name="IsEnough">False if it is stored on fewer nodes than requested; it will reach the others later.</param>
-public sealed record WriteOutcome(PostResult Result, HybridTime At, bool IsEnough);
+internal sealed record WriteOutcome(PostResult Result, HybridTime At, bool IsEnough);
 
 /// <summary>Writes to this node's ranges, on the local disk and the other owners in parallel, until enough copies
 /// exist.</summary>
-public sealed class ReplicatedWriter
+internal sealed class ReplicatedWriter
 {
     /// <summary>How long a write waits without any answer before other members are sent hints.</summary>
     private static readonly TimeSpan HintDelay = TimeSpan.FromSeconds(1.5);

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Assertions.Cluster;
 
 /// <summary>Chooses the few nodes that together answer for many ranges.</summary>
-public static class Speakers
+internal static class Speakers
 {
     /// <summary>Nodes that serve all ranges with subjects of a prefix, this one first if it can; null if for one of them there is nobody.</summary>
     /// <param name="map">Who keeps what.</param>

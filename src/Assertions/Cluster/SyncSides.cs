@@ -7,7 +7,7 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="turns">Keeps both from comparing the same from both ends.</param>
 /// <param name="here">Answers for this node.</param>
 /// <param name="there">Asks a peer's <c>rpc_port</c>; one that is away refuses.</param>
-public sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnswer>> here, Func<HostPort, SyncRequest, CancellationToken, Task<SyncAnswer>> there)
+internal sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnswer>> here, Func<HostPort, SyncRequest, CancellationToken, Task<SyncAnswer>> there)
 {
     /// <inheritdoc cref="SyncSession.CopiesInBulk"/>
     internal Func<bool> CopiesInBulk { get; init; } = static () => false;

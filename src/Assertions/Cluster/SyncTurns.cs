@@ -10,7 +10,7 @@ namespace Trefoil.Assertions.Cluster;
 /// </remarks>
 /// <param name="self">This node.</param>
 /// <param name="time">For <see cref="Longest"/>.</param>
-public sealed class SyncTurns(NodeId self, TimeProvider time)
+internal sealed class SyncTurns(NodeId self, TimeProvider time)
 {
     /// <summary>A question waits no longer, and whoever sent it is still there then. Beyond it both compare, which costs twice and does no harm.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);

@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Cluster;
 
 /// <summary>For each range here and each other owner of it: up to when this node has what that one accepted. Not thread-safe.</summary>
 /// <remarks>An owner that has died keeps its last one: what it accepted since, and nobody else has, may still come.</remarks>
-public sealed class Watermarks
+internal sealed class Watermarks
 {
     private Dictionary<SyncPair, long> _through = []; // looked up, never walked
 

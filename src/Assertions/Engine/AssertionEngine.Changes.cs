@@ -6,7 +6,7 @@ using Trefoil.Assertions.Store;
 namespace Trefoil.Assertions.Engine;
 
 /// <summary>Time travel.</summary>
-public static partial class AssertionEngine
+internal static partial class AssertionEngine
 {
     /// <summary>Which answers differ between two instants.</summary>
     /// <param name="reader">What is known.</param>

@@ -5,7 +5,7 @@ using Trefoil.Assertions.Store;
 namespace Trefoil.Assertions.Engine;
 
 /// <summary>The tree of concepts.</summary>
-public static partial class AssertionEngine
+internal static partial class AssertionEngine
 {
     /// <summary>What is at a path (empty: the roots) and directly below it.</summary>
     /// <param name="reader">What is known.</param>

@@ -5,7 +5,7 @@ using Trefoil.Assertions.Store;
 namespace Trefoil.Assertions.Engine;
 
 /// <summary>Proofs and provenance.</summary>
-public static partial class AssertionEngine
+internal static partial class AssertionEngine
 {
     /// <summary>Proves that an assertion is among the claims of its subject.</summary>
     /// <remarks>

@@ -5,7 +5,7 @@ using Trefoil.Assertions.Store;
 namespace Trefoil.Assertions.Engine;
 
 /// <summary>Reading through a lens.</summary>
-public static partial class AssertionEngine
+internal static partial class AssertionEngine
 {
     /// <summary>Looks at every key of a selection through a lens.</summary>
     /// <param name="reader">What is known.</param>

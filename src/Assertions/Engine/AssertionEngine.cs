@@ -10,7 +10,7 @@ namespace Trefoil.Assertions.Engine;
 /// Synchronous, without a clock, a task or a lock: readings of clocks come in, records to store go out. Reads work on one
 /// <see cref="AssertionReader"/>, so that the parts of an answer fit each other.
 /// </remarks>
-public static partial class AssertionEngine
+internal static partial class AssertionEngine
 {
     /// <summary>The records that a post comes to, added to <paramref name="records"/>: the claim first, then its signature if it has one.</summary>
     public static void Post(PostedAssertion posted, HybridTime at, List<Record> records)

@@ -9,16 +9,16 @@ namespace Trefoil.Assertions.Engine;
 /// <param name="HasMoreOwn">It has predicates that are not among them.</param>
 /// <param name="Below">Its children.</param>
 /// <param name="Next">The child to go on after; empty at the end.</param>
-public sealed record ConceptPage(ClaimCount Claims, IReadOnlyList<OwnPredicate> Own, bool HasMoreOwn, IReadOnlyList<ConceptSummary> Below, Utf8Text Next);
+internal sealed record ConceptPage(ClaimCount Claims, IReadOnlyList<OwnPredicate> Own, bool HasMoreOwn, IReadOnlyList<ConceptSummary> Below, Utf8Text Next);
 
 /// <summary>How many claims; if there are more than are counted, that many and no more.</summary>
-public readonly record struct ClaimCount(int Count, bool HasMore);
+internal readonly record struct ClaimCount(int Count, bool HasMore);
 
 /// <summary>What is said of a place under one predicate.</summary>
 /// <param name="Predicate">Which.</param>
 /// <param name="Answer">What skeptic sees in it.</param>
 /// <param name="IsPartial">Not all claims were looked at.</param>
-public sealed record OwnPredicate(Utf8Text Predicate, LensAnswer Answer, bool IsPartial);
+internal sealed record OwnPredicate(Utf8Text Predicate, LensAnswer Answer, bool IsPartial);
 
 /// <summary>One child.</summary>
 /// <param name="Path">Its whole path.</param>
@@ -28,4 +28,4 @@ public sealed record OwnPredicate(Utf8Text Predicate, LensAnswer Answer, bool Is
 /// <param name="ConflictPpm">The highest conflict of any subject and predicate that was looked at, in it and below it.</param>
 /// <param name="Verdict">Of that one; null if nothing there counts.</param>
 /// <param name="IsPartial">Not all of them were looked at.</param>
-public sealed record ConceptSummary(Utf8Text Path, bool HasOwn, bool HasBelow, ClaimCount Claims, uint ConflictPpm, Verdict? Verdict, bool IsPartial);
+internal sealed record ConceptSummary(Utf8Text Path, bool HasOwn, bool HasBelow, ClaimCount Claims, uint ConflictPpm, Verdict? Verdict, bool IsPartial);

@@ -3,7 +3,7 @@ using Trefoil.Assertions.Store;
 namespace Trefoil.Assertions.Engine;
 
 /// <summary>How much one question may look at.</summary>
-public sealed record EngineLimits
+internal sealed record EngineLimits
 {
     /// <summary>What a server has unless it is configured otherwise.</summary>
     public static EngineLimits Default { get; } = new();

@@ -10,4 +10,4 @@ namespace Trefoil.Assertions.Engine;
 /// <param name="Path">From the bottom.</param>
 /// <param name="Root">What two nodes compare: equal roots, equal sets of claims.</param>
 /// <param name="Through">The newest arrival that was looked at.</param>
-public sealed record InclusionProof(ConceptPath Subject, AssertionId Id, int Index, int Count, IReadOnlyList<byte[]> Path, byte[] Root, ulong Through);
+internal sealed record InclusionProof(ConceptPath Subject, AssertionId Id, int Index, int Count, IReadOnlyList<byte[]> Path, byte[] Root, ulong Through);

@@ -10,7 +10,7 @@ namespace Trefoil.Assertions.Engine;
 /// <param name="After">The answer as of the second; null with <paramref name="Before"/>.</param>
 /// <param name="Added">Claims accepted in between, oldest first.</param>
 /// <param name="Retracted">Claims retracted in between, that were known at the first.</param>
-public sealed record KeyChange(ClaimKey Key, LensAnswer? Before, LensAnswer? After, IReadOnlyList<AssertionId> Added, IReadOnlyList<AssertionId> Retracted)
+internal sealed record KeyChange(ClaimKey Key, LensAnswer? Before, LensAnswer? After, IReadOnlyList<AssertionId> Added, IReadOnlyList<AssertionId> Retracted)
 {
     /// <inheritdoc cref="KeyAnswer.LacksModel"/>
     internal bool LacksModel { get; init; }
@@ -19,7 +19,7 @@ public sealed record KeyChange(ClaimKey Key, LensAnswer? Before, LensAnswer? Aft
 /// <summary>Some of the changes, in the order of subjects, then predicates.</summary>
 /// <param name="Changes">Perhaps none although there are more.</param>
 /// <param name="Next">Where to go on; null at the end.</param>
-public sealed record ChangePage(IReadOnlyList<KeyChange> Changes, ClaimKey? Next)
+internal sealed record ChangePage(IReadOnlyList<KeyChange> Changes, ClaimKey? Next)
 {
     /// <inheritdoc cref="LensPage.DependsOnActs"/>
     internal bool DependsOnActs { get; init; }

@@ -3,7 +3,7 @@ using Trefoil.Assertions.Model;
 namespace Trefoil.Assertions.Engine;
 
 /// <summary>The root of a <see cref="MerkleTree"/> over ids that come one after the other: it keeps one hash per level.</summary>
-public sealed class MerkleFold
+internal sealed class MerkleFold
 {
     // The bits of Count, the highest first: each is the size of a full subtree, and has its root here.
     private readonly Stack<byte[]> _roots = new();

@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Engine;
 
 /// <summary>A Merkle tree over ids in their order, shaped as in RFC 6962, 2.1, with BLAKE3: leaf = H(0 ‖ id), node = H(1 ‖ left ‖ right).</summary>
 /// <remarks>The left half of n leaves has as many as the greatest power of two below n. No leaves: H of nothing.</remarks>
-public static class MerkleTree
+internal static class MerkleTree
 {
     private const int NodeBytes = 1 + (2 * Blake3.HashSize);
 

@@ -7,7 +7,7 @@ namespace Trefoil.Assertions.Engine;
 
 /// <summary>Where a query goes on, and a fingerprint of the query that it belongs to.</summary>
 /// <remarks>Opaque to clients: base64url of the fingerprint and a place, which is a text of the asking route's.</remarks>
-public static class QueryCursor
+internal static class QueryCursor
 {
     private const int FingerprintSize = 8;
 

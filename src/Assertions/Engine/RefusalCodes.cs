@@ -3,7 +3,7 @@ using Trefoil.Assertions.Model;
 namespace Trefoil.Assertions.Engine;
 
 /// <summary>Codes of refusals beyond those of malformed content (<see cref="InvalidCodes"/>). Published names: they stay, and each keeps its meaning.</summary>
-public static class RefusalCodes
+internal static class RefusalCodes
 {
     public const string UnknownAssertion = "unknown_assertion";
     public const string Redacted = "redacted";

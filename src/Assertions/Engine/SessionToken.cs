@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Assertions.Engine;
 
 /// <summary>A place in the history of acceptances as clients carry it: <c>milliseconds-counter-node</c>, the last as 32 hex digits.</summary>
-public static class SessionToken
+internal static class SessionToken
 {
     /// <summary>Writes a reading.</summary>
     public static string Write(HybridTime time) =>

@@ -10,7 +10,7 @@ using Trefoil.Storage;
 namespace Trefoil.Assertions.Http;
 
 /// <summary>Serves all API routes. Until <see cref="Open"/>, all but the health routes reply "starting".</summary>
-public sealed class AssertionApi : IDisposable, IHttpApi
+internal sealed class AssertionApi : IDisposable, IHttpApi
 {
     private readonly Func<ClusterView> _cluster;
     private readonly Action<string, Exception> _failed;

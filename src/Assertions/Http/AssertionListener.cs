@@ -5,7 +5,7 @@ using Trefoil.Security;
 namespace Trefoil.Assertions.Http;
 
 /// <summary>Serves an <see cref="AssertionApi"/> on a port.</summary>
-public sealed class AssertionListener : IAsyncDisposable
+internal sealed class AssertionListener : IAsyncDisposable
 {
     private readonly AssertionApi _api;
     private HttpHost? _host;

@@ -8,7 +8,7 @@ namespace Trefoil.Assertions.Http;
 /// <param name="Version">Of the topology.</param>
 /// <param name="Members">All of them, this node too, by id.</param>
 /// <param name="NotReady">Why this node should get no requests now, beside its recovery; empty if it should.</param>
-public sealed record ClusterView(string Name, string Id, ulong Version, IReadOnlyList<ClusterMember> Members, IReadOnlyList<string> NotReady);
+internal sealed record ClusterView(string Name, string Id, ulong Version, IReadOnlyList<ClusterMember> Members, IReadOnlyList<string> NotReady);
 
 /// <summary>One member.</summary>
 /// <param name="Id">The node.</param>
@@ -16,4 +16,4 @@ public sealed record ClusterView(string Name, string Id, ulong Version, IReadOnl
 /// <param name="ApiPort">Its HTTP port.</param>
 /// <param name="Zone">Its failure domain; empty if not told.</param>
 /// <param name="State">alive, suspect, dead or unknown.</param>
-public sealed record ClusterMember(NodeId Id, string Host, int ApiPort, string Zone, string State);
+internal sealed record ClusterMember(NodeId Id, string Host, int ApiPort, string Zone, string State);

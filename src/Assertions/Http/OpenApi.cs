@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Http;
 
 /// <summary>The description of the API that generators of clients read: <c>openapi.json</c>, written by hand and embedded.</summary>
-public static class OpenApi
+internal static class OpenApi
 {
     private const string Name = "openapi.json";
 

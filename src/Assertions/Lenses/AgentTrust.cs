@@ -3,7 +3,7 @@ using Trefoil.Assertions.Model;
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>How far agents are trusted, 0..<see cref="Ppm.One"/>; whoever is not named is trusted fully.</summary>
-public sealed class AgentTrust
+internal sealed class AgentTrust
 {
     /// <summary>Most agents that one can name.</summary>
     public const int MaxAgents = 1024;

@@ -5,7 +5,7 @@ using Trefoil.Assertions.Records;
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>A claim as JSON: the assertion as it was stated, then what its records come to.</summary>
-public static class ClaimJson
+internal static class ClaimJson
 {
     /// <summary>Writes a claim as a lens counts it.</summary>
     public static void Write(Utf8JsonWriter json, LensClaim claim)

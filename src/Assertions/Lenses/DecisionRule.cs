@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>What decided between a winner and the best of those it beat.</summary>
-public enum DecisionRule : byte
+internal enum DecisionRule : byte
 {
     /// <summary>There was nothing else to choose.</summary>
     Only = 0,

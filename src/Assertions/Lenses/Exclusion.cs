@@ -3,7 +3,7 @@ using Trefoil.Assertions.Model;
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>Why a claim was no candidate; the first that holds.</summary>
-public enum ExclusionReason : byte
+internal enum ExclusionReason : byte
 {
     /// <summary>Its author or an administrator retracted it.</summary>
     Retracted = 0,
@@ -31,4 +31,4 @@ public enum ExclusionReason : byte
 }
 
 /// <summary>A claim that was known and did not count.</summary>
-public sealed record Exclusion(AssertionId Id, ExclusionReason Reason);
+internal sealed record Exclusion(AssertionId Id, ExclusionReason Reason);

@@ -7,7 +7,7 @@ namespace Trefoil.Assertions.Lenses;
 /// Each lens measures with whole numbers and takes the greatest; of equals the one that is last in the total order of
 /// claims (HLC physical, HLC logical, node id, assertion id). So of claims that are as good the latest wins, in every lens.
 /// </remarks>
-public static class Lens
+internal static class Lens
 {
     /// <summary>Most claims one call takes; the caller refuses a question that has more.</summary>
     public const int MaxClaims = 100_000;

@@ -3,7 +3,7 @@ using Trefoil.Assertions.Model;
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>What a lens sees in a set of claims. Equal claims and options give equal answers, to the byte of <see cref="ToJson"/>.</summary>
-public sealed record LensAnswer
+internal sealed record LensAnswer
 {
     public required LensOptions Options { get; init; }
 

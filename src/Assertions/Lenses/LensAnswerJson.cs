@@ -5,7 +5,7 @@ using Trefoil.Assertions.Model;
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>Answers as JSON, each field in its fixed place, so that equal answers are equal bytes.</summary>
-public static class LensAnswerJson
+internal static class LensAnswerJson
 {
     /// <summary>Writes the members of an answer into an object that is open.</summary>
     public static void WriteMembers(Utf8JsonWriter json, LensAnswer answer)

@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>The ways to resolve claims that contradict each other.</summary>
-public enum LensKind : byte
+internal enum LensKind : byte
 {
     /// <summary>The latest claim.</summary>
     Recency = 0,

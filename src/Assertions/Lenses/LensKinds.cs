@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>Names of lenses.</summary>
-public static class LensKinds
+internal static class LensKinds
 {
     /// <summary>The lens of a query that names none.</summary>
     public const LensKind Default = LensKind.Recency;

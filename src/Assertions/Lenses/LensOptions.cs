@@ -4,7 +4,7 @@ using Trefoil.Assertions.Reliability;
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>A lens and the wrappers around it, which compose with every lens and with each other.</summary>
-public sealed record LensOptions
+internal sealed record LensOptions
 {
     public LensKind Lens { get; init; } = LensKinds.Default;
 

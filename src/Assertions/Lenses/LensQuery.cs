@@ -6,7 +6,7 @@ namespace Trefoil.Assertions.Lenses;
 
 /// <summary>Reads a lens and its wrappers from names and values, as in the query of a URL: <c>lens=authority&amp;minTier=Expert&amp;decay=on</c>.</summary>
 /// <remarks>Refusals name the parameter as <see cref="Invalid.Field"/>. Each parameter is given once at most; an empty value is a value.</remarks>
-public sealed class LensQuery
+internal sealed class LensQuery
 {
     /// <summary>Longest value, in UTF-16 units; the trust in <see cref="AgentTrust.MaxAgents"/> agents is below it.</summary>
     public const int MaxValueLength = 80 * AgentTrust.MaxAgents;

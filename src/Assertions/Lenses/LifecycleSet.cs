@@ -3,7 +3,7 @@ using Trefoil.Assertions.Model;
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>Which states of review a lens lets in, one bit each.</summary>
-public readonly record struct LifecycleSet(byte Bits)
+internal readonly record struct LifecycleSet(byte Bits)
 {
     /// <summary>All but Rejected: what counts unless a query says otherwise.</summary>
     public static readonly LifecycleSet NotRejected = new((1 << Lifecycles.Count) - 1 - (1 << (int)Lifecycle.Rejected));

@@ -7,4 +7,4 @@ namespace Trefoil.Assertions.Lenses;
 /// <param name="Winner">Its claim with the highest confidence × trust, of equals the latest.</param>
 /// <param name="Candidates">How many claims are of this tier, at least 1.</param>
 /// <param name="ConflictPpm">How much they contradict each other.</param>
-public sealed record TierAnswer(SourceClass Tier, LensClaim Winner, int Candidates, uint ConflictPpm);
+internal sealed record TierAnswer(SourceClass Tier, LensClaim Winner, int Candidates, uint ConflictPpm);

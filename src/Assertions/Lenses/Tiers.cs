@@ -3,7 +3,7 @@ using Trefoil.Assertions.Model;
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>What the tier of a source is worth.</summary>
-public static class Tiers
+internal static class Tiers
 {
     private const long DayMs = 24 * 60 * 60 * 1000;
 

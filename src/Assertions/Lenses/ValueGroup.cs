@@ -6,7 +6,7 @@ namespace Trefoil.Assertions.Lenses;
 /// <param name="Claims">The latest first; never empty.</param>
 /// <param name="Agents">Distinct agents behind them: authors and co-signers. All anonymous ones are one.</param>
 /// <param name="WeightPpm">Sum of the claims' confidences, each times the trust in its agent.</param>
-public sealed record ValueGroup(IReadOnlyList<LensClaim> Claims, int Agents, long WeightPpm)
+internal sealed record ValueGroup(IReadOnlyList<LensClaim> Claims, int Agents, long WeightPpm)
 {
     /// <summary>The value, as <see cref="Speaker"/> spells it.</summary>
     public ClaimObject Object => Speaker.Object;

@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Lenses;
 
 /// <summary>How far the claims agree.</summary>
-public enum Verdict : byte
+internal enum Verdict : byte
 {
     /// <summary>One value.</summary>
     Unanimous = 0,

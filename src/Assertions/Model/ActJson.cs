@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Model;
 
 /// <summary>Reads what agents do to assertions: votes, retractions, steps of the lifecycle. Refusals are as precise as those of assertions.</summary>
 /// <remarks>A signature that is given is verified.</remarks>
-public static class ActJson
+internal static class ActJson
 {
     /// <summary>Longest body, in bytes.</summary>
     public const int MaxBytes = 4096;

@@ -4,7 +4,7 @@ namespace Trefoil.Assertions.Model;
 
 /// <summary>Who asserts, votes or retracts: an Ed25519 public key, or nobody in particular.</summary>
 /// <remarks>Ordered as bytes.</remarks>
-public readonly record struct AgentKey : IComparable<AgentKey>
+internal readonly record struct AgentKey : IComparable<AgentKey>
 {
     /// <summary>Length on the wire and on disk, in bytes.</summary>
     public const int Size = Word256.Size;

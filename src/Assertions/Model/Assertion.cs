@@ -6,7 +6,7 @@ namespace Trefoil.Assertions.Model;
 /// <see cref="EffectiveClass"/> and <see cref="EffectiveLifecycle"/> say what it counts as. <see cref="AssertionRules.Check"/>
 /// tells whether one built by hand may be encoded; one that was read is always good. Equal means equal canonical bytes.
 /// </remarks>
-public sealed record Assertion
+internal sealed record Assertion
 {
     public const int MaxPredicateBytes = 256;
     public const int MaxSourceHashBytes = 64;

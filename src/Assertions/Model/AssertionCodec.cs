@@ -10,7 +10,7 @@ namespace Trefoil.Assertions.Model;
 /// sorted by id. What does not encode back to the same bytes is refused, so an id has exactly one body.
 /// An update has the first byte 2 and a fifteenth field. It fits into the slack of <see cref="MaxBytes"/>.
 /// </remarks>
-public static class AssertionCodec
+internal static class AssertionCodec
 {
     public const byte Version = 1;
 

@@ -4,7 +4,7 @@ namespace Trefoil.Assertions.Model;
 
 /// <summary>The name of an assertion: BLAKE3-256 of its canonical body behind a domain tag (<see cref="AssertionCodec"/>).</summary>
 /// <remarks>Ordered as bytes, which is also the order of the hex texts.</remarks>
-public readonly record struct AssertionId : IComparable<AssertionId>
+internal readonly record struct AssertionId : IComparable<AssertionId>
 {
     /// <summary>Length on the wire and on disk, in bytes.</summary>
     public const int Size = Word256.Size;

@@ -2,7 +2,7 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Model;
 
-public static partial class AssertionJson
+internal static partial class AssertionJson
 {
     /// <summary>Reads one assertion; what is wrong is told by code, field and reason, and nothing is filled in.</summary>
     public static Invalid? TryRead(ReadOnlySpan<byte> utf8, out PostedAssertion? posted) => TryRead(utf8, new ByteWriter(512), out posted);

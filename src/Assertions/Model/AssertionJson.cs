@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Trefoil.Assertions.Model;
 
 /// <summary>Assertions as JSON: <c>{"subject":"drug/aspirin","predicate":"treats","object":{"Text":"pain"},"confidence":0.9}</c>.</summary>
-public static partial class AssertionJson
+internal static partial class AssertionJson
 {
     /// <summary>Longest body of one assertion, in bytes: every text escaped as \u00XX, and as much again for layout.</summary>
     public const int MaxBytes = 1 << 20;

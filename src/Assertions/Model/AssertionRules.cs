@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Model;
 
 /// <summary>What an assertion must fulfil beyond the types of its fields: the same rules for JSON, canonical bytes and code.</summary>
-public static class AssertionRules
+internal static class AssertionRules
 {
     /// <summary>The first rule that is broken, its field as in JSON; null if all hold.</summary>
     public static Invalid? Check(Assertion assertion)

@@ -4,7 +4,7 @@ using System.Globalization;
 namespace Trefoil.Assertions.Model;
 
 /// <summary>The five kinds of values. Numbers are stored; append only.</summary>
-public enum ObjectKind : byte
+internal enum ObjectKind : byte
 {
     Text = 0,
     Number = 1,
@@ -18,7 +18,7 @@ public enum ObjectKind : byte
 /// Canonical: the kind, then UTF-8 (Text, Reference), or 8 bytes little-endian (Number: IEEE 754, -0.0 as 0.0, finite;
 /// Integer: two's complement), or 0 / 1. Two values are equal when their bytes are: Number 1 and Integer 1 are not.
 /// </remarks>
-public readonly struct ClaimObject : IEquatable<ClaimObject>
+internal readonly struct ClaimObject : IEquatable<ClaimObject>
 {
     /// <summary>Longest text, in bytes.</summary>
     public const int MaxTextBytes = 64 * 1024;

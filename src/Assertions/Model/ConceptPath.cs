@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Model;
 /// Segments between slashes, none empty, at most <see cref="MaxBytes"/> of UTF-8 in all, taken as sent. Characters below
 /// U+0020 and U+007F are refused, so that a path can be shown in one line and an index can use byte 0 between its parts.
 /// </remarks>
-public readonly record struct ConceptPath : IComparable<ConceptPath>
+internal readonly record struct ConceptPath : IComparable<ConceptPath>
 {
     /// <summary>Longest path, in bytes.</summary>
     public const int MaxBytes = 1024;

@@ -3,7 +3,7 @@ using Rfc8032 = Org.BouncyCastle.Math.EC.Rfc8032.Ed25519;
 namespace Trefoil.Assertions.Model;
 
 /// <summary>What came of checking a signature.</summary>
-public enum SignatureCheck
+internal enum SignatureCheck
 {
     Valid,
 
@@ -16,7 +16,7 @@ public enum SignatureCheck
 
 /// <summary>Ed25519 (RFC 8032), pure, by BouncyCastle: signatures of agents over ids.</summary>
 /// <remarks>Thread-safe. Signatures of small-order keys, which anyone can forge, are never valid.</remarks>
-public static class Ed25519
+internal static class Ed25519
 {
     /// <summary>Length of a signature, in bytes.</summary>
     public const int SignatureSize = 64;

@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Model;
 
 /// <summary>The codes of <see cref="Invalid"/>. Published names: they stay, and each keeps its meaning.</summary>
-public static class InvalidCodes
+internal static class InvalidCodes
 {
     public const string MalformedJson = "malformed_json";
     public const string BodyTooLarge = "body_too_large";

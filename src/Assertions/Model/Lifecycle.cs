@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Model;
 
 /// <summary>Where a claim stands in its review. Numbers are stored and are the rank that decides ties; append only.</summary>
-public enum Lifecycle : byte
+internal enum Lifecycle : byte
 {
     Proposed = 0,
     UnderReview = 1,

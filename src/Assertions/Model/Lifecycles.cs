@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Model;
 
 /// <summary>Names of lifecycle states.</summary>
-public static class Lifecycles
+internal static class Lifecycles
 {
     /// <summary>How many there are; they are numbered from 0.</summary>
     public const int Count = 5;

@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Model;
 
 /// <summary>What an assertion does to one that it names as a parent. Numbers are stored; append only.</summary>
-public enum ParentKind : byte
+internal enum ParentKind : byte
 {
     Refines = 0,
     Refutes = 1,
@@ -9,7 +9,7 @@ public enum ParentKind : byte
 }
 
 /// <summary>A link to an earlier assertion, ordered by id; an assertion links the same one once.</summary>
-public readonly record struct ParentLink(AssertionId Id, ParentKind Kind)
+internal readonly record struct ParentLink(AssertionId Id, ParentKind Kind)
 {
     /// <summary>How many kinds there are; they are numbered from 0.</summary>
     public const int KindCount = 3;

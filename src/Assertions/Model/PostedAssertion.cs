@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Model;
 /// <param name="Canonical">Its canonical body.</param>
 /// <param name="Id">The hash of the body; equal to the id the client claimed, if it did.</param>
 /// <param name="Signature">The agent's signature over the id, not checked yet; empty if none came.</param>
-public sealed record PostedAssertion(Assertion Assertion, ReadOnlyMemory<byte> Canonical, AssertionId Id, ReadOnlyMemory<byte> Signature)
+internal sealed record PostedAssertion(Assertion Assertion, ReadOnlyMemory<byte> Canonical, AssertionId Id, ReadOnlyMemory<byte> Signature)
 {
     /// <summary>Checks the signature if there is one: about 100 µs, so it is a step of its own.</summary>
     public Invalid? CheckSignature() => Signature.IsEmpty ? null : Ed25519.Check(Assertion.Agent, Signature.Span, Id);

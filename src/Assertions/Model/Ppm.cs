@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Model;
 
 /// <summary>Shares as whole parts per million: what confidences, votes and scores are stored and summed in.</summary>
-public static class Ppm
+internal static class Ppm
 {
     /// <summary>1.0.</summary>
     public const int One = 1_000_000;

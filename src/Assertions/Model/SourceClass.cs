@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Model;
 
 /// <summary>How good the source of a claim is, best first: its tier. Numbers are stored; append only.</summary>
-public enum SourceClass : byte
+internal enum SourceClass : byte
 {
     Regulatory = 0,
     PeerReviewed = 1,

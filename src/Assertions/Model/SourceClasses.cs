@@ -3,7 +3,7 @@ using System.Text;
 namespace Trefoil.Assertions.Model;
 
 /// <summary>Names of source classes, and the class of an assertion that states none.</summary>
-public static class SourceClasses
+internal static class SourceClasses
 {
     /// <summary>How many there are; they are numbered from 0.</summary>
     public const int Count = 6;

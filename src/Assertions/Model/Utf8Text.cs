@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Model;
 
 /// <summary>Valid UTF-8 as it was sent: compared as bytes, never normalised, never turned into UTF-16 on the way through.</summary>
 /// <remarks>A view; whoever makes one does not change the bytes afterwards. The default is the empty text.</remarks>
-public readonly struct Utf8Text : IEquatable<Utf8Text>, IComparable<Utf8Text>
+internal readonly struct Utf8Text : IEquatable<Utf8Text>, IComparable<Utf8Text>
 {
     private Utf8Text(ReadOnlyMemory<byte> bytes) => Memory = bytes;
 

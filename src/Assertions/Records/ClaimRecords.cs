@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Records;
 /// The model of what a store must hold, whose laws tests show: <c>AssertionStore</c> merges with the same <see cref="RecordMerge"/>, against its disk, and is
 /// compared with this. One owner. Iterates in the order of the keys.
 /// </remarks>
-public sealed class ClaimRecords
+internal sealed class ClaimRecords
 {
     private readonly List<Record> _records = [];
 

@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Records;
 
 /// <summary>What all records of one assertion come to: everything a lens needs to know of a candidate. Immutable.</summary>
 /// <remarks>Lists are in the order of agents; sums are of integers: equal records give an equal state on every node.</remarks>
-public sealed class ClaimState
+internal sealed class ClaimState
 {
     public required AssertionId Id { get; init; }
 

@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Records;
 
 /// <summary>One record: a key and a state that only grows by <see cref="RecordMerge"/>. The unit that nodes reconcile.</summary>
 /// <param name="Id">The assertion it belongs to.</param>
-public abstract record Record(AssertionId Id)
+internal abstract record Record(AssertionId Id)
 {
     public abstract RecordKey Key { get; }
 

@@ -5,7 +5,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Assertions.Records;
 
 /// <summary>Records as bytes: in the log, in the store (key and state apart), between nodes. Equal records have equal bytes.</summary>
-public static class RecordCodec
+internal static class RecordCodec
 {
     /// <summary>Longest record about an assertion, in bytes.</summary>
     public const int MaxBytes = RecordKey.MaxSize + HybridTime.Size + AssertionCodec.MaxBytes;

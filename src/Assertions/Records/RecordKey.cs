@@ -7,7 +7,7 @@ namespace Trefoil.Assertions.Records;
 /// <param name="Id">The assertion; it need not be known yet.</param>
 /// <param name="Kind">What is recorded of it.</param>
 /// <param name="Agent">Whose signature, vote or retraction; zero for the other kinds, which there is one of.</param>
-public readonly record struct RecordKey(AssertionId Id, RecordKind Kind, AgentKey Agent = default) : IComparable<RecordKey>
+internal readonly record struct RecordKey(AssertionId Id, RecordKind Kind, AgentKey Agent = default) : IComparable<RecordKey>
 {
     /// <summary>Longest form, in bytes.</summary>
     public const int MaxSize = AssertionId.Size + 1 + AgentKey.Size;

@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Records;
 
 /// <summary>The kinds of records that nodes reconcile. Numbers are stored and hashed; append only.</summary>
-public enum RecordKind : byte
+internal enum RecordKind : byte
 {
     Assertion = 1,
     Signature = 2,

@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Records;
 /// Each kind picks the greater (or earlier) in a total order of its states, which is all that the three laws need. Where
 /// honest nodes never differ (two votes of one instant, two signatures of one agent) the order still decides.
 /// </remarks>
-public static class RecordMerge
+internal static class RecordMerge
 {
     /// <summary>Merges two states; different keys are misuse and throw. Returns <paramref name="left"/> itself if it is not changed.</summary>
     public static Record Merge(Record left, Record right)

@@ -4,7 +4,7 @@ using Trefoil.Assertions.Reliability;
 namespace Trefoil.Assertions.Records;
 
 /// <summary>What makes a record believable whoever sent it: checked on every receipt, not on every read from our own disk.</summary>
-public static class RecordRules
+internal static class RecordRules
 {
     /// <summary>A claim's body must hash to its id and be canonical; a signature must be one. Null if the record may be kept.</summary>
     public static Invalid? Check(Record record) => record switch

@@ -6,7 +6,7 @@ namespace Trefoil.Assertions.Rpc;
 /// <param name="Status">Not OK: some or all of them may not be there; they may be sent again.</param>
 /// <param name="Accepted">How many are durable there.</param>
 /// <param name="Refused">Those that it will not take, however often they are sent.</param>
-public sealed record StoreOutcome(GrpcStatus Status, int Accepted, IReadOnlyList<RefusedRecord> Refused)
+internal sealed record StoreOutcome(GrpcStatus Status, int Accepted, IReadOnlyList<RefusedRecord> Refused)
 {
     /// <summary>All of them are durable there.</summary>
     public bool IsCopy => Status.IsOk && Refused.Count == 0;
@@ -22,4 +22,4 @@ public sealed record StoreOutcome(GrpcStatus Status, int Accepted, IReadOnlyList
 /// <param name="Index">Among those that were sent.</param>
 /// <param name="Code">For programs.</param>
 /// <param name="Reason">For people.</param>
-public sealed record RefusedRecord(int Index, string Code, string Reason);
+internal sealed record RefusedRecord(int Index, string Code, string Reason);

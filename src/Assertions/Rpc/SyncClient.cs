@@ -12,7 +12,7 @@ namespace Trefoil.Assertions.Rpc;
 
 /// <summary>Gives records to other members, and compares theirs with ours. Any thread; a peer that is away is an outcome, not an exception.</summary>
 /// <param name="calls">Is not disposed by this.</param>
-public sealed class SyncClient(RpcClient calls)
+internal sealed class SyncClient(RpcClient calls)
 {
     /// <summary>Hands records over; completes when they are durable there. What does not fit one call goes in several at once.</summary>
     /// <param name="peer">Its <c>rpc_port</c>.</param>

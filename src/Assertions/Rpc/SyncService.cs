@@ -6,7 +6,7 @@ using Trefoil.Rpc;
 namespace Trefoil.Assertions.Rpc;
 
 /// <summary>The server side of <c>sync.proto</c>, through which peers merge assertions with this node.</summary>
-public static class SyncService
+internal static class SyncService
 {
     /// <summary>Creates the RPC handlers.</summary>
     /// <param name="service">The local store.</param>

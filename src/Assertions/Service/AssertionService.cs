@@ -15,7 +15,7 @@ namespace Trefoil.Assertions.Http;
 
 /// <summary>The store behind the routes. Writes are group-committed in clock order; reads see committed data.</summary>
 /// <remarks>Disposal closes the group-commit writer, which commits pending writes, and then the store.</remarks>
-public sealed class AssertionService : IDisposable
+internal sealed class AssertionService : IDisposable
 {
     /// <summary>More than the clocks of two nodes that take writes can differ.</summary>
     internal const long SkewMs = 1000;

@@ -4,7 +4,7 @@ using Trefoil.Assertions.Model;
 namespace Trefoil.Assertions.Http;
 
 /// <summary>Every problem <c>code</c>, with its status and title. The names are public and must not change.</summary>
-public static class ProblemCodes
+internal static class ProblemCodes
 {
     public const string UnknownRoute = "unknown_route";
     public const string MethodNotAllowed = "method_not_allowed";

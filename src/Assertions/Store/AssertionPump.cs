@@ -4,7 +4,7 @@ using Trefoil.Storage;
 namespace Trefoil.Assertions.Store;
 
 /// <summary>What became of a post.</summary>
-public abstract record PostResult
+internal abstract record PostResult
 {
     private PostResult()
     {
@@ -23,7 +23,7 @@ public abstract record PostResult
 }
 
 /// <summary>Limits of an <see cref="AssertionPump"/>.</summary>
-public sealed record AssertionPumpOptions
+internal sealed record AssertionPumpOptions
 {
     /// <summary>Records that wait at most; a post that would exceed it is <see cref="PostResult.Full"/>. Three batches of the largest size per core.</summary>
     public int MaxWaitingRecords { get; init; } = 64 << 10;
@@ -37,7 +37,7 @@ public sealed record AssertionPumpOptions
 
 /// <summary>The thread that owns an <see cref="AssertionStore"/>: what is posted while it waits for the disk shares the next commit.</summary>
 /// <remarks>Group commit without a timer: an idle store commits a post at once, a busy one as many as came during the last sync. Any thread posts.</remarks>
-public sealed class AssertionPump : IDisposable
+internal sealed class AssertionPump : IDisposable
 {
     private const int RecordOverhead = 200; // what a record takes beside its body, about
     private static readonly PostResult Full = new PostResult.Full(), Closed = new PostResult.Closed();

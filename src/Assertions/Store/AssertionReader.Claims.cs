@@ -4,7 +4,7 @@ using Trefoil.Assertions.Records;
 namespace Trefoil.Assertions.Store;
 
 /// <summary>What can be known of an assertion without reading all its records, which may be many.</summary>
-public sealed partial class AssertionReader
+internal sealed partial class AssertionReader
 {
     /// <summary>What was asserted; null if it is not known, or redacted.</summary>
     public Assertion? Claim(AssertionId id) =>

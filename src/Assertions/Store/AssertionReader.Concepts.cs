@@ -8,10 +8,10 @@ namespace Trefoil.Assertions.Store;
 /// <param name="Path">Its whole path; of a scheme, with the two slashes.</param>
 /// <param name="HasOwn">Claims have it as their subject.</param>
 /// <param name="HasBelow">There are concepts below it.</param>
-public readonly record struct Concept(Utf8Text Path, bool HasOwn, bool HasBelow);
+internal readonly record struct Concept(Utf8Text Path, bool HasOwn, bool HasBelow);
 
 /// <summary>The tree of concepts: a walk that jumps over what is below each place, so that its cost is in what it lists.</summary>
-public sealed partial class AssertionReader
+internal sealed partial class AssertionReader
 {
     /// <summary>What is directly below a path (empty: the roots), in the order of the index, after the place <paramref name="after"/> (empty: from the first).</summary>
     public IReadOnlyList<Concept> Concepts(Utf8Text path, Utf8Text after, int limit)

@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Assertions.Store;
 
 /// <summary>Queries by subject, prefix and predicate: walks over the index of subjects, from key to key.</summary>
-public sealed partial class AssertionReader
+internal sealed partial class AssertionReader
 {
     /// <summary>The claims of one subject and predicate, oldest first.</summary>
     public KeyCandidates Candidates(ConceptPath subject, Utf8Text predicate, int limit)

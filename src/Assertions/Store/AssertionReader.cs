@@ -7,7 +7,7 @@ namespace Trefoil.Assertions.Store;
 
 /// <summary>The store as it was when this was made: every answer of one reader fits the others. One thread; dispose it.</summary>
 /// <remarks>Methods that can find much take a limit, and say by their result where to go on.</remarks>
-public sealed partial class AssertionReader : IDisposable
+internal sealed partial class AssertionReader : IDisposable
 {
     private readonly OrderedSnapshot _snapshot;
     private readonly ByteWriter _key = new();
@@ -165,4 +165,4 @@ public sealed partial class AssertionReader : IDisposable
 /// <summary>A record that came, or changed what was known.</summary>
 /// <param name="Number">Its place in the order of this node, which no other node shares.</param>
 /// <param name="Key">The record; <see cref="AssertionReader.Find"/> gives its state, which may be newer than this arrival.</param>
-public readonly record struct Arrival(ulong Number, RecordKey Key);
+internal readonly record struct Arrival(ulong Number, RecordKey Key);

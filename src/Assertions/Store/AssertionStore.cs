@@ -7,7 +7,7 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.Assertions.Store;
 
 /// <summary>The effect of storing a record.</summary>
-public enum RecordOutcome
+internal enum RecordOutcome
 {
     /// <summary>It is the first record with its key.</summary>
     Created,
@@ -25,7 +25,7 @@ public enum RecordOutcome
 /// makes them durable, with one write and one sync, and then visible. Only then may they be acknowledged. A record's
 /// arrival number is its LSN, so replay preserves it. <see cref="Read"/> may be called on any thread. After a disk
 /// exception nothing can be staged: the process exits and recovers acknowledged records from the WAL.</remarks>
-public sealed class AssertionStore : IDisposable
+internal sealed class AssertionStore : IDisposable
 {
     private const byte RecordFormat = 1; // first byte of a record of the log
     private readonly Wal _wal;

@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Store;
 
 /// <summary>Limits of an <see cref="AssertionStore"/>.</summary>
-public sealed record AssertionStoreOptions
+internal sealed record AssertionStoreOptions
 {
     /// <summary>A segment of the log this long is closed. Smaller: the log is trimmed sooner.</summary>
     public long SegmentBytes { get; init; } = 64 << 20;

@@ -4,7 +4,7 @@ using Trefoil.Assertions.Records;
 namespace Trefoil.Assertions.Store;
 
 /// <summary>What candidates compete for: one subject and one predicate. Ordered as bytes, subject first, a path before what is below it.</summary>
-public readonly record struct ClaimKey(ConceptPath Subject, Utf8Text Predicate)
+internal readonly record struct ClaimKey(ConceptPath Subject, Utf8Text Predicate)
 {
     internal static int Compare(ClaimKey left, ClaimKey right)
     {
@@ -14,7 +14,7 @@ public readonly record struct ClaimKey(ConceptPath Subject, Utf8Text Predicate)
 }
 
 /// <summary>Which keys a query is about.</summary>
-public sealed record KeySelection
+internal sealed record KeySelection
 {
     private KeySelection()
     {
@@ -51,7 +51,7 @@ public sealed record KeySelection
 /// <param name="Key">Subject and predicate.</param>
 /// <param name="Claims">At most as many as were asked for.</param>
 /// <param name="IsComplete">False if there are more: what is missing is younger.</param>
-public sealed record KeyCandidates(ClaimKey Key, IReadOnlyList<ClaimState> Claims, bool IsComplete)
+internal sealed record KeyCandidates(ClaimKey Key, IReadOnlyList<ClaimState> Claims, bool IsComplete)
 {
     /// <summary>The key has too many claims, and these are its latest: see <see cref="ClaimScope.Settles"/>.</summary>
     internal bool IsLatestOnly { get; init; }
@@ -60,7 +60,7 @@ public sealed record KeyCandidates(ClaimKey Key, IReadOnlyList<ClaimState> Claim
 /// <summary>Some of the keys of a selection, in order.</summary>
 /// <param name="Keys">Perhaps none although there are more, where keys of other predicates are in the way.</param>
 /// <param name="Next">Ask again with it as the cursor; null if there is nothing more. Not always a key of the selection.</param>
-public sealed record KeyPage(IReadOnlyList<KeyCandidates> Keys, ClaimKey? Next)
+internal sealed record KeyPage(IReadOnlyList<KeyCandidates> Keys, ClaimKey? Next)
 {
     /// <summary>There may be keys that are not here.</summary>
     public bool HasMore => Next is not null;

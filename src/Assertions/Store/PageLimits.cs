@@ -3,7 +3,7 @@ using Trefoil.Assertions.Records;
 namespace Trefoil.Assertions.Store;
 
 /// <summary>How much one page of keys looks at. What reaches a limit ends the page; the next goes on behind it.</summary>
-public sealed record PageLimits
+internal sealed record PageLimits
 {
     /// <summary>Default of <see cref="Bytes"/>.</summary>
     public const int DefaultBytes = 32 << 20;

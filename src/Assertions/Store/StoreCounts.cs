@@ -6,7 +6,7 @@ namespace Trefoil.Assertions.Store;
 /// <param name="Claims">Assertions that have a body.</param>
 /// <param name="Records">Records of all kinds.</param>
 /// <param name="Redactions">Of these, redactions.</param>
-public sealed record StoreCounts(long Claims, long Records, long Redactions)
+internal sealed record StoreCounts(long Claims, long Records, long Redactions)
 {
     /// <summary>Of the keys and values in the ordered store. Another number is another layout.</summary>
     internal const byte Format = 2;

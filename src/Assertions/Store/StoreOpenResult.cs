@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Store;
 
 /// <summary>What opening an assertion store found.</summary>
-public abstract record StoreOpenResult
+internal abstract record StoreOpenResult
 {
     private StoreOpenResult()
     {
@@ -20,4 +20,4 @@ public abstract record StoreOpenResult
 /// <param name="ReplayedBytes">Bytes of these.</param>
 /// <param name="TornBytes">Bytes of an unfinished last write that were cut off; nothing of it was acknowledged.</param>
 /// <param name="TornAt">File and offset of the cut; empty if there was none.</param>
-public sealed record StoreReport(ulong FlushedLsn, long Replayed, long ReplayedBytes, long TornBytes, string TornAt);
+internal sealed record StoreReport(ulong FlushedLsn, long Replayed, long ReplayedBytes, long TornBytes, string TornAt);

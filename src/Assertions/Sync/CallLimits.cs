@@ -1,7 +1,7 @@
 namespace Trefoil.Assertions.Rpc;
 
 /// <summary>Request and response size limits for one call of the sync service.</summary>
-public static class CallLimits
+internal static class CallLimits
 {
     /// <summary>Hashes in one <c>FetchAssertions</c>.</summary>
     public const int Hashes = 1000;

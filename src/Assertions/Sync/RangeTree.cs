@@ -10,7 +10,7 @@ namespace Trefoil.Assertions.Sync;
 /// <param name="Root">Equal on two nodes if and only if their records are.</param>
 /// <param name="Middle">The beginning of a subject near the middle of the bytes, where a split would cut; null if
 /// there is none to cut at.</param>
-public sealed record RangeSize(long Records, long Bytes, SetDigest Root, ReadOnlyMemory<byte>? Middle);
+internal sealed record RangeSize(long Records, long Bytes, SetDigest Root, ReadOnlyMemory<byte>? Middle);
 
 /// <summary>How far a tree is.</summary>
 internal enum TreeState

@@ -13,7 +13,7 @@ namespace Trefoil.Assertions.Sync;
 /// claims whose subject lies in it, acts on them included. Assertions without a body (redacted) have no subject any more: they are the set <see cref="Bodiless"/>, which all
 /// nodes have and which is made equal before any range. Acts on claims that are not known here are in no set until the claim comes.
 /// </remarks>
-public sealed class RangeTrees
+internal sealed class RangeTrees
 {
     private readonly IOrderedStore _store;
     private readonly RecordDigests _digests = new();

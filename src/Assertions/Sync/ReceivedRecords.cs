@@ -9,7 +9,7 @@ namespace Trefoil.Assertions.Sync;
 /// <summary>Records that another node sent, checked: those that are good go to the store like any others, the rest is answered with what is wrong.</summary>
 /// <param name="Records">Fit to be stored.</param>
 /// <param name="Errors">One for each that is not.</param>
-public sealed record ReceivedRecords(IReadOnlyList<Record> Records, IReadOnlyList<string> Errors)
+internal sealed record ReceivedRecords(IReadOnlyList<Record> Records, IReadOnlyList<string> Errors)
 {
     private const int FewestPerThread = 64;
 

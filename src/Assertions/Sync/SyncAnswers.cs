@@ -5,7 +5,7 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.Assertions.Sync;
 
 /// <summary>Serves the requests of a local or remote <see cref="SyncSession"/> alike. Thread-safe.</summary>
-public sealed class SyncAnswers
+internal sealed class SyncAnswers
 {
     private readonly IOrderedStore _store;
     private readonly RangeTrees _ranges;

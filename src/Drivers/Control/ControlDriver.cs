@@ -8,7 +8,7 @@ using Trefoil.Wire.Peer;
 namespace Trefoil.Drivers.Control;
 
 /// <summary>What the control driver tells the rest of the node; called on the control thread, so none of it may block.</summary>
-public sealed record ControlCallbacks
+internal sealed record ControlCallbacks
 {
     /// <summary>There is a new topology.</summary>
     public required Action<Topology> Published { get; init; }
@@ -39,7 +39,7 @@ public sealed record ControlCallbacks
 }
 
 /// <summary>The thread that owns a <see cref="ControlNode"/>: one bounded inbox, one loop, effects performed in order.</summary>
-public sealed class ControlDriver : IDisposable
+internal sealed class ControlDriver : IDisposable
 {
     private readonly ControlNode _node;
     private readonly ControlStore _store;

@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Drivers.Migrations;
 
 /// <summary>What the migration driver asks of the rest of the node; called on its thread.</summary>
-public sealed record MigrationCallbacks
+internal sealed record MigrationCallbacks
 {
     /// <summary>Proposes a change of the topology; completes with its outcome.</summary>
     public required Func<Func<RequestId, TopologyCommand>, Task<CommandResult>> Propose { get; init; }

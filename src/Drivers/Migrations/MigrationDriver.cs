@@ -12,7 +12,7 @@ namespace Trefoil.Drivers.Migrations;
 
 /// <summary>The thread that owns a <see cref="MigrationNode"/>. It sleeps while no migration concerns this node.</summary>
 /// <remarks>A thread of its own and not replication's: copying slots is bulk work, and acknowledgements may not wait for it.</remarks>
-public sealed class MigrationDriver : IDisposable, IMigrationPort
+internal sealed class MigrationDriver : IDisposable, IMigrationPort
 {
     /// <summary>The setting that limits how fast each node copies slots, in bytes per second; absent or 0: no limit.</summary>
     public const string RateSetting = MigrationRound.RateSetting;

@@ -19,7 +19,7 @@ namespace Trefoil.Drivers.Peers;
 /// Delivery is best effort. Replication and migration share the connection for bulk, so that no lease waits behind a
 /// snapshot. The first byte of a payload says which of the three it is.
 /// </remarks>
-public sealed class PeerTransport : IDisposable
+internal sealed class PeerTransport : IDisposable
 {
     private readonly FrameTransport _frames;
 

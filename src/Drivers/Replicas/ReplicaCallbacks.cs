@@ -6,7 +6,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Drivers.Replicas;
 
 /// <summary>What the replica driver asks of the rest of the node; called within its rounds, one thread at a time, so none of it may block.</summary>
-public sealed record ReplicaCallbacks : IServedKeys
+internal sealed record ReplicaCallbacks : IServedKeys
 {
     /// <summary>This node's shard is another, or has changed; null: in none. Before the core is told.</summary>
     public required Action<ShardView?> Viewed { get; init; }

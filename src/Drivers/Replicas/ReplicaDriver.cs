@@ -15,7 +15,7 @@ namespace Trefoil.Drivers.Replicas;
 /// the log for new records. Waking another thread costs more than most rounds. The driver's own thread takes timers,
 /// the inbox, and rounds that a writer must not wait for. Each is followed by <see cref="AfterRound"/>.
 /// </remarks>
-public sealed class ReplicaDriver : IDisposable, IReplicaPort
+internal sealed class ReplicaDriver : IDisposable, IReplicaPort
 {
     /// <summary>Messages that may wait; more are dropped, and said again by their senders. With 256 KiB in each this bounds what a peer can pile up.</summary>
     private const int MaxInbox = 1024;

@@ -12,7 +12,7 @@ using Trefoil.TimeSeries.Http;
 namespace Trefoil.Gateway.Http;
 
 /// <summary>A gateway's HTTP port. It handles health and limits itself and forwards the rest to nodes.</summary>
-public sealed class HttpGateway : IAsyncDisposable, IHttpApi
+internal sealed class HttpGateway : IAsyncDisposable, IHttpApi
 {
     /// <summary>The default body size limit of the HTTP API: the maximum batch size plus 1 MiB.</summary>
     public const int MostBodyBytes = 17 << 20;

@@ -12,7 +12,7 @@ using Trefoil.Security;
 namespace Trefoil.Gateway.Keys;
 
 /// <summary>A port for Redis clients without cluster support. It presents the cluster as a single server.</summary>
-public sealed class KeyProxy : IAsyncDisposable
+internal sealed class KeyProxy : IAsyncDisposable
 {
     /// <summary>A node that is silent for this long is considered frozen, and its connections are closed.</summary>
     public static readonly TimeSpan MostSilence = TimeSpan.FromSeconds(5);

@@ -14,7 +14,7 @@ namespace Trefoil.Drivers;
 /// packets, one accepts streams, one asks DNS; each stream has a short-lived one. Thread-safe, except that <c>onEvent</c> runs on
 /// the core's thread and must neither block nor throw.
 /// </remarks>
-public sealed class SwimDriver : IDisposable
+internal sealed class SwimDriver : IDisposable
 {
     /// <summary>The longest that <see cref="Snapshot"/> lags behind; a change of the members is published at once.</summary>
     public static readonly TimeSpan PublishInterval = TimeSpan.FromMilliseconds(100);

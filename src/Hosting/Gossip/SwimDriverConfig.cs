@@ -4,7 +4,7 @@ using Trefoil.Security;
 namespace Trefoil.Drivers;
 
 /// <summary>The limits of one SWIM driver, and its secret.</summary>
-public sealed record SwimDriverConfig
+internal sealed record SwimDriverConfig
 {
     /// <summary>The cluster's secret; empty for none. All members must have the same.</summary>
     public string Secret { get; init; } = "";

@@ -1,7 +1,7 @@
 namespace Trefoil.Drivers;
 
 /// <summary>What the driver saw that the core never learns of. All counts only grow.</summary>
-public sealed record SwimDriverCounters
+internal sealed record SwimDriverCounters
 {
     /// <summary>Packets and stream messages whose seal was missing, wrong or superfluous: another secret, or garbage.</summary>
     public long BadSeals { get; init; }

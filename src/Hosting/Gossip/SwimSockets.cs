@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Trefoil.Drivers;
 
 /// <summary>What came of binding the SWIM port.</summary>
-public abstract record SwimBinding
+internal abstract record SwimBinding
 {
     private SwimBinding() { }
 
@@ -16,7 +16,7 @@ public abstract record SwimBinding
 }
 
 /// <summary>The UDP socket and the TCP listener of one node, on one port number.</summary>
-public sealed class SwimSockets : IDisposable
+internal sealed class SwimSockets : IDisposable
 {
     /// <summary>The longest poll for input. It delays a stop only if <see cref="Wake"/> does not get through.</summary>
     internal static readonly TimeSpan LongestPoll = TimeSpan.FromSeconds(2);

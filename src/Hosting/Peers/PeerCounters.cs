@@ -1,7 +1,7 @@
 namespace Trefoil.Drivers.Peers;
 
 /// <summary>What the transport has done since it was started.</summary>
-public sealed class PeerCounters
+internal sealed class PeerCounters
 {
     internal long SentFrames, ReceivedFrames, DroppedFrames, BadFrames, RefusedConnections;
 

@@ -1,7 +1,7 @@
 namespace Trefoil.KeyValue.Values;
 
 /// <summary>The type of a key's value. The numbers are meant to be persisted: append only.</summary>
-public enum EntryType : byte
+internal enum EntryType : byte
 {
     /// <summary>The key does not exist.</summary>
     None = 0,

@@ -3,7 +3,7 @@ using System.Buffers.Text;
 namespace Trefoil.KeyValue.Values;
 
 /// <summary>Signed 64-bit integers as Redis reads and writes them (its <c>string2ll</c>).</summary>
-public static class IntegerText
+internal static class IntegerText
 {
     /// <summary>Longest decimal form, "-9223372036854775808".</summary>
     public const int MaxLength = 20;

@@ -2,7 +2,7 @@ namespace Trefoil.KeyValue.Persistence;
 
 /// <summary>When WAL records become durable (<c>appendfsync</c>). Under every policy, a record reaches the kernel
 /// before its reply is sent.</summary>
-public enum SyncPolicy
+internal enum SyncPolicy
 {
     /// <summary>Before the reply: an acknowledged write survives a power cut.</summary>
     Always,
@@ -15,7 +15,7 @@ public enum SyncPolicy
 }
 
 /// <summary>Converts sync policies to and from their configuration names.</summary>
-public static class SyncPolicies
+internal static class SyncPolicies
 {
     /// <summary>Parses <c>always</c>, <c>everysec</c> or <c>no</c>, ignoring case; otherwise null.</summary>
     public static SyncPolicy? Parse(string name) => name?.ToLowerInvariant() switch

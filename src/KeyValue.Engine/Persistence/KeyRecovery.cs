@@ -10,11 +10,11 @@ namespace Trefoil.KeyValue.Persistence;
 /// <param name="TornAt">File and offset of the cut; empty if there was none.</param>
 /// <param name="Keys">Keys in the store afterwards.</param>
 /// <param name="Elapsed">How long it all took.</param>
-public sealed record KeyRecovery(
+internal sealed record KeyRecovery(
     long SnapshotKeys, long SnapshotBytes, ulong SnapshotLsn, long Records, long LogBytes, long TornBytes, string TornAt, long Keys, TimeSpan Elapsed);
 
 /// <summary>The result of recovering the keys: opened storage, or the reason for refusing to start.</summary>
-public abstract record KeyStorageResult
+internal abstract record KeyStorageResult
 {
     private KeyStorageResult()
     {

@@ -13,7 +13,7 @@ namespace Trefoil.KeyValue.Persistence;
 /// Nothing expires while records are applied: a key whose time came had its removal recorded, and one that was made persistent
 /// in time must still be there when that record comes.
 /// </remarks>
-public sealed class KeyStorage : IDisposable
+internal sealed class KeyStorage : IDisposable
 {
     private const string MissingLog =
         $"{SnapshotFiles.Current} is a snapshot of this cluster, but the WAL that continues it "

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.KeyValue.Persistence;
 
 /// <summary>Options for persisting keys.</summary>
-public sealed record KeyStorageOptions
+internal sealed record KeyStorageOptions
 {
     /// <summary>The WAL directory, relative to the disk's root.</summary>
     public const string LogDirectory = "wal/kv";

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Trefoil.KeyValue.Persistence;
 
 /// <summary>A snapshot is due once both this many seconds and this many changes have passed (<c>save</c>).</summary>
-public readonly record struct SavePoint(int Seconds, long Changes)
+internal readonly record struct SavePoint(int Seconds, long Changes)
 {
     /// <summary>Redis' defaults: 1 change in an hour, 100 in five minutes, or 10,000 in a minute.</summary>
     public static IReadOnlyList<SavePoint> Default { get; } = [new(3600, 1), new(300, 100), new(60, 10_000)];

@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Memory accounting and eviction.</summary>
-public sealed partial class Keyspace
+internal sealed partial class Keyspace
 {
     /// <summary>Unsuccessful slot draws before concluding that there is nothing to evict.</summary>
     private const int EmptyDraws = 32;

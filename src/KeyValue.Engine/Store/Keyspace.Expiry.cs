@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Memory;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Active expiry: removes expired keys and hash fields that are no longer accessed.</summary>
-public sealed partial class Keyspace
+internal sealed partial class Keyspace
 {
     /// <summary>Keys or fields removed per lock acquisition, so mass expiry delays a slot's clients by only
     /// microseconds.</summary>

@@ -6,7 +6,7 @@ using Trefoil.Primitives;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>The replica side: applying another node's records.</summary>
-public sealed partial class Keyspace
+internal sealed partial class Keyspace
 {
     /// <summary>Held to create a table, and while all slots are locked, so no unlocked table can appear.</summary>
     private readonly Lock _creating = new();

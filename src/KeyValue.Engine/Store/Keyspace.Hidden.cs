@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Keys that this node stores but does not own (<see cref="HiddenSlots"/>).</summary>
-public sealed partial class Keyspace
+internal sealed partial class Keyspace
 {
     /// <summary>Draws that may hit a hidden slot before falling back to a scan of all slots. With few hidden keys, the
     /// first draw usually succeeds.</summary>

@@ -6,7 +6,7 @@ using Trefoil.Primitives;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Walking all keys: SCAN, KEYS, RANDOMKEY.</summary>
-public sealed partial class Keyspace
+internal sealed partial class Keyspace
 {
     /// <summary>Expired keys that RANDOMKEY skips before it returns one anyway (Redis' limit).</summary>
     private const int RandomTries = 100;

@@ -12,7 +12,7 @@ namespace Trefoil.KeyValue.Store;
 /// <remarks>Tables are created on first use and never removed, because each is its slot's lock. Members that walk the
 /// tables take each lock in turn, so the caller must hold none. The per-slot counts are in one array, so a query over
 /// all slots reads 64 KiB instead of 16384 objects.</remarks>
-public sealed partial class Keyspace
+internal sealed partial class Keyspace
 {
     private readonly SlotTable?[] _tables = new SlotTable?[Tables.Count];
     private readonly SlotCounts _counts = new();

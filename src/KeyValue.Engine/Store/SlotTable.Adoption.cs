@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Memory;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Taking over another store's contents.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     internal int Slot => _slot;
 

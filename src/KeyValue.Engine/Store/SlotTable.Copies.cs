@@ -6,7 +6,7 @@ using Trefoil.KeyValue.Values;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Renames, moves and copies. Only the two keys are logged; replay sees the same contents.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     /// <summary>Renames a key, overwriting the destination; false if the source does not exist.</summary>
     /// <remarks>A large value is not copied, so its size is irrelevant. The keys must differ.</remarks>

@@ -5,7 +5,7 @@ using Trefoil.KeyValue.Memory;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Every mutator logs its effect; <see cref="Apply"/> replays it.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     /// <summary>LSN of the newest record that touched this slot. Replies that depend on it wait for it.</summary>
     public ulong LastLsn { get; internal set; }

@@ -8,7 +8,7 @@ using Trefoil.Primitives;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Eviction of keys when memory is full.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     [ThreadStatic]
     private static List<Entry>? _sampled;

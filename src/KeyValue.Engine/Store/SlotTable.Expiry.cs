@@ -6,7 +6,7 @@ using Trefoil.KeyValue.Values;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Key expiry. A slot without expiries has no queue, and the expiry cycle never visits it.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     private ExpiryQueue? _expiries;
 

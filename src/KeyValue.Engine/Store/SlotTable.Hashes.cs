@@ -6,7 +6,7 @@ using Trefoil.Wire.Rdb;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Changes inside hashes, and the expiry of their fields. An empty hash does not exist.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     /// <summary>A sorted set of the keys of hashes with expiring fields, scored by earliest expiry. It exists only
     /// while there are such keys.</summary>

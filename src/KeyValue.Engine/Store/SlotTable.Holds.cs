@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Effects;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Fencing, freezing and importing during slot migration.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     /// <summary>The frozen bit of <see cref="_bars"/>. The lower bits count the fences.</summary>
     private const int HeldBar = 1 << 30;

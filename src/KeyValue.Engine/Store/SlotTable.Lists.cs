@@ -5,7 +5,7 @@ using Trefoil.KeyValue.Values;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Changes inside lists. An empty list does not exist.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     /// <summary>Pushes an element onto one end of a list, creating the list if needed, and returns the list.</summary>
     /// <remarks>The caller has checked that the key is a list or absent. The element must not alias the list.</remarks>

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Effects;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Collects effects into a record under the slot's lock. The log's lock is taken only to append it.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     private EffectWriter? _record;
     private byte _openRecords;

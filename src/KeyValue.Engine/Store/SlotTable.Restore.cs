@@ -7,7 +7,7 @@ using Trefoil.Wire.Rdb;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Loading whole values from RESTORE, snapshots and the log.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     /// <summary>Takes ownership of an entry with its key and expiry, replacing the key's value.
     /// <paramref name="typeAndBody"/> is the RDB form to log (<see cref="ValueCodec.Read"/>); it may be empty while

@@ -6,7 +6,7 @@ using Trefoil.Primitives;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Walking the keys of a slot.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     /// <summary>The slot's incremental readers, if any. They must be notified before each change.</summary>
     internal SlotReaders? Readers { get; set; }

@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Values;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Changes inside sets. An empty set does not exist.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     /// <summary>Adds a member; false if it was present. A missing set is created and stored in
     /// <paramref name="existing"/>.</summary>

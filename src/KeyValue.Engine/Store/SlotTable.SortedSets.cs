@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Values;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Changes inside sorted sets. An empty sorted set does not exist.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     /// <summary>Sets a member's score, which must not be NaN; true if the member is new. A missing set is created and
     /// stored in <paramref name="existing"/>.</summary>

@@ -7,7 +7,7 @@ using Trefoil.Wire.Rdb;
 namespace Trefoil.KeyValue.Store;
 
 /// <summary>Changes inside streams. Each mutator encodes its effect and applies that, as a replay does.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     [ThreadStatic]
     private static ByteWriter? _streamArguments;

@@ -7,7 +7,7 @@ namespace Trefoil.KeyValue.Store;
 
 /// <summary>Strings whose encoding differs from the one SET would choose. Only OBJECT ENCODING shows it, and neither
 /// the log nor Redis persists it.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     /// <summary>Like <see cref="SetString"/>, but never encodes the value as an integer (INCRBYFLOAT).</summary>
     internal void SetText(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expireAtMs)

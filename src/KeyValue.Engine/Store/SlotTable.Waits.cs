@@ -2,7 +2,7 @@ namespace Trefoil.KeyValue.Store;
 
 /// <summary>Keys that blocked clients wait for. As with watches, effects make a key ready. A slot without waiters pays
 /// only a null check.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     private KeyWaits? _waits;
 

@@ -4,7 +4,7 @@ namespace Trefoil.KeyValue.Store;
 
 /// <summary>Keys that clients watch. Every change is an effect, so effects break watches. A slot without watches pays
 /// only a null check.</summary>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     private List<KeyWatch>? _watches;
 

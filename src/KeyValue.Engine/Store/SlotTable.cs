@@ -9,7 +9,7 @@ namespace Trefoil.KeyValue.Store;
 /// <remarks>The object is its own lock, which callers must hold for every member except the counts. Every change goes
 /// through a mutator, such as <see cref="SetString"/>, <see cref="Remove"/>, those of the collection types, or expiry.
 /// Each change is an effect (the outcome, not the request), so each can become one log record.</remarks>
-public sealed partial class SlotTable
+internal sealed partial class SlotTable
 {
     private readonly Keyspace _owner;
     private readonly int _slot;

@@ -16,56 +16,56 @@ public interface IClusterSource
     event Action? TopologyChanged;
 
     /// <summary>What this node thinks of a member.</summary>
-    NodeHealth HealthOf(NodeId id);
+    internal NodeHealth HealthOf(NodeId id);
 
     /// <summary>False while this node is offered to another cluster.</summary>
-    bool AcceptsWrites { get; }
+    internal bool AcceptsWrites { get; }
 
     /// <summary>Why not, as an error reply without the dash; null while <see cref="AcceptsWrites"/>.</summary>
-    string? RefusalReason { get; }
+    internal string? RefusalReason { get; }
 
     /// <summary>Counters for CLUSTER INFO.</summary>
-    ClusterStatistics Statistics { get; }
+    internal ClusterStatistics Statistics { get; }
 
     /// <summary>Fields of INFO's section Raft: role, term, leader, voters, commit; empty where nothing is agreed on.</summary>
-    IReadOnlyList<KeyValuePair<string, string>> Consensus { get; }
+    internal IReadOnlyList<KeyValuePair<string, string>> Consensus { get; }
 
     /// <summary>Commits the command that <paramref name="build"/> makes; completes when this node shows the effect.</summary>
-    ValueTask<CommandResult> ProposeAsync(Func<RequestId, TopologyCommand> build, CancellationToken cancellation);
+    internal ValueTask<CommandResult> ProposeAsync(Func<RequestId, TopologyCommand> build, CancellationToken cancellation);
 
     /// <summary>
     /// Has <paramref name="owner"/>, another node, let go of <paramref name="slot"/> for <paramref name="to"/> (<c>TREFOIL.GIVESLOT</c>); completes
     /// when this node shows it. An owner that is to keep its slot confirms it. One that is dead is not asked: the change is proposed without it.
     /// </summary>
-    ValueTask<CommandResult> TakeSlotAsync(NodeId owner, int slot, NodeId to, CancellationToken cancellation);
+    internal ValueTask<CommandResult> TakeSlotAsync(NodeId owner, int slot, NodeId to, CancellationToken cancellation);
 
     /// <summary>Waits until <see cref="Topology"/> is at least as new as <paramref name="version"/>; false if it is not in time.</summary>
-    ValueTask<bool> ShowsAsync(ulong version, CancellationToken cancellation);
+    internal ValueTask<bool> ShowsAsync(ulong version, CancellationToken cancellation);
 
     /// <summary>Introduces this node to the one whose RESP (or bus) port this is.</summary>
-    ValueTask<CommandResult> MeetAsync(string host, int port, CancellationToken cancellation);
+    internal ValueTask<CommandResult> MeetAsync(string host, int port, CancellationToken cancellation);
 
     /// <summary>Removes a member.</summary>
-    ValueTask<CommandResult> ForgetAsync(NodeId id, CancellationToken cancellation);
+    internal ValueTask<CommandResult> ForgetAsync(NodeId id, CancellationToken cancellation);
 
     /// <summary>Leaves the cluster; hard also draws a new identity.</summary>
-    ValueTask<CommandResult> ResetAsync(bool hard, CancellationToken cancellation);
+    internal ValueTask<CommandResult> ResetAsync(bool hard, CancellationToken cancellation);
 
     /// <summary>
     /// On a replica: has its primary stop, wait for this node to have everything, and hand over (CLUSTER FAILOVER). Done means that this node shows
     /// itself as the primary; refused, that nothing has changed.
     /// </summary>
-    ValueTask<CommandResult> HandOverAsync(CancellationToken cancellation);
+    internal ValueTask<CommandResult> HandOverAsync(CancellationToken cancellation);
 
     /// <summary>False when fewer than a majority of the voters seem to be in reach: nothing can be committed.</summary>
-    bool HasMajority { get; }
+    internal bool HasMajority { get; }
 
     /// <summary>This node as <c>TREFOIL.PEER</c> tells it to one that was asked to meet it.</summary>
-    PeerDescription Describe();
+    internal PeerDescription Describe();
 }
 
 /// <summary>Liveness as Redis' flags show it.</summary>
-public enum NodeLiveness
+internal enum NodeLiveness
 {
     Alive,
     Suspect,
@@ -78,14 +78,14 @@ public enum NodeLiveness
 /// <param name="PingSentMs">Milliseconds since 1970 of the probe still unanswered, else 0.</param>
 /// <param name="PongReceivedMs">Milliseconds since 1970 of the last answer, 0 if none.</param>
 /// <param name="LinkConnected">False shows <c>disconnected</c>.</param>
-public readonly record struct NodeHealth(NodeLiveness State, long PingSentMs = 0, long PongReceivedMs = 0, bool LinkConnected = true)
+internal readonly record struct NodeHealth(NodeLiveness State, long PingSentMs = 0, long PongReceivedMs = 0, bool LinkConnected = true)
 {
     /// <summary>This node cannot connect to the member's machine, whatever the other members say of it.</summary>
     internal bool IsCutOff { get; init; }
 }
 
 /// <summary>Messages between nodes so far, by kind name (<c>ping</c>, <c>pong</c>, ...), and the links that are open.</summary>
-public sealed record ClusterStatistics(
+internal sealed record ClusterStatistics(
     IReadOnlyList<KeyValuePair<string, long>> Sent,
     IReadOnlyList<KeyValuePair<string, long>> Received,
     IReadOnlyList<ClusterLink> Links)
@@ -99,7 +99,7 @@ public sealed record ClusterStatistics(
 /// <param name="Node">The other side.</param>
 /// <param name="CreatedMs">Milliseconds since 1970.</param>
 /// <param name="SendBufferBytes">Bytes that wait to be sent.</param>
-public sealed record ClusterLink(bool Outgoing, NodeId Node, long CreatedMs, long SendBufferBytes);
+internal sealed record ClusterLink(bool Outgoing, NodeId Node, long CreatedMs, long SendBufferBytes);
 
 /// <summary>What a node says of itself to one that was told to meet it: flat pairs in a fixed order.</summary>
-public sealed record PeerDescription(IReadOnlyList<KeyValuePair<string, string>> Fields);
+internal sealed record PeerDescription(IReadOnlyList<KeyValuePair<string, string>> Fields);

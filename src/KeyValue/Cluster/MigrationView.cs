@@ -5,7 +5,7 @@ namespace Trefoil.KeyValue.Cluster;
 
 /// <summary>Where the migrations of slots stand that this node is an end of: what CLUSTER GETSLOTMIGRATIONS adds to the topology. Thread-safe.</summary>
 /// <remarks>Whoever drives the core of migration publishes its status after every round of inputs. What ended is remembered while this process runs.</remarks>
-public sealed class MigrationView(TimeProvider time)
+internal sealed class MigrationView(TimeProvider time)
 {
     private volatile Published _published = new(MigrationStatus.Empty, [], TimeSpan.Zero, 0);
 

@@ -6,7 +6,7 @@ namespace Trefoil.KeyValue.Cluster;
 
 /// <summary>This node's replication status, for ROLE, INFO, WAIT and -NOREPLICAS. Thread-safe.</summary>
 /// <remarks>The driver publishes it after each round of inputs. Without a driver there are no replicas.</remarks>
-public sealed class ReplicationView(TimeProvider time)
+internal sealed class ReplicationView(TimeProvider time)
 {
     /// <summary>Redis' repl-timeout: a link that is silent for longer counts as broken.</summary>
     private const int MaxSilenceSeconds = 60;

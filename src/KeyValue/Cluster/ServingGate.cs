@@ -12,7 +12,7 @@ namespace Trefoil.KeyValue.Replication;
 /// under a valid lease, and if it was made while promises held, whether or not the gate is open. <see cref="Depose"/>
 /// starts a new term, and replies from earlier terms are never sent, unless a handover has drained them
 /// (correctness.md, 2 and 3). A command checks one flag; the clock is read when replies are sent.</remarks>
-public sealed class ServingGate
+internal sealed class ServingGate
 {
     private const long Forever = long.MaxValue;
     private readonly Lock _lock = new();

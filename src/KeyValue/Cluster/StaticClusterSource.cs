@@ -5,7 +5,7 @@ using Trefoil.Sharding;
 namespace Trefoil.KeyValue.Cluster;
 
 /// <summary>A map that never changes: from a cluster file, or one node inside a program. Every change is refused.</summary>
-public sealed class StaticClusterSource(NodeId self, Topology topology) : IClusterSource
+internal sealed class StaticClusterSource(NodeId self, Topology topology) : IClusterSource
 {
     /// <summary>The answer to everything that would change the map.</summary>
     public const string Refusal = "ERR This cluster has a static topology: change its cluster file and restart the nodes";

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Commands;
 namespace Trefoil.KeyValue.Connections;
 
 /// <summary>The connected clients, oldest first. Thread-safe.</summary>
-public sealed class ClientRegistry
+internal sealed class ClientRegistry
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<long, Connection> _clients = [];

@@ -6,7 +6,7 @@ namespace Trefoil.KeyValue.Commands;
 /// <summary>A command's arguments where their bytes lie, without the connection they came over: all that finding its keys needs.</summary>
 /// <param name="source">The bytes, from the command's first one.</param>
 /// <param name="ranges">Where the arguments are in them; the first is the name.</param>
-public readonly ref struct CommandArguments(ReadOnlySpan<byte> source, ReadOnlySpan<ArgumentRange> ranges)
+internal readonly ref struct CommandArguments(ReadOnlySpan<byte> source, ReadOnlySpan<ArgumentRange> ranges)
 {
     private readonly ReadOnlySpan<byte> _source = source;
     private readonly ReadOnlySpan<ArgumentRange> _ranges = ranges;

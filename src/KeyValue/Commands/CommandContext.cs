@@ -10,7 +10,7 @@ namespace Trefoil.KeyValue.Commands;
 /// <summary>A handler's arguments, reply and store. One per connection, reused for every command.</summary>
 /// <remarks>Arguments point into the receive buffer. They are valid until the handler returns, and not after an await
 /// in deferred work.</remarks>
-public sealed partial class CommandContext
+internal sealed partial class CommandContext
 {
     private byte[] _source = [];
     private int _origin;

@@ -2,7 +2,7 @@ namespace Trefoil.KeyValue.Commands;
 
 /// <summary>What COMMAND reports about a command, and what dispatch, replicas and ACLs act on. Names as in Redis and Valkey.</summary>
 [Flags]
-public enum CommandFlags
+internal enum CommandFlags
 {
     None = 0,
     Write = 1 << 0,
@@ -29,7 +29,7 @@ public enum CommandFlags
 
 /// <summary>Where keys stand among the arguments: first and last position (last may count from the end: -1), and the step between keys.</summary>
 /// <remarks>First 0: no keys at fixed positions.</remarks>
-public readonly record struct KeySpec(int First, int Last, int Step)
+internal readonly record struct KeySpec(int First, int Last, int Step)
 {
     /// <summary>No keys.</summary>
     public static readonly KeySpec None;

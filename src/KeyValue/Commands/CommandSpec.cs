@@ -4,15 +4,15 @@ namespace Trefoil.KeyValue.Commands;
 
 /// <summary>Runs one command: reads its arguments from the context, and writes or defers exactly one reply. Commands
 /// with keys run under their slot's lock.</summary>
-public delegate void CommandHandler(CommandContext context);
+internal delegate void CommandHandler(CommandContext context);
 
 /// <summary>Binds a handler to a command table row by name: <c>get</c>, or <c>object|encoding</c> for a
 /// subcommand.</summary>
-public sealed record CommandBinding(string Name, CommandHandler Handler);
+internal sealed record CommandBinding(string Name, CommandHandler Handler);
 
 /// <summary>One command as data: what dispatch, routing, COMMAND and the documentation derive from.</summary>
 /// <remarks>Rows come from <c>Commands/Table/*.jsonl</c>; only those that a handler is bound to are served.</remarks>
-public sealed class CommandSpec
+internal sealed class CommandSpec
 {
     /// <summary>Lower case; a subcommand's is <c>parent|child</c>.</summary>
     public required string Name { get; init; }

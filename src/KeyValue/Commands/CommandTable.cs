@@ -3,7 +3,7 @@ using System.Text;
 namespace Trefoil.KeyValue.Commands;
 
 /// <summary>This server's commands by name. Lookup is case-insensitive and does not allocate.</summary>
-public sealed class CommandTable
+internal sealed class CommandTable
 {
     /// <summary>The Redis version reported to clients, as in Valkey 9.1, whose commands these are.</summary>
     public const string RedisVersion = "7.2.4";

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Cluster;
 namespace Trefoil.KeyValue.Connections;
 
 /// <summary>Holds replies until the WAL records they depend on are released and they are known to be fresh.</summary>
-public sealed partial class Connection
+internal sealed partial class Connection
 {
     /// <summary>Result of <see cref="Sendable"/> if the node was deposed after a command ran, so the reply must never
     /// be sent.</summary>

@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Output;
 namespace Trefoil.KeyValue.Connections;
 
 /// <summary>Out-of-band messages: pub/sub, MONITOR output and notices of moved slots.</summary>
-public sealed partial class Connection : IOutputClient
+internal sealed partial class Connection : IOutputClient
 {
     /// <summary>Pending bytes allowed without an output limit, so a stalled monitor cannot fill memory.</summary>
     private const long MaxUnlimited = 256L << 20;

@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Store;
 namespace Trefoil.KeyValue.Connections;
 
 /// <summary>MULTI and WATCH.</summary>
-public sealed partial class Connection
+internal sealed partial class Connection
 {
     private List<KeyWatch>? _watches;
 

@@ -10,7 +10,7 @@ namespace Trefoil.KeyValue.Connections;
 /// <summary>The transport-independent state of one client: identity, protocol, modes, reply buffer.</summary>
 /// <remarks>Owned by the flow that runs its commands. Other connections may read the counters (CLIENT LIST) and call
 /// <see cref="Abort"/>.</remarks>
-public sealed partial class Connection
+internal sealed partial class Connection
 {
     private readonly Action _abort;
     private readonly ShardMember _member;
@@ -232,7 +232,7 @@ public sealed partial class Connection
 internal sealed record Credentials(string Name, byte[] Secret);
 
 /// <summary>CLIENT REPLY.</summary>
-public enum ReplyMode
+internal enum ReplyMode
 {
     On,
     Off,

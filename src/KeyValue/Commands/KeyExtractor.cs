@@ -4,7 +4,7 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Commands;
 
 /// <summary>Finds a command's keys from its table row alone: fixed positions or key specifications.</summary>
-public static class KeyExtractor
+internal static class KeyExtractor
 {
     /// <summary>Adds the key positions, relative to the command's start at <paramref name="offset"/>. False if the
     /// arguments are malformed (COMMAND GETKEYS: invalid arguments).</summary>

@@ -1,10 +1,10 @@
 namespace Trefoil.KeyValue.Commands;
 
 /// <summary>One key specification: how to find the first key, how to find the rest, what is done with them.</summary>
-public sealed record KeySpecification(IReadOnlyList<string> Flags, KeySearchStart Begin, KeySearch Find, string Notes = "");
+internal sealed record KeySpecification(IReadOnlyList<string> Flags, KeySearchStart Begin, KeySearch Find, string Notes = "");
 
 /// <summary>Where the search for keys begins.</summary>
-public abstract record KeySearchStart
+internal abstract record KeySearchStart
 {
     /// <summary>At a fixed position.</summary>
     public sealed record Index(int Position) : KeySearchStart;
@@ -17,7 +17,7 @@ public abstract record KeySearchStart
 }
 
 /// <summary>How keys follow from the start position.</summary>
-public abstract record KeySearch
+internal abstract record KeySearch
 {
     /// <summary>Last key relative to the first (negative: from the end; limit divides the rest), and the step.</summary>
     public sealed record Range(int LastKey, int Step, int Limit) : KeySearch;

@@ -5,7 +5,7 @@ using Trefoil.Wire.Resp;
 namespace Trefoil.KeyValue.Server;
 
 /// <summary>Counters for INFO. Any thread may write them; readers may see them a moment late.</summary>
-public sealed class ServerStatistics(TimeProvider time)
+internal sealed class ServerStatistics(TimeProvider time)
 {
     /// <summary>Distinct error codes that get their own counter. Others count only in the total.</summary>
     private const int MaxErrorCodes = 128;

@@ -12,7 +12,7 @@ namespace Trefoil.KeyValue.Replication;
 /// <summary>Adapts the keyspace and its WAL to the replication core.</summary>
 /// <remarks>The core's driver calls it from one thread at a time, concurrently with commands. Snapshots are written,
 /// verified and loaded on other threads, which report back by an input. A disk failure ends the process.</remarks>
-public sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
+internal sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
 {
     private readonly KeyValueServer _server;
     private readonly Keyspace _keys;

@@ -23,7 +23,7 @@ namespace Trefoil.KeyValue.Server;
 
 /// <summary>Composes the services that all connections share, and runs their periodic work.</summary>
 /// <remarks>It has no sockets: a transport opens connections, feeds them and calls <see cref="Tick"/>.</remarks>
-public sealed class KeyValueServer : IDisposable
+internal sealed class KeyValueServer : IDisposable
 {
     private readonly StandaloneExit _standaloneExit;
     private readonly AuthorityWatch _authority;

@@ -9,7 +9,7 @@ namespace Trefoil.KeyValue.Server;
 /// <summary>The file in the data directory where CONFIG REWRITE stores CONFIG SET changes, by Redis' names.</summary>
 /// <remarks>The node's own configuration may be read-only, shared, or made of flags and variables, so it is never
 /// written. This file overrides it at every start, until the file is deleted.</remarks>
-public sealed class RewrittenSettings(IDisk disk)
+internal sealed class RewrittenSettings(IDisk disk)
 {
     /// <summary>The file's name in the data directory.</summary>
     public const string Path = "config-rewrite.toml";

@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Server;
 
 /// <summary>The effective settings that CONFIG SET can change. Each is a single value, read where it is used and
 /// written while no other command runs.</summary>
-public sealed class ServerSettings
+internal sealed class ServerSettings
 {
     private bool? _fullCoverage;
 
@@ -147,4 +147,4 @@ public sealed class ServerSettings
 
 /// <summary>A client is closed if its unread output exceeds <paramref name="Hard"/> bytes, or <paramref name="Soft"/>
 /// bytes for <paramref name="SoftSeconds"/>; 0: no limit.</summary>
-public readonly record struct OutputLimit(long Hard, long Soft, int SoftSeconds);
+internal readonly record struct OutputLimit(long Hard, long Soft, int SoftSeconds);

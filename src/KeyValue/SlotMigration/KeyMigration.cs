@@ -14,7 +14,7 @@ namespace Trefoil.KeyValue.SlotMigration;
 /// <summary>Adapts the keyspace and its WAL to the migration core.</summary>
 /// <remarks>Only the core's driver thread calls it, concurrently with commands, and may wait for a slot's lock. A disk
 /// failure ends the process. It uses the server's view, so a topology must reach that before the core.</remarks>
-public sealed class KeyMigration : IMigratingSlots, IDisposable
+internal sealed class KeyMigration : IMigratingSlots, IDisposable
 {
     /// <summary>WAL bytes scanned before yielding to writers.</summary>
     private const int LookBytes = 64 << 10;

@@ -5,7 +5,7 @@ using Trefoil.KeyValue.Transport;
 namespace Trefoil.KeyValue.Server;
 
 /// <summary>The transport of the RESP port.</summary>
-public enum RespTransport
+internal enum RespTransport
 {
     /// <summary>Epoll on Linux, Kestrel elsewhere.</summary>
     Auto,
@@ -18,7 +18,7 @@ public enum RespTransport
 }
 
 /// <summary>The RESP port: listens from <see cref="StartAsync"/> until it is disposed.</summary>
-public sealed class RespListener : IAsyncDisposable
+internal sealed class RespListener : IAsyncDisposable
 {
     private readonly Func<ValueTask> _stop;
 

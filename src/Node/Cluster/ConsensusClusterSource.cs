@@ -14,7 +14,7 @@ namespace Trefoil.Node.Cluster;
 
 /// <summary>The cluster as SWIM and Raft have it: what the key-value leaf asks, and the way its CLUSTER commands take.</summary>
 /// <remarks>Reads are lock-free: the topology is swapped whole by the control thread, health by the SWIM thread.</remarks>
-public sealed class ConsensusClusterSource : IClusterSource
+internal sealed class ConsensusClusterSource : IClusterSource
 {
     private const string Joining = "TRYAGAIN This node is joining another cluster";
 

@@ -4,7 +4,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Node.Configuration;
 
 /// <summary>Adds the file system to <see cref="ClusterFile"/>, whose own assembly performs no I/O.</summary>
-public static class ClusterFileLoading
+internal static class ClusterFileLoading
 {
     extension(ClusterFile)
     {

@@ -6,7 +6,7 @@ namespace Trefoil.Node.Configuration;
 
 /// <summary>A configuration key. Its TOML name maps to the variable <c>TREFOIL_NAME</c> and the flag
 /// <c>--name-with-dashes</c>.</summary>
-public abstract record ConfigKey(string Name, string Summary)
+internal abstract record ConfigKey(string Name, string Summary)
 {
     /// <summary>The flag, such as <c>--resp-port</c>.</summary>
     public string Flag => "--" + Name.Replace('_', '-');

@@ -14,7 +14,7 @@ namespace Trefoil.Node.Configuration;
 /// <summary>The settings table. Flags, TOML keys, variables, CONFIG, help and the reference derive from it.</summary>
 /// <remarks>Settings in this file need a restart. Those that CONFIG SET can change come from the key-value engine's
 /// <see cref="ConfigTable"/>. Each setting is declared in only one of the two files.</remarks>
-public static class ConfigKeys
+internal static class ConfigKeys
 {
     /// <summary>A line yields up to two records, and a batch must fit in the disk and peer queues.</summary>
     private const int MaxBatchLines = 32_000;

@@ -5,7 +5,7 @@ using Trefoil.Security;
 namespace Trefoil.Node.Configuration;
 
 /// <summary>Merges the configuration sources. Flags override the environment, which overrides the file.</summary>
-public static class ConfigLoader
+internal static class ConfigLoader
 {
     /// <summary>Returns the configuration, or null and every problem, each with its source and location.</summary>
     /// <param name="path">The TOML file, or a node's redis.conf; null for none.</param>

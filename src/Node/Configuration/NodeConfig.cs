@@ -260,7 +260,7 @@ public sealed record NodeConfig
         host == "localhost" ? true : IPAddress.TryParse(host, out var address) ? IPAddress.IsLoopback(address) : null;
 
     /// <summary>The configured value of a range setting, or its default.</summary>
-    public int RangeSetting(RangeSetting setting)
+    internal int RangeSetting(RangeSetting setting)
     {
         ArgumentNullException.ThrowIfNull(setting);
         return int.Parse(RangeSetting(setting.Key, setting.Default.ToString(CultureInfo.InvariantCulture)), CultureInfo.InvariantCulture);
@@ -270,7 +270,7 @@ public sealed record NodeConfig
     public string RangeSetting(string key, string otherwise) => RangeSettings.FirstOrDefault(each => each.Key == key).Value ?? otherwise;
 
     /// <summary>Returns a copy with one range setting changed.</summary>
-    public NodeConfig With(RangeSetting setting, int value)
+    internal NodeConfig With(RangeSetting setting, int value)
     {
         ArgumentNullException.ThrowIfNull(setting);
         return With(setting.Key, value.ToString(CultureInfo.InvariantCulture));

@@ -11,11 +11,11 @@ namespace Trefoil.Node.Recovery;
 /// <param name="Members">Its members' ids, as 40 hex digits each.</param>
 /// <param name="Losses">What is or may be lost.</param>
 /// <param name="Plan">The plan to apply on the other survivors.</param>
-public sealed record RecoveryReport(ClusterId Cluster, IReadOnlyList<string> Members, IReadOnlyList<string> Losses, byte[] Plan);
+internal sealed record RecoveryReport(ClusterId Cluster, IReadOnlyList<string> Members, IReadOnlyList<string> Losses, byte[] Plan);
 
 /// <summary>Builds a new cluster from the survivors of one that has permanently lost its majority (correctness.md, 6).
 /// Runs offline, one directory at a time.</summary>
-public static class ClusterRecovery
+internal static class ClusterRecovery
 {
     /// <summary>Makes the first survivor the sole voter of a cluster of itself and <paramref name="kept"/>.</summary>
     /// <returns>The report, or null and the reason if nothing was changed.</returns>

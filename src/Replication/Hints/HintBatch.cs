@@ -6,4 +6,4 @@ namespace Trefoil.Replication.Hints;
 /// <param name="Target">Whom to send them to.</param>
 /// <param name="Hints">As they were added; some may have been delivered before.</param>
 /// <param name="Next">What follows them.</param>
-public sealed record HintBatch(NodeId Target, IReadOnlyList<ReadOnlyMemory<byte>> Hints, ulong Next);
+internal sealed record HintBatch(NodeId Target, IReadOnlyList<ReadOnlyMemory<byte>> Hints, ulong Next);

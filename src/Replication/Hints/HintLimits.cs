@@ -1,7 +1,7 @@
 namespace Trefoil.Replication.Hints;
 
 /// <summary>How much is kept for members that are away, and how often they are tried.</summary>
-public sealed record HintLimits
+internal sealed record HintLimits
 {
     /// <summary>Bytes kept for one member; beyond them a hint is not taken, and counts as no copy. Half an hour of 500 records a second.</summary>
     public long BytesPerTarget { get; init; } = 256 << 20;

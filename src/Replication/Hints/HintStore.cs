@@ -4,7 +4,7 @@ using Trefoil.Storage;
 namespace Trefoil.Replication.Hints;
 
 /// <summary>What opening found.</summary>
-public abstract record HintOpenResult
+internal abstract record HintOpenResult
 {
     private HintOpenResult()
     {
@@ -23,7 +23,7 @@ public abstract record HintOpenResult
 /// does not take them is tried again after pauses that double. Bounded by bytes and age: beyond that whoever writes is told, and comparison finds the rest.
 /// One owner. <c>nowMs</c> is the wall clock, ms since 1970, as hints outlive the process.
 /// </remarks>
-public sealed class HintStore : IDisposable
+internal sealed class HintStore : IDisposable
 {
     private readonly SortedDictionary<NodeId, HintQueue> _queues = [];
     private readonly IDisk _disk;

@@ -7,7 +7,7 @@ namespace Trefoil.Replication.Merkle;
 /// Only the leaves are kept, as sums of short digests: a change costs one addition wherever it happens, the sum of an inner node is added
 /// up when somebody asks, and the trees of two disjoint sets add up to the tree of both. Positions must be spread evenly: bits of a hash.
 /// </remarks>
-public sealed class DigestTree
+internal sealed class DigestTree
 {
     /// <summary>Children of a node.</summary>
     public const int FanOut = 16;

@@ -5,7 +5,7 @@ namespace Trefoil.Replication.Merkle;
 
 /// <summary>The digest of a set: the sum of its items' hashes, lane by lane. An item is added or taken out in constant time, in any order.</summary>
 /// <remarks>Sets that differ by chance differ here. Somebody who may choose items at will can find some whose hashes cancel: see decision 0023.</remarks>
-public readonly record struct SetDigest(ulong A, ulong B, ulong C, ulong D)
+internal readonly record struct SetDigest(ulong A, ulong B, ulong C, ulong D)
 {
     /// <summary>Length on the wire, in bytes.</summary>
     public const int Size = Blake3.HashSize;

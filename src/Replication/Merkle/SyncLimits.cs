@@ -1,7 +1,7 @@
 namespace Trefoil.Replication.Merkle;
 
 /// <summary>How large the messages of a <see cref="SyncSession"/> get.</summary>
-public static class SyncLimits
+internal static class SyncLimits
 {
     /// <summary>An answer ends with the node or record that brings it here. Below the 4 MiB that gRPC's clients take by default.</summary>
     public const int AnswerBytes = 3 << 20;

@@ -5,12 +5,12 @@ namespace Trefoil.Replication.Merkle;
 /// <summary>Which set both sides talk about. Only of the same generation have they the same bounds.</summary>
 /// <param name="Id">Of the range.</param>
 /// <param name="Generation">Of its bounds.</param>
-public readonly record struct SetName(ulong Id, ulong Generation);
+internal readonly record struct SetName(ulong Id, ulong Generation);
 
 /// <summary>A record as it is listed.</summary>
 /// <param name="Leaf">Where it is.</param>
 /// <param name="Digest"><see cref="SetDigest.Short"/> of its key and state.</param>
-public readonly record struct ListedRecord(ushort Leaf, ulong Digest)
+internal readonly record struct ListedRecord(ushort Leaf, ulong Digest)
 {
     /// <summary>What it takes in a request, in bytes.</summary>
     public const int Size = 10;
@@ -18,7 +18,7 @@ public readonly record struct ListedRecord(ushort Leaf, ulong Digest)
 
 /// <summary>What a <see cref="SyncSession"/> asks either side. Each is one call, and may be repeated.</summary>
 /// <param name="Set">Whose records.</param>
-public abstract record SyncRequest(SetName Set)
+internal abstract record SyncRequest(SetName Set)
 {
     /// <summary>About what it takes on the wire.</summary>
     public abstract int Bytes { get; }
@@ -80,7 +80,7 @@ public abstract record SyncRequest(SetName Set)
 }
 
 /// <summary>What either side answers.</summary>
-public abstract record SyncAnswer
+internal abstract record SyncAnswer
 {
     private SyncAnswer()
     {

@@ -5,12 +5,12 @@ namespace Trefoil.Replication.Merkle;
 /// <summary>One comparison: a set that this node keeps, with another node.</summary>
 /// <param name="Set">Which set.</param>
 /// <param name="Node">With whom.</param>
-public readonly record struct SyncPair(ulong Set, NodeId Node);
+internal readonly record struct SyncPair(ulong Set, NodeId Node);
 
 /// <summary>A comparison that there should be now and then.</summary>
 /// <param name="Pair">What, with whom.</param>
 /// <param name="IsServing">The other node has everything, so this one has not caught up without it.</param>
-public readonly record struct SyncTarget(SyncPair Pair, bool IsServing)
+internal readonly record struct SyncTarget(SyncPair Pair, bool IsServing)
 {
     /// <summary>
     /// Every node has this set, so changes also arrive through third nodes. All such targets share the routine
@@ -23,7 +23,7 @@ public readonly record struct SyncTarget(SyncPair Pair, bool IsServing)
 /// <remarks>Synchronous, one owner, <c>now</c> since any fixed instant. A comparison of equal sets is one question, so "now and then" costs little.</remarks>
 /// <param name="random">Spreads comparisons over time.</param>
 /// <param name="interval">Between two comparisons of equal sets; null: <see cref="Interval"/>.</param>
-public sealed class SyncPlan(Prng random, TimeSpan? interval = null)
+internal sealed class SyncPlan(Prng random, TimeSpan? interval = null)
 {
     /// <summary>Between two comparisons of a set with one node while nothing has happened, at least; half as much again at most.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);

@@ -1,7 +1,7 @@
 namespace Trefoil.Replication.Merkle;
 
 /// <summary>What a <see cref="SyncSession"/> came to.</summary>
-public sealed record SyncReport
+internal sealed record SyncReport
 {
     /// <summary>Both sides had the same records when they were last compared.</summary>
     public bool IsEqual { get; init; }

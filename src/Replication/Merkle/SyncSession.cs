@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Replication.Merkle;
 
 /// <summary>Who is asked.</summary>
-public enum SyncSide
+internal enum SyncSide
 {
     /// <summary>This node.</summary>
     Local,
@@ -15,7 +15,7 @@ public enum SyncSide
 /// <summary>The next thing to do for a session.</summary>
 /// <param name="Side">Who is asked.</param>
 /// <param name="Request">What.</param>
-public sealed record SyncStep(SyncSide Side, SyncRequest Request);
+internal sealed record SyncStep(SyncSide Side, SyncRequest Request);
 
 /// <summary>Makes the records of a range equal on two nodes, at a cost that follows the difference and not the size.</summary>
 /// <remarks>
@@ -28,7 +28,7 @@ public sealed record SyncStep(SyncSide Side, SyncRequest Request);
 /// </remarks>
 /// <param name="set">Whose records.</param>
 /// <param name="givesOnly">This side keeps records for others: it sends what the peer lacks, and takes nothing. The cost follows what it has.</param>
-public sealed class SyncSession(SetName set, bool givesOnly = false)
+internal sealed class SyncSession(SetName set, bool givesOnly = false)
 {
     /// <summary>Fewer missing records are found through the tree as fast.</summary>
     private const int FewRecords = 8;

@@ -3,7 +3,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Replication.Quorums;
 
 /// <summary>How many durable copies a write needs before its client hears that it is written, where owners are equals.</summary>
-public enum Consistency
+internal enum Consistency
 {
     /// <summary>One, wherever it is: with an owner, or as a hint for one that is away.</summary>
     Any,
@@ -19,7 +19,7 @@ public enum Consistency
 }
 
 /// <summary>What the levels are called, and what they ask for.</summary>
-public static class Consistencies
+internal static class Consistencies
 {
     /// <summary>Reads a level as clients write it, in any case; false for what is none.</summary>
     public static bool TryParse(string text, out Consistency level) => Enum.TryParse(text, ignoreCase: true, out level) && Enum.IsDefined(level) && !char.IsDigit(text[0]);

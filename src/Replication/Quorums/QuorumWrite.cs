@@ -11,7 +11,7 @@ namespace Trefoil.Replication.Quorums;
 /// Begin, then every answer, each with effects to perform; <see cref="Tick"/> at the deadline. One owner, monotonic <c>now</c>.
 /// </para>
 /// </remarks>
-public sealed class QuorumWrite
+internal sealed class QuorumWrite
 {
     private readonly NodeId _self;
     private readonly IReadOnlyList<NodeId> _owners;

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Replication.Quorums;
 
 /// <summary>Why a write, or one owner's part in it, failed. Callers tell the cases apart.</summary>
-public abstract record ReplicationError
+internal abstract record ReplicationError
 {
     private ReplicationError()
     {

@@ -6,7 +6,7 @@ namespace Trefoil.Replication.Quorums;
 /// <param name="Node">The owner.</param>
 /// <param name="Error">Why it has no copy; null: it has one on its disk.</param>
 /// <param name="Latency">From the beginning of the write.</param>
-public readonly record struct WriteAck(NodeId Node, ReplicationError? Error, TimeSpan Latency)
+internal readonly record struct WriteAck(NodeId Node, ReplicationError? Error, TimeSpan Latency)
 {
     /// <summary>The owner has it on its disk.</summary>
     public bool IsSuccess => Error is null;
@@ -17,7 +17,7 @@ public readonly record struct WriteAck(NodeId Node, ReplicationError? Error, Tim
 /// <param name="Total">Owners that the map names.</param>
 /// <param name="Acks">Who had answered by then, in that order.</param>
 /// <param name="Copies">Durable copies that count.</param>
-public sealed record ReplicationResult(int Needed, int Total, IReadOnlyList<WriteAck> Acks, int Copies)
+internal sealed record ReplicationResult(int Needed, int Total, IReadOnlyList<WriteAck> Acks, int Copies)
 {
     /// <summary>Owners that had it on their disks.</summary>
     public int SuccessCount => Acks.Count(ack => ack.IsSuccess);

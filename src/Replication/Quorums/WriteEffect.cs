@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Replication.Quorums;
 
 /// <summary>What a <see cref="QuorumWrite"/> asks of the world, performed in list order.</summary>
-public abstract record WriteEffect
+internal abstract record WriteEffect
 {
     private WriteEffect()
     {

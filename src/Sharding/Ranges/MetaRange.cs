@@ -7,7 +7,7 @@ namespace Trefoil.Sharding.Ranges;
 /// <para><see cref="Merge(MetaRange)"/> is the pointwise maximum: of each key the descriptor with the highest generation. So it does not matter in which
 /// order, how often or by whom the news comes, and maps that know the same are equal to the byte.</para>
 /// </remarks>
-public sealed class MetaRange : IEquatable<MetaRange>
+internal sealed class MetaRange : IEquatable<MetaRange>
 {
     /// <summary>Most shards of a cluster; their number is fixed when the ranges are defined.</summary>
     public const int MaxShards = 1024;

@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Sharding.Ranges;
 
 /// <summary>The bytes of ranges: in a topology, in commands, and in answers that carry a newer descriptor.</summary>
-public static class RangeCodec
+internal static class RangeCodec
 {
     /// <summary>Appends one descriptor.</summary>
     public static void Write(ByteWriter writer, RangeDescriptor range)

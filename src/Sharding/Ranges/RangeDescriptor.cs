@@ -9,7 +9,7 @@ namespace Trefoil.Sharding.Ranges;
 /// <param name="IsServing">
 /// It has everything that was acknowledged before it came: it answers reads and counts for a quorum. False: it only gets writes, and catches up.
 /// </param>
-public readonly record struct RangeOwner(NodeId Node, bool IsServing);
+internal readonly record struct RangeOwner(NodeId Node, bool IsServing);
 
 /// <summary>One range of a shard's subjects, and who keeps it.</summary>
 /// <param name="Id">Unique in the cluster; the left part of a split keeps it.</param>
@@ -18,7 +18,7 @@ public readonly record struct RangeOwner(NodeId Node, bool IsServing);
 /// <param name="End">The first subject after the range; empty: the range ends with the shard's last.</param>
 /// <param name="Generation">The Raft index of the last change.</param>
 /// <param name="Owners">Each node once, sorted; none when all have been removed from the cluster.</param>
-public sealed record RangeDescriptor(
+internal sealed record RangeDescriptor(
     ulong Id, int Shard, ReadOnlyMemory<byte> Start, ReadOnlyMemory<byte> End, ulong Generation, IReadOnlyList<RangeOwner> Owners)
 {
     /// <summary>Most owners of one range.</summary>

@@ -1,7 +1,7 @@
 namespace Trefoil.Sharding.Ranges;
 
 /// <summary>What members keep in ranges: each kind has a map of its own, and members of its own.</summary>
-public enum RangeKind : byte
+internal enum RangeKind : byte
 {
     /// <summary>By subject. Ranges are split and merged by size.</summary>
     Assertions,

@@ -10,7 +10,7 @@ namespace Trefoil.Sharding.Ranges;
 /// <param name="SplitBytes">A larger range is split.</param>
 /// <param name="MergeBytes">Two neighbours that are smaller together become one.</param>
 /// <param name="CoolDown">How long a range stays as it is before it is merged.</param>
-public sealed record RangeSettings(
+internal sealed record RangeSettings(
     int Shards, int? Replicas, TimeSpan ReplaceAfter, int Moves, long SplitBytes, long MergeBytes, TimeSpan CoolDown)
 {
     /// <summary>The owners that a range has unless somebody asks for another number.</summary>
@@ -66,7 +66,7 @@ public sealed record RangeSettings(
 /// <param name="Max">The most that may be set.</param>
 /// <param name="Default">What holds when nobody has set it.</param>
 /// <param name="Summary">For help texts.</param>
-public sealed record RangeSetting(string Key, int Min, int Max, int Default, string Summary)
+internal sealed record RangeSetting(string Key, int Min, int Max, int Default, string Summary)
 {
     /// <summary>The value that holds in a cluster.</summary>
     public int In(Topology topology)

@@ -9,7 +9,7 @@ namespace Trefoil.Sharding.Ranges;
 /// <para>One owner: no clock, no thread. What it decides is proposed with the generation that it saw, so a late proposal is refused and a repeated one does nothing.</para>
 /// </remarks>
 /// <param name="self">This node.</param>
-public sealed class RangeSizing(NodeId self)
+internal sealed class RangeSizing(NodeId self)
 {
     /// <summary>By left range: neighbours that are small together, at which generations and since when.</summary>
     private SortedDictionary<ulong, (ulong Left, ulong Right, TimeSpan Since)> _small = [];

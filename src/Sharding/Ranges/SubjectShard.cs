@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Sharding.Ranges;
 
 /// <summary>Which shard the assertions about a subject are in.</summary>
-public static class SubjectShard
+internal static class SubjectShard
 {
     /// <summary>The shard (0..<paramref name="shardCount"/> − 1): jump hash of the first 8 bytes, little-endian, of the subject's BLAKE3.</summary>
     /// <exception cref="ArgumentOutOfRangeException">There is no shard.</exception>

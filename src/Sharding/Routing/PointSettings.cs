@@ -1,7 +1,7 @@
 namespace Trefoil.Sharding.Routing;
 
 /// <summary>What the cluster's settings say of time series beside who keeps them (<see cref="Ranges.RangeSettings"/>). Names once published stay.</summary>
-public static class PointSettings
+internal static class PointSettings
 {
     /// <summary>How writes are acknowledged unless one asks for something else: asynchronous, quorum or synchronous.</summary>
     public const string ModeKey = "timeseries_replication_mode";

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Sharding.Routing;
 
 /// <summary>What may be done with a shard now.</summary>
-public enum ShardState
+internal enum ShardState
 {
     /// <summary>Everything.</summary>
     Active,
@@ -24,7 +24,7 @@ public enum ShardState
 /// <param name="Address">Where the primary takes line protocol.</param>
 /// <param name="Replicas">Who else has all of it.</param>
 /// <param name="State">What may be done with it.</param>
-public sealed record Shard(int Id, NodeId Primary, HostPort Address, IReadOnlyList<NodeId> Replicas, ShardState State)
+internal sealed record Shard(int Id, NodeId Primary, HostPort Address, IReadOnlyList<NodeId> Replicas, ShardState State)
 {
     /// <summary>The primary and the replicas: n of every quorum.</summary>
     public IReadOnlyList<NodeId> Owners { get; } = Primary.IsNone ? [] : [Primary, .. Replicas];

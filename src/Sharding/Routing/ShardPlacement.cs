@@ -6,7 +6,7 @@ namespace Trefoil.Sharding.Routing;
 /// </remarks>
 /// <param name="Strategy">What decides.</param>
 /// <param name="ShardCount">1..<see cref="ClusterFile.MaxShards"/>.</param>
-public sealed record ShardPlacement(ShardingStrategy Strategy, int ShardCount)
+internal sealed record ShardPlacement(ShardingStrategy Strategy, int ShardCount)
 {
     /// <summary>Points of one series may be in different shards.</summary>
     public bool SplitsSeries => Strategy is ShardingStrategy.ByTime or ShardingStrategy.Composite;

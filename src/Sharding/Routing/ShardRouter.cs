@@ -4,7 +4,7 @@ using Trefoil.Sharding.Ranges;
 namespace Trefoil.Sharding.Routing;
 
 /// <summary>Who keeps which points, as one node sees it. Immutable, so any thread reads it without a lock; a change is another router.</summary>
-public sealed class ShardRouter
+internal sealed class ShardRouter
 {
     private readonly Shard[] _shards;
     private readonly SortedDictionary<NodeId, ShardNode> _nodes = [];
@@ -191,7 +191,7 @@ public sealed class ShardRouter
 /// <param name="Id">Its id.</param>
 /// <param name="Name">What people call it: its <c>id</c> in a cluster file.</param>
 /// <param name="Endpoints">Where it is reached.</param>
-public sealed record ShardNode(NodeId Id, string Name, NodeEndpoints Endpoints)
+internal sealed record ShardNode(NodeId Id, string Name, NodeEndpoints Endpoints)
 {
     /// <summary>Where it answers other nodes.</summary>
     public HostPort Rpc { get; } = new(Endpoints.Host, Endpoints.RpcPort);

@@ -1,7 +1,7 @@
 namespace Trefoil.Simulator.Linearizability;
 
 /// <summary>What one register's check may cost. At a limit the verdict is <see cref="Verdict.Undecided"/>: the problem is NP-complete, so there must be one.</summary>
-public sealed record CheckLimits
+internal sealed record CheckLimits
 {
     /// <summary>Operations of one register.</summary>
     public int MostOperations { get; init; } = 100_000;

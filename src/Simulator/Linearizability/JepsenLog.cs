@@ -12,7 +12,7 @@ namespace Trefoil.Simulator.Linearizability;
 /// <c>:timed-out</c>; <c>:fail</c> says that a write was not done and that a compare-and-set found another value. Lines of other loggers, and
 /// of Jepsen's nemesis, are passed over.
 /// </remarks>
-public static partial class JepsenLog
+internal static partial class JepsenLog
 {
     /// <summary>Reads a log; stops at the first line that it cannot read.</summary>
     public static JepsenLogResult Read(IEnumerable<string> lines)

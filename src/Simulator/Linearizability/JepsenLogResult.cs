@@ -1,7 +1,7 @@
 namespace Trefoil.Simulator.Linearizability;
 
 /// <summary>A recorded history, or the first line that could not be read.</summary>
-public abstract record JepsenLogResult
+internal abstract record JepsenLogResult
 {
     private JepsenLogResult()
     {

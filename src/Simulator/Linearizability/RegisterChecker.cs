@@ -5,7 +5,7 @@ namespace Trefoil.Simulator.Linearizability;
 /// Wing and Gong's search with Lowe's memory of configurations, as in Porcupine: take any operation that was called before the first
 /// answer still open, see whether the register would have said the same, go on without it; at a dead end take back the last choice.
 /// </remarks>
-public static class RegisterChecker
+internal static class RegisterChecker
 {
     /// <summary>Checks one register.</summary>
     public static Verdict Check(IReadOnlyList<RegisterOperation> history, CheckLimits limits)

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Trefoil.Simulator.Linearizability;
 
 /// <summary>What a client did to a register.</summary>
-public enum RegisterAction
+internal enum RegisterAction
 {
     /// <summary>Asked for the value; got <see cref="RegisterOperation.Value"/>.</summary>
     Read,
@@ -16,7 +16,7 @@ public enum RegisterAction
 }
 
 /// <summary>What the client was told.</summary>
-public enum RegisterOutcome
+internal enum RegisterOutcome
 {
     /// <summary>It was done.</summary>
     Done,
@@ -36,7 +36,7 @@ public enum RegisterOutcome
 /// <param name="Outcome">What the client was told.</param>
 /// <param name="Call">When it was sent, in any unit that grows; only the order counts.</param>
 /// <param name="Return">When the answer came, not before <paramref name="Call"/>; ignored if the outcome is unknown.</param>
-public sealed record RegisterOperation(
+internal sealed record RegisterOperation(
     int Client, RegisterAction Action, long? Expected, long? Value, RegisterOutcome Outcome, long Call, long Return)
 {
     /// <summary>As in <c>client 3 wrote 7 in 120..133</c>.</summary>

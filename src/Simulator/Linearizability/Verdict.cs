@@ -1,7 +1,7 @@
 namespace Trefoil.Simulator.Linearizability;
 
 /// <summary>What a check found.</summary>
-public abstract record Verdict
+internal abstract record Verdict
 {
     private Verdict()
     {

@@ -1,7 +1,7 @@
 namespace Trefoil.Simulator.Planting;
 
 /// <summary>The table of planted bugs, as in docs/reference/planted-bugs.md. Each is switched on alone, and must be found.</summary>
-public static class PlantedBugs
+internal static class PlantedBugs
 {
     /// <summary>All of them.</summary>
     public static IReadOnlyList<PlantedBug> All { get; } =

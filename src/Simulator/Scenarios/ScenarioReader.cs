@@ -4,7 +4,7 @@ using Trefoil.Simulator.Clients;
 namespace Trefoil.Simulator.Scenarios;
 
 /// <summary>A scenario, or everything that is wrong with its file.</summary>
-public abstract record ScenarioResult
+internal abstract record ScenarioResult
 {
     private ScenarioResult()
     {
@@ -18,7 +18,7 @@ public abstract record ScenarioResult
 }
 
 /// <summary>Parses a scenario file. Strict, because an unknown key would be a fault that never happens.</summary>
-public sealed class ScenarioReader
+internal sealed class ScenarioReader
 {
     private static readonly string[] Keys = ["about", "nodes", "seconds", "mode", "ack", "churn", "ranges", "timeseries", "points", "schema", "lifecycle", "shards", "unnamed_faults", "faults", "regression"];
     private static readonly string[] RegressionKeys = ["seed", "nodes", "what"];

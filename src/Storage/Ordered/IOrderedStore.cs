@@ -4,7 +4,7 @@ namespace Trefoil.Storage.Ordered;
 
 /// <summary>Bytes to bytes, ordered by unsigned bytes (a prefix before what it is a prefix of). Keys are never empty.</summary>
 /// <remarks>Reads see every batch written before them, each batch whole or not at all.</remarks>
-public interface IOrderedReader
+internal interface IOrderedReader
 {
     /// <summary>Appends the key's value to <paramref name="value"/>; false, and nothing appended, if there is none.</summary>
     /// <exception cref="OrderedStoreFailure">The disk failed, or what is stored is damaged.</exception>
@@ -29,7 +29,7 @@ public interface IOrderedReader
 /// atomic write: whoever recovers replays the log after <see cref="FlushedLsn"/> and may drop what is below. One
 /// writer at a time; readers on any thread beside it.
 /// </remarks>
-public interface IOrderedStore : IOrderedReader, IDisposable
+internal interface IOrderedStore : IOrderedReader, IDisposable
 {
     /// <summary>The LSN that the newest batch carried, flushed or not; 0 if none did.</summary>
     ulong AppliedLsn { get; }

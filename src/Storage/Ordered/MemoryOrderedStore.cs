@@ -4,7 +4,7 @@ namespace Trefoil.Storage.Ordered;
 
 /// <summary>An ordered store in memory that forgets at a crash what was not flushed: for the simulator and for tests.</summary>
 /// <remarks>The object stands for the disk: it outlives its user, who disposes a store and later opens it again.</remarks>
-public sealed class MemoryOrderedStore : IOrderedStore
+internal sealed class MemoryOrderedStore : IOrderedStore
 {
     private readonly Lock _writing = new();
     private volatile Version _now = new(null, 0);

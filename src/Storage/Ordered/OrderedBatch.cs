@@ -9,7 +9,7 @@ namespace Trefoil.Storage.Ordered;
 /// It is kept in RocksDB's own form (sequence u64, count u32, then per change a kind, a varint length and the key, and for a put a varint
 /// length and the value; the form of its log, stable since LevelDB), so a batch crosses into the library in one call, not in one per key.
 /// </remarks>
-public sealed class OrderedBatch
+internal sealed class OrderedBatch
 {
     internal const byte PutKind = 1;
     internal const byte DeleteKind = 0;

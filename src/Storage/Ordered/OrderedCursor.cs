@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Storage.Ordered;
 
 /// <summary>Walks over the pairs of a scan. One thread; disposed before its store.</summary>
-public abstract class OrderedCursor : IDisposable
+internal abstract class OrderedCursor : IDisposable
 {
     /// <summary>The key it stands at; valid until the next <see cref="MoveNext"/>.</summary>
     public abstract ReadOnlySpan<byte> Key { get; }
@@ -30,7 +30,7 @@ public abstract class OrderedCursor : IDisposable
 }
 
 /// <summary>A store as it was at one moment. Any thread; disposed before its store.</summary>
-public abstract class OrderedSnapshot : IOrderedReader, IDisposable
+internal abstract class OrderedSnapshot : IOrderedReader, IDisposable
 {
     /// <inheritdoc/>
     public abstract bool TryGet(ReadOnlySpan<byte> key, ByteWriter value);

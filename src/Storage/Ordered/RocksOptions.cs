@@ -3,7 +3,7 @@ namespace Trefoil.Storage.Ordered;
 using Native = RocksOptionsNative;
 
 /// <summary>How RocksDB is set: for a node of two cores and a few GiB that does other things too.</summary>
-public sealed record RocksOptions
+internal sealed record RocksOptions
 {
     /// <summary>
     /// Blocks kept decompressed, with indexes and filters in the same account, so that memory is bounded by one number. More keeps more of

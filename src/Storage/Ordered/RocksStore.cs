@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Storage.Ordered;
 
 /// <summary>What opening an ordered store found.</summary>
-public abstract record OrderedOpenResult
+internal abstract record OrderedOpenResult
 {
     private OrderedOpenResult()
     {
@@ -25,7 +25,7 @@ public abstract record OrderedOpenResult
 /// One column family: the marker of the log stands under the empty key, in the same write buffer as what it vouches for, so that a flush cannot
 /// part them. Checksums are verified at every read from a file. Any thread may call anything; batches with LSNs come from one.
 /// </remarks>
-public sealed unsafe class RocksStore : IOrderedStore
+internal sealed unsafe class RocksStore : IOrderedStore
 {
     private const string Remedy = "Suspect the disk, and restore this node from a replica.";
     private readonly RocksHandle _handle;

@@ -17,7 +17,7 @@ internal sealed record TakenSchema(int Changed, IReadOnlyList<SchemaRecord> Newe
 /// <param name="service">Stores and applies the schema.</param>
 /// <param name="observe">Receives remote timestamps, so that later local changes and writes supersede them.</param>
 /// <param name="replaced">Called for each field whose type here has lost a conflict.</param>
-public sealed class SchemaAnswers(TimeSeriesService service, Action<HybridTime> observe, Action<ReplacedType> replaced)
+internal sealed class SchemaAnswers(TimeSeriesService service, Action<HybridTime> observe, Action<ReplacedType> replaced)
 {
     private static readonly SyncAnswer.Refused Busy = new("the write queue is full, or the server is shutting down: try again");
 

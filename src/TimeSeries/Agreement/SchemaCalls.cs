@@ -8,7 +8,7 @@ namespace Trefoil.TimeSeries.Agreement;
 
 /// <summary>Answers other nodes that say something to all, or compare what was said.</summary>
 /// <param name="here">Answers for this node.</param>
-public sealed class SchemaCalls(SchemaAnswers here)
+internal sealed class SchemaCalls(SchemaAnswers here)
 {
     /// <summary>For the server of this node.</summary>
     public IReadOnlyList<RpcHandler> Handlers =>

@@ -7,12 +7,12 @@ namespace Trefoil.TimeSeries.Agreement;
 /// <summary>A comparison with another node.</summary>
 /// <param name="Peer">The other node.</param>
 /// <param name="Session">What to ask whom.</param>
-public sealed record SchemaComparison(ShardNode Peer, SyncSession Session);
+internal sealed record SchemaComparison(ShardNode Peer, SyncSession Session);
 
 /// <summary>Decides when this node compares with which other what all must agree on: at once after a start, then every few seconds. Who was away when something was said gets it so.</summary>
 /// <remarks>After a comparison both know the same. Synchronous, one owner, <c>now</c> since any fixed instant: the driver runs the sessions.</remarks>
 /// <param name="random">Spreads comparisons over time.</param>
-public sealed class SchemaComparisons(Prng random)
+internal sealed class SchemaComparisons(Prng random)
 {
     /// <summary>The least time between two comparisons with one node. It is longer with more than two peers.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);

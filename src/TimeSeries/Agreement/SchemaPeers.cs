@@ -17,7 +17,7 @@ namespace Trefoil.TimeSeries.Agreement;
 /// <param name="router">Who there is.</param>
 /// <param name="observe">Takes in when others said something, so that what is said and written here later stands above it.</param>
 /// <param name="time">For deadlines.</param>
-public sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Action<HybridTime> observe, TimeProvider time)
+internal sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Action<HybridTime> observe, TimeProvider time)
 {
     /// <summary>Who was told something waits so long for nodes that do not answer. They get it by comparison, as those do that are away.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);

@@ -6,7 +6,7 @@ using Trefoil.Sharding.Routing;
 namespace Trefoil.TimeSeries.Agreement;
 
 /// <summary>Keeps what this node knows of databases, policies, types and deletions equal to what the others know: runs what <see cref="SchemaComparisons"/> decides.</summary>
-public sealed class SchemaSyncer : IAsyncDisposable
+internal sealed class SchemaSyncer : IAsyncDisposable
 {
     private readonly AntiEntropyDriver _driver;
     private readonly SchemaAnswers _here;

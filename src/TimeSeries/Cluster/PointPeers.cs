@@ -13,7 +13,7 @@ namespace Trefoil.TimeSeries.Cluster;
 /// <param name="calls">Is disposed by this.</param>
 /// <param name="router">Who there is.</param>
 /// <param name="store">Knows which databases there are.</param>
-public sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSeriesStore store) : IDisposable
+internal sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, TimeSeriesStore store) : IDisposable
 {
     /// <summary>For the answer of a node that may have to wait for its disk.</summary>
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(10);

@@ -5,7 +5,7 @@ using Trefoil.Sharding.Routing;
 namespace Trefoil.TimeSeries.Cluster;
 
 /// <summary>Serves every call of <c>points.proto</c> for the other time-series nodes.</summary>
-public static class PointService
+internal static class PointService
 {
     /// <summary>Creates the RPC handlers. <paramref name="observe"/> receives the versions of remote writes, so that
     /// later local writes supersede them.</summary>

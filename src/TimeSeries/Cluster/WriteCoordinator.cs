@@ -12,7 +12,7 @@ namespace Trefoil.TimeSeries.Cluster;
 
 /// <summary>Coordinates client writes: sends each point to all owners of its shard in parallel, whether or not this
 /// node is one. Any thread.</summary>
-public sealed class WriteCoordinator
+internal sealed class WriteCoordinator
 {
     private const string SchemaChanged = "the schema changed during the write";
 
@@ -466,7 +466,7 @@ public sealed class WriteCoordinator
 /// <param name="Done">The result.</param>
 /// <param name="Released">Completes when the batch may be reused, which slow nodes can delay beyond the result. Can
 /// fault on a disk failure.</param>
-public readonly record struct PendingWrite(Task<WriteResult> Done, Task Released)
+internal readonly record struct PendingWrite(Task<WriteResult> Done, Task Released)
 {
     /// <summary>Completes when this node has stored its own copies, which a quorum of others need not wait for.</summary>
     internal Task StoredHere { get; init; } = Task.CompletedTask;

@@ -10,7 +10,7 @@ using Trefoil.Wire.Grpc;
 namespace Trefoil.TimeSeries.Gather;
 
 /// <summary>Runs queries over the whole cluster and serves peers' queries from local points. Any thread.</summary>
-public sealed class Gatherer : IDisposable
+internal sealed class Gatherer : IDisposable
 {
     internal const string NeedsLevel =
         "this needs feature level 2: upgrade all nodes, then run `trefoil cluster upgrade`";

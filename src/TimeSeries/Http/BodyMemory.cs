@@ -3,7 +3,7 @@ using Trefoil.Http;
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>Memory that the bodies of writes may take, all together: many large ones at once are refused, not taken until there is none left.</summary>
-public sealed class BodyMemory
+internal sealed class BodyMemory
 {
     /// <summary>The default limit: eight bodies of the default largest size.</summary>
     public const long MaxBytes = 8L * WriteBody.MaxBytes;

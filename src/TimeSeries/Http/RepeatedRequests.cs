@@ -5,7 +5,7 @@ using Trefoil.Wire.LineProtocol;
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>What may be asked of another node when nobody knows whether the first has done it.</summary>
-public static class RepeatedRequests
+internal static class RepeatedRequests
 {
     /// <summary>The default longest body of a write. One that unpacks to more is not repeated.</summary>
     public const int MaxBodyBytes = WriteBody.MaxBytes;

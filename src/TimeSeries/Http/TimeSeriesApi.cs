@@ -10,7 +10,7 @@ using Trefoil.TimeSeries.Service;
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>The InfluxDB 1.x HTTP API. Until <see cref="Open"/> it replies that the node is starting.</summary>
-public sealed class TimeSeriesApi : IDisposable, IHttpApi
+internal sealed class TimeSeriesApi : IDisposable, IHttpApi
 {
     /// <summary>The version reported to clients: that of the InfluxDB protocol implemented here.</summary>
     public const string Version = "1.8.10-trefoil";

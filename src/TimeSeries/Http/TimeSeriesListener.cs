@@ -5,7 +5,7 @@ using Trefoil.Security;
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>Serves a <see cref="TimeSeriesApi"/> on a port.</summary>
-public sealed class TimeSeriesListener : IAsyncDisposable
+internal sealed class TimeSeriesListener : IAsyncDisposable
 {
     private readonly TimeSeriesApi _api;
     private HttpHost? _host;

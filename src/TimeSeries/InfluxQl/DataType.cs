@@ -1,7 +1,7 @@
 namespace Trefoil.TimeSeries.InfluxQl;
 
 /// <summary>What the value of an expression is. In the order of preference: where measurements disagree about a field, the first of their types is taken.</summary>
-public enum DataType
+internal enum DataType
 {
     /// <summary>64-bit floating point.</summary>
     Float,

@@ -6,7 +6,7 @@ using Trefoil.TimeSeries.Patterns;
 namespace Trefoil.TimeSeries.InfluxQl;
 
 /// <summary>A piece of a condition, a column or a dimension. <see cref="object.ToString"/> gives it as InfluxQL, and is what tells two of them apart.</summary>
-public abstract record Expression
+internal abstract record Expression
 {
     /// <summary>The deepest tree that is accepted from outside. Walks over expressions recurse.</summary>
     internal const int MaxHeight = 1000;

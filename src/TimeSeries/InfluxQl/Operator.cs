@@ -1,7 +1,7 @@
 namespace Trefoil.TimeSeries.InfluxQl;
 
 /// <summary>What stands between two expressions.</summary>
-public enum Operator
+internal enum Operator
 {
     /// <summary>+</summary>
     Add,

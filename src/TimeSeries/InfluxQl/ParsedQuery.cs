@@ -1,7 +1,7 @@
 namespace Trefoil.TimeSeries.InfluxQl;
 
 /// <summary>What came of reading a query's text.</summary>
-public abstract record ParsedQuery
+internal abstract record ParsedQuery
 {
     private ParsedQuery()
     {

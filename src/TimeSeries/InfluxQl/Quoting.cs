@@ -1,7 +1,7 @@
 namespace Trefoil.TimeSeries.InfluxQl;
 
 /// <summary>Names and texts as a query writes them.</summary>
-public static class Quoting
+internal static class Quoting
 {
     /// <summary>In double quotes where a bare word would mean something else.</summary>
     public static string Name(string name)

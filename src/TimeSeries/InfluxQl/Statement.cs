@@ -1,7 +1,7 @@
 namespace Trefoil.TimeSeries.InfluxQl;
 
 /// <summary>A statement of InfluxQL. An empty database means the one that the request names.</summary>
-public abstract record Statement
+internal abstract record Statement
 {
     private Statement()
     {
@@ -126,10 +126,10 @@ public abstract record Statement
 /// <summary>A column of SELECT.</summary>
 /// <param name="Expression">What is in it.</param>
 /// <param name="Alias">AS; empty without it.</param>
-public sealed record SelectField(Expression Expression, string Alias = "");
+internal sealed record SelectField(Expression Expression, string Alias = "");
 
 /// <summary>What FROM names.</summary>
-public abstract record Source
+internal abstract record Source
 {
     private Source()
     {
@@ -151,7 +151,7 @@ public abstract record Source
 /// <param name="Offset">Rows of each series to leave out first.</param>
 /// <param name="SeriesLimit">Series.</param>
 /// <param name="SeriesOffset">Series to leave out first.</param>
-public readonly record struct Paging(long Limit, long Offset, long SeriesLimit, long SeriesOffset)
+internal readonly record struct Paging(long Limit, long Offset, long SeriesLimit, long SeriesOffset)
 {
     /// <summary>Leaves out what comes before the offset and after the limit.</summary>
     public IEnumerable<T> Cut<T>(IEnumerable<T> rows) => Cut(rows, Limit, Offset);
@@ -167,7 +167,7 @@ public readonly record struct Paging(long Limit, long Offset, long SeriesLimit, 
 }
 
 /// <summary>What an interval without points shows.</summary>
-public enum FillKind
+internal enum FillKind
 {
     /// <summary>A row without a value; 0 for count().</summary>
     Null,
@@ -188,10 +188,10 @@ public enum FillKind
 /// <summary>fill()</summary>
 /// <param name="Kind">Which.</param>
 /// <param name="Value">The number; null otherwise.</param>
-public readonly record struct Fill(FillKind Kind, Expression? Value = null);
+internal readonly record struct Fill(FillKind Kind, Expression? Value = null);
 
 /// <summary>What SHOW shows of the points.</summary>
-public enum SchemaKind
+internal enum SchemaKind
 {
     /// <summary>Names of measurements.</summary>
     Measurements,
@@ -210,4 +210,4 @@ public enum SchemaKind
 }
 
 /// <summary>Settings of a retention policy as a statement gives them; null where it does not.</summary>
-public sealed record PolicySettings(string Name, long? DurationNs, int? Replicas, long? ShardGroupDurationNs);
+internal sealed record PolicySettings(string Name, long? DurationNs, int? Replicas, long? ShardGroupDurationNs);

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Trefoil.TimeSeries.InfluxQl;
 
 /// <summary>Instants as text, to the nanosecond, which <see cref="DateTime"/> does not keep.</summary>
-public static class TimeText
+internal static class TimeText
 {
     internal const int MaxLength = 35;
 

@@ -9,7 +9,7 @@ namespace Trefoil.TimeSeries.Model;
 /// <param name="MaxTimeNs">When it was first the highest.</param>
 /// <param name="First">The earliest.</param>
 /// <param name="Last">The latest.</param>
-public readonly record struct BlockSummary(
+internal readonly record struct BlockSummary(
     int Count, FieldValue Sum, FieldValue Min, long MinTimeNs, FieldValue Max, long MaxTimeNs, FieldValue First, FieldValue Last)
 {
     internal static BlockSummary Of(FieldType type, ReadOnlySpan<long> times, ReadOnlySpan<ulong> values)

@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.TimeSeries.Model;
 
 /// <summary>A field of a measurement. Its type is what the first point said that had it.</summary>
-public sealed class Field
+internal sealed class Field
 {
     private byte[]? _utf8;
 

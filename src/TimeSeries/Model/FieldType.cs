@@ -1,7 +1,7 @@
 namespace Trefoil.TimeSeries.Model;
 
 /// <summary>What the values of a field are. Persisted: numbers stay.</summary>
-public enum FieldType : byte
+internal enum FieldType : byte
 {
     /// <summary>64-bit floating point, never NaN or infinite.</summary>
     Float = 1,
@@ -20,7 +20,7 @@ public enum FieldType : byte
 }
 
 /// <summary>The names that users know the types by.</summary>
-public static class FieldTypes
+internal static class FieldTypes
 {
     /// <summary>As InfluxDB names it: float, integer, unsigned, boolean, string.</summary>
     public static string Name(this FieldType type) => type switch

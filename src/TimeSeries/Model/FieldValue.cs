@@ -5,7 +5,7 @@ namespace Trefoil.TimeSeries.Model;
 /// <summary>One value of a field that is not a text, with its type.</summary>
 /// <param name="Type">What the bits are.</param>
 /// <param name="Bits">A float's bits, an integer, an unsigned integer, or 0 and 1.</param>
-public readonly record struct FieldValue(FieldType Type, ulong Bits)
+internal readonly record struct FieldValue(FieldType Type, ulong Bits)
 {
     /// <summary>The value of a float.</summary>
     public double Float => BitConverter.UInt64BitsToDouble(Bits);

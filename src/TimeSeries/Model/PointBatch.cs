@@ -12,7 +12,7 @@ namespace Trefoil.TimeSeries.Model;
 /// 8 bytes per value, which for a text is its length; then all texts as u32 length and bytes. Little-endian.
 /// </para>
 /// </remarks>
-public sealed class PointBatch
+internal sealed class PointBatch
 {
     /// <summary>Fields of one point at most; more are misuse.</summary>
     public const int MaxFields = ushort.MaxValue;

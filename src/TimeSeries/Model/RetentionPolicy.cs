@@ -7,7 +7,7 @@ namespace Trefoil.TimeSeries.Model;
 /// <param name="DurationNs">Points older than this are gone; 0 keeps them for ever.</param>
 /// <param name="ShardGroupDurationNs">Kept for clients that ask for it; nothing here follows from it.</param>
 /// <param name="Replicas">The same.</param>
-public sealed record RetentionPolicy(string Name, long DurationNs = 0, long ShardGroupDurationNs = RetentionPolicy.WeekNs, int Replicas = 1)
+internal sealed record RetentionPolicy(string Name, long DurationNs = 0, long ShardGroupDurationNs = RetentionPolicy.WeekNs, int Replicas = 1)
 {
     /// <summary>What a new database has: for ever.</summary>
     public const string DefaultName = "autogen";

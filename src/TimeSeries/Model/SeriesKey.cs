@@ -6,7 +6,7 @@ namespace Trefoil.TimeSeries.Model;
 
 /// <summary>The bytes that name a series: measurement, then tag keys and values in the order of the keys' bytes, each a u16 length and UTF-8.</summary>
 /// <remarks>No two series share them, and no series has two: whatever order and escapes a client used. <see cref="IdOf"/> is their hash.</remarks>
-public static class SeriesKey
+internal static class SeriesKey
 {
     /// <summary>The longest, in bytes.</summary>
     public const int MaxBytes = ushort.MaxValue;

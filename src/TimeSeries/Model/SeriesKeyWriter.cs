@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 namespace Trefoil.TimeSeries.Model;
 
 /// <summary>Why a measurement and tags do not name a series.</summary>
-public enum SeriesKeyProblem
+internal enum SeriesKeyProblem
 {
     /// <summary>They do.</summary>
     None,
@@ -19,7 +19,7 @@ public enum SeriesKeyProblem
 }
 
 /// <summary>Builds a <see cref="SeriesKey"/> from names without their escapes, the tags in any order. Reused: nothing is allocated per key.</summary>
-public sealed class SeriesKeyWriter
+internal sealed class SeriesKeyWriter
 {
     private readonly ByteWriter _names = new();
     private readonly ByteWriter _key = new();

@@ -1,4 +1,4 @@
 namespace Trefoil.TimeSeries.Model;
 
 /// <summary>A name and a value that tell series of one measurement apart.</summary>
-public readonly record struct Tag(string Key, string Value);
+internal readonly record struct Tag(string Key, string Value);

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>What a cell holds.</summary>
-public enum CellKind : byte
+internal enum CellKind : byte
 {
     /// <summary>Nothing: null in JSON.</summary>
     Null,
@@ -28,7 +28,7 @@ public enum CellKind : byte
 }
 
 /// <summary>One value of an answer, or of a step on the way to it. The default one is null.</summary>
-public readonly struct Cell : IEquatable<Cell>
+internal readonly struct Cell : IEquatable<Cell>
 {
     private readonly ulong _bits;
     private readonly string? _text;

@@ -4,7 +4,7 @@ using Trefoil.TimeSeries.InfluxQl;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>What comes with a query besides its text.</summary>
-public sealed record QueryRequest
+internal sealed record QueryRequest
 {
     /// <summary>Meant where a statement names none; empty if the request names none either.</summary>
     public string Database { get; init; } = "";
@@ -42,7 +42,7 @@ public sealed record QueryRequest
 }
 
 /// <summary>What a query may cost. At a limit it fails with an error that names it.</summary>
-public sealed record QueryLimits
+internal sealed record QueryLimits
 {
     /// <summary>Series that one SELECT may read.</summary>
     public int MaxSeries { get; init; } = 1_000_000;

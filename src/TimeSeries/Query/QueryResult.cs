@@ -7,7 +7,7 @@ namespace Trefoil.TimeSeries.Query;
 /// <param name="Series">None if there is nothing to show.</param>
 /// <param name="Error">Why the statement failed; null if it did not. A piece with an error is the last of its statement.</param>
 /// <param name="IsPartial">More of this statement comes.</param>
-public sealed record QueryResult(
+internal sealed record QueryResult(
     int StatementId, IReadOnlyList<ResultSeries> Series, string? Error = null, bool IsPartial = false)
 {
     /// <summary>What the client should know, such as why the answer may miss acknowledged points.</summary>
@@ -20,7 +20,7 @@ public sealed record QueryResult(
 /// <summary>Rows that have a name and tags in common.</summary>
 /// <param name="name">Of the measurement; empty if there is none to show.</param>
 /// <param name="columns">What each row has.</param>
-public sealed class ResultSeries(string name, IReadOnlyList<string> columns)
+internal sealed class ResultSeries(string name, IReadOnlyList<string> columns)
 {
     private PagedRows<Cell> _cells = new(columns.Count);
 

@@ -6,7 +6,7 @@ using Trefoil.TimeSeries.InfluxQl;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>The queries that run now: SHOW QUERIES and KILL QUERY.</summary>
-public sealed class RunningQueries(TimeProvider clock)
+internal sealed class RunningQueries(TimeProvider clock)
 {
     internal static readonly IReadOnlyList<string> Columns = ["qid", "query", "database", "duration", "status"];
 

@@ -4,7 +4,7 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Schema;
 
 /// <summary>A record as bytes, on disk and between nodes: kind, time, database, then what the kind has.</summary>
-public static class SchemaCodec
+internal static class SchemaCodec
 {
     /// <summary>The longest record, in bytes. Names and conditions come from clients; whoever makes a record of them looks first.</summary>
     public const int MaxBytes = 1 << 20;

@@ -5,7 +5,7 @@ namespace Trefoil.TimeSeries.Schema;
 
 /// <summary>Something that all nodes must agree on, and when it was said. <see cref="SchemaRegisters"/> unites them in any order.</summary>
 /// <remarks>Of a register the latest record counts, but for the type of a field, where the earliest does. What is dropped is so for everything that was said before the drop.</remarks>
-public abstract record SchemaRecord
+internal abstract record SchemaRecord
 {
     private SchemaRecord(string database, HybridTime at) => (Database, At) = (database, at);
 

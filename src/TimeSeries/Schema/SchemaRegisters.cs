@@ -7,14 +7,14 @@ namespace Trefoil.TimeSeries.Schema;
 /// <summary>What came of a record.</summary>
 /// <param name="IsNews">It was taken.</param>
 /// <param name="Newer">What is known here and counts instead; null if the record was taken, known, or so old that it is forgotten.</param>
-public readonly record struct SchemaMerge(bool IsNews, SchemaRecord? Newer);
+internal readonly record struct SchemaMerge(bool IsNews, SchemaRecord? Newer);
 
 /// <summary>What this node knows of all that nodes must agree on: databases, retention policies, types of fields, and what was dropped.</summary>
 /// <remarks>
 /// A set of records that converges (a state-based CRDT; Shapiro et al. 2011): nodes that have had the same records, in any order and any number of
 /// times, hold the same. A managed cluster puts only committed records into it. One owner.
 /// </remarks>
-public sealed class SchemaRegisters
+internal sealed class SchemaRegisters
 {
     /// <summary>An older drop is forgotten. From feature level 5, every member must have confirmed it first.</summary>
     public const int KeptDays = 10;

@@ -16,7 +16,7 @@ namespace Trefoil.TimeSeries.Query;
 /// <param name="limits">Resource limits per statement.</param>
 /// <param name="clock">The source of now().</param>
 /// <param name="cluster">Reads the other nodes' points; null if this store has them all.</param>
-public sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<ChangeResult>> change, QueryLimits limits, TimeProvider clock, Gatherer? cluster = null)
+internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<ChangeResult>> change, QueryLimits limits, TimeProvider clock, Gatherer? cluster = null)
 {
     private const long NsPerTick = 100;
 

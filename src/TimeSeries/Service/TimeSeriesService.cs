@@ -15,7 +15,7 @@ namespace Trefoil.TimeSeries.Http;
 
 /// <summary>The store behind the routes. Writes and changes go through the pump; queries read committed data.</summary>
 /// <remarks>Disposing it closes the pump, which commits pending writes, and then the store.</remarks>
-public sealed class TimeSeriesService : IDisposable
+internal sealed class TimeSeriesService : IDisposable
 {
     private const long NsPerTick = 100;
 

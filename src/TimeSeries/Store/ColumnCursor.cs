@@ -9,7 +9,7 @@ namespace Trefoil.TimeSeries.Store;
 /// Blocks do not overlap, and come in the order of time, or the latest first. Within a block times always ascend, each once. Whoever needs no single value
 /// asks for <see cref="Summary"/>: of a flushed block that is wanted whole it is read, not computed, and nothing is unpacked. Spans live until <see cref="MoveNext"/>.
 /// </remarks>
-public sealed class ColumnCursor : IDisposable
+internal sealed class ColumnCursor : IDisposable
 {
     private const int MaxValues = 4096; // of a block that comes from memory
     private readonly StoredColumn _stored;

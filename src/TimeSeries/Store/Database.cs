@@ -3,7 +3,7 @@ using Trefoil.TimeSeries.Schema;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>A name for retention policies, one of which takes the writes that name none. Any thread may read it.</summary>
-public sealed class Database
+internal sealed class Database
 {
     private Policy[] _policies = [];
     private Policy? _default;

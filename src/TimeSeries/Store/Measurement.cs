@@ -3,7 +3,7 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>A measurement of one retention policy: its fields and its series. Any thread may read it; <see cref="StoreReader"/> knows which series are there.</summary>
-public sealed class Measurement
+internal sealed class Measurement
 {
     private Field[] _byNumber = [];
     private Field[] _byName = [];

@@ -6,7 +6,7 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>What nodes compare instead of points. Names are hashed, for each store numbers its series by itself; the same for ever.</summary>
-public static class PointHash
+internal static class PointHash
 {
     /// <summary>A retention policy of a database.</summary>
     public static ulong OfPolicy(string database, string policy) => Hash64.Of(Encoding.UTF8.GetBytes($"{database}\0{policy}"));

@@ -4,7 +4,7 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>The points of one retention policy: measurements, series, and the time before which there are none any more. Any thread may read it.</summary>
-public sealed class Policy
+internal sealed class Policy
 {
     private readonly ConcurrentDictionary<string, Measurement> _measurements = new(StringComparer.Ordinal);
     private RetentionPolicy _settings;

@@ -12,7 +12,7 @@ namespace Trefoil.TimeSeries.Store;
 /// them the log is replayed over what went ahead, and comes to the same: later records win, and none is left out.
 /// </para>
 /// </remarks>
-public sealed class SealTask
+internal sealed class SealTask
 {
     /// <summary>About what the cold index takes for a series.</summary>
     private const int IndexBytes = 200;

@@ -6,7 +6,7 @@ namespace Trefoil.TimeSeries.Store;
 
 /// <summary>A measurement and tags that have points: what is written and read as one line through time. Any thread may read it.</summary>
 /// <remarks>There may be millions, so the tags are kept only in the key.</remarks>
-public sealed class Series
+internal sealed class Series
 {
     private readonly byte[] _chunk;
     private readonly ushort _keyAt;

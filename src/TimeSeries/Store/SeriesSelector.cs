@@ -4,7 +4,7 @@ namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Series of a database by their policies, measurements and tags, as a deletion names them.</summary>
 /// <remarks>One thread at a time: patterns remember what they were asked.</remarks>
-public sealed class SeriesSelector
+internal sealed class SeriesSelector
 {
     /// <summary>Every series there is.</summary>
     public static readonly SeriesSelector All = new([], null);

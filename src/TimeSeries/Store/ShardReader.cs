@@ -7,17 +7,17 @@ namespace Trefoil.TimeSeries.Store;
 /// <param name="Policy">Its retention policy.</param>
 /// <param name="Version"><see cref="HybridTime.Packed"/> of when they were accepted.</param>
 /// <param name="Points">For <see cref="Model.PointBatch.TryLoad"/>.</param>
-public sealed record VersionedPoints(string Database, string Policy, ulong Version, ReadOnlyMemory<byte> Points);
+internal sealed record VersionedPoints(string Database, string Policy, ulong Version, ReadOnlyMemory<byte> Points);
 
 /// <summary>Points of some series, as many as were asked for.</summary>
 /// <param name="Batches">To be given to <see cref="TimeSeriesStore.Merge"/>.</param>
 /// <param name="Looked">So many series are complete.</param>
 /// <param name="NextNs">Of the one after these what is earlier is here, too.</param>
-public sealed record ShardPage(IReadOnlyList<VersionedPoints> Batches, int Looked, long NextNs);
+internal sealed record ShardPage(IReadOnlyList<VersionedPoints> Batches, int Looked, long NextNs);
 
 /// <summary>A shard at one commit as other nodes compare it: sums of hashes of its values, and points with their versions. One thread; dispose it.</summary>
 /// <remarks>Values that have expired here do not count. Series go by their <see cref="PointHash.OfSeries"/>.</remarks>
-public sealed class ShardReader : IDisposable
+internal sealed class ShardReader : IDisposable
 {
     private readonly StoreReader _reader;
     private readonly SeriesRows _rows;

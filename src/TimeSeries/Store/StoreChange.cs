@@ -4,7 +4,7 @@ using Trefoil.TimeSeries.Schema;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>What may be asked of a store besides writing points.</summary>
-public abstract record StoreChange
+internal abstract record StoreChange
 {
     private StoreChange()
     {
@@ -68,10 +68,10 @@ public abstract record StoreChange
 /// <param name="Measurement">Of the field.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="Type">Its type.</param>
-public sealed record NewField(string Measurement, string Name, FieldType Type);
+internal sealed record NewField(string Measurement, string Name, FieldType Type);
 
 /// <summary>What came of a <see cref="StoreChange"/>.</summary>
-public abstract record ChangeResult
+internal abstract record ChangeResult
 {
     private ChangeResult()
     {
@@ -93,7 +93,7 @@ public abstract record ChangeResult
 /// <param name="Changed">How many were news here.</param>
 /// <param name="Newer">What is known here and counts instead of others.</param>
 /// <param name="Refused">How many speak of series in a way that this version does not know.</param>
-public sealed record SchemaAnswer(int Changed, IReadOnlyList<SchemaRecord> Newer, int Refused)
+internal sealed record SchemaAnswer(int Changed, IReadOnlyList<SchemaRecord> Newer, int Refused)
 {
     /// <summary>Fields that had another type here.</summary>
     public IReadOnlyList<ReplacedType> Replaced { get; init; } = [];
@@ -102,4 +102,4 @@ public sealed record SchemaAnswer(int Changed, IReadOnlyList<SchemaRecord> Newer
 /// <summary>A field that two nodes had given two types, while they did not hear of each other.</summary>
 /// <param name="Field">As all agree on it.</param>
 /// <param name="Was">What it was here.</param>
-public sealed record ReplacedType(SchemaRecord.KeepField Field, FieldType Was);
+internal sealed record ReplacedType(SchemaRecord.KeepField Field, FieldType Was);

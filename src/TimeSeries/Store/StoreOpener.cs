@@ -4,7 +4,7 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>What opening a store found.</summary>
-public abstract record StoreOpenResult
+internal abstract record StoreOpenResult
 {
     private StoreOpenResult()
     {
@@ -23,7 +23,7 @@ public abstract record StoreOpenResult
 /// <param name="ReplayedBytes">Bytes of these.</param>
 /// <param name="TornBytes">Bytes of an unfinished last write that were cut off; nothing of it was acknowledged.</param>
 /// <param name="TornAt">File and offset of the cut; empty if there was none.</param>
-public sealed record StoreReport(ulong SealedLsn, long Replayed, long ReplayedBytes, long TornBytes, string TornAt);
+internal sealed record StoreReport(ulong SealedLsn, long Replayed, long ReplayedBytes, long TornBytes, string TornAt);
 
 /// <summary>Opens a time-series store: loads the catalog, replays the WAL and checks the placement.</summary>
 internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions options)

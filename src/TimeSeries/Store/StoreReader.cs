@@ -6,7 +6,7 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>The store as it was when this was made: whole commits, and nothing that came later. One thread; dispose it.</summary>
 /// <remarks>Series are to be selected first: what is dropped later can be read from those that were, and is not found any more. Names of fields and settings of policies are as they are now.
 /// The names of measurements and tag keys include those of cold series in any shard.</remarks>
-public sealed class StoreReader : IDisposable
+internal sealed class StoreReader : IDisposable
 {
     private readonly Catalog _catalog;
     private readonly Generations _generations;

@@ -5,7 +5,7 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Which series are meant. A tag that a series does not have compares as the empty text.</summary>
-public abstract record TagPredicate
+internal abstract record TagPredicate
 {
     private TagPredicate()
     {

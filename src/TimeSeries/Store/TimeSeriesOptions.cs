@@ -3,7 +3,7 @@ using Trefoil.Sharding.Routing;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Limits of a <see cref="TimeSeriesStore"/>.</summary>
-public sealed record TimeSeriesOptions
+internal sealed record TimeSeriesOptions
 {
     /// <summary>Refusals of one batch that are told one by one; the rest are counted.</summary>
     public const int MaxRefusals = 100;

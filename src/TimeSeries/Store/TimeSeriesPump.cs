@@ -8,7 +8,7 @@ using Trefoil.TimeSeries.Schema;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Limits of a <see cref="TimeSeriesPump"/>.</summary>
-public sealed record TimeSeriesPumpOptions
+internal sealed record TimeSeriesPumpOptions
 {
     /// <summary>Bytes of batches that wait at most; a batch that would exceed it is <see cref="WriteResult.Full"/>.</summary>
     public long MaxWaitingBytes { get; init; } = 64 << 20;
@@ -22,7 +22,7 @@ public sealed record TimeSeriesPumpOptions
 
 /// <summary>The thread that owns a <see cref="TimeSeriesStore"/>: what is posted while it waits for the disk shares the next commit.</summary>
 /// <remarks>Group commit without a timer: an idle store commits a batch at once, a busy one as many as came during the last sync. Any thread posts.</remarks>
-public sealed class TimeSeriesPump : IDisposable
+internal sealed class TimeSeriesPump : IDisposable
 {
     /// <summary>So many small writes fit into the queue many times over. A parcel of hints may have more.</summary>
     internal const int WritesAtOnce = 1024;

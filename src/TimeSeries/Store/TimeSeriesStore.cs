@@ -15,7 +15,7 @@ namespace Trefoil.TimeSeries.Store;
 /// after that. When <see cref="WantsSeal"/> is true, call <see cref="BeginSeal"/>, run the task on another thread, then
 /// call <see cref="EndSeal"/>. Any thread may call <see cref="Read(IReadOnlySet{int}?)"/>. After a disk exception
 /// nothing can be staged: the process ends and recovers the acknowledged data from the WAL.</remarks>
-public sealed class TimeSeriesStore : IDisposable
+internal sealed class TimeSeriesStore : IDisposable
 {
     /// <summary>Window size of <see cref="DigestWindows"/>: about 73 minutes.</summary>
     public const int WindowBits = SumCell.WindowBits;

@@ -3,7 +3,7 @@ using Trefoil.Replication.Quorums;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Why a point was not taken.</summary>
-public enum RefusalKind
+internal enum RefusalKind
 {
     /// <summary>A field has another type in this measurement.</summary>
     FieldType,
@@ -28,10 +28,10 @@ public enum RefusalKind
 /// <param name="Point">Its place in the batch, from 0.</param>
 /// <param name="Kind">The reason.</param>
 /// <param name="Error">The reason in words, InfluxDB's where it has them.</param>
-public readonly record struct PointRefusal(int Point, RefusalKind Kind, string Error);
+internal readonly record struct PointRefusal(int Point, RefusalKind Kind, string Error);
 
 /// <summary>What came of a batch of points.</summary>
-public abstract record WriteResult
+internal abstract record WriteResult
 {
     private WriteResult()
     {

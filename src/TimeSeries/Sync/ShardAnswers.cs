@@ -10,7 +10,7 @@ namespace Trefoil.TimeSeries.Sync;
 /// <summary>Serves local and remote <see cref="ShardSession"/> requests on this node. Any thread.
 /// <paramref name="observe"/> receives the versions of remote writes, so that later local writes supersede
 /// them.</summary>
-public sealed class ShardAnswers(TimeSeriesService service, ShardPlacement placement, Action<HybridTime> observe)
+internal sealed class ShardAnswers(TimeSeriesService service, ShardPlacement placement, Action<HybridTime> observe)
 {
     private readonly PointCalls _points = new(service, placement, observe);
     private readonly ShardContents _contents = new(service.Store, placement);

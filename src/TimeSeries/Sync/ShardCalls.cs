@@ -12,7 +12,7 @@ namespace Trefoil.TimeSeries.Sync;
 /// <param name="here">Answers for this node.</param>
 /// <param name="asked">Told of who begins to compare, or goes on.</param>
 /// <param name="placement">What puts points into shards.</param>
-public sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<ShardAnswer>> here, Action<NodeId> asked, ShardPlacement placement)
+internal sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<ShardAnswer>> here, Action<NodeId> asked, ShardPlacement placement)
 {
     private readonly string _placement = PlacementCodec.Describe(placement);
 

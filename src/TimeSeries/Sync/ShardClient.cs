@@ -11,7 +11,7 @@ namespace Trefoil.TimeSeries.Sync;
 /// <param name="calls">Is not disposed by this.</param>
 /// <param name="self">Who asks.</param>
 /// <param name="placement">What puts points into shards: only where it is the same are shards, too.</param>
-public sealed class ShardClient(RpcClient calls, NodeId self, ShardPlacement placement)
+internal sealed class ShardClient(RpcClient calls, NodeId self, ShardPlacement placement)
 {
     /// <summary>How long an answer may take: a node without stored sums reads all points of a shard before it knows
     /// their digest.</summary>

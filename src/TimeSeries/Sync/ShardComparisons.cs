@@ -13,14 +13,14 @@ namespace Trefoil.TimeSeries.Sync;
 /// <param name="Peer">The other node.</param>
 /// <param name="Session">What to ask whom.</param>
 /// <param name="Began">When.</param>
-public sealed record ShardComparison(SyncPair Pair, ShardNode Peer, ShardSession Session, TimeSpan Began)
+internal sealed record ShardComparison(SyncPair Pair, ShardNode Peer, ShardSession Session, TimeSpan Began)
 {
     /// <summary>Reads may be waiting for it.</summary>
     internal bool IsForBarriers { get; init; }
 }
 
 /// <summary>What follows from comparisons.</summary>
-public abstract record ShardOutcome
+internal abstract record ShardOutcome
 {
     private ShardOutcome()
     {
@@ -38,7 +38,7 @@ public abstract record ShardOutcome
 /// </summary>
 /// <remarks>Each node takes from the others what it lacks, so two are equal after one session from either end.
 /// Synchronous, with one owner, who runs the sessions. <c>now</c> counts from any fixed instant.</remarks>
-public sealed class ShardComparisons
+internal sealed class ShardComparisons
 {
     /// <summary>
     /// Writes get to all owners that are there within this time. Routine comparisons ignore younger ones.

@@ -7,7 +7,7 @@ namespace Trefoil.TimeSeries.Sync;
 /// <summary>Looks up in a store what a <see cref="ShardSession"/> asks, except to store something. Synchronous, and may take long; any thread.</summary>
 /// <param name="store">Where points are kept.</param>
 /// <param name="placement">What puts them into shards.</param>
-public sealed class ShardContents(TimeSeriesStore store, ShardPlacement placement)
+internal sealed class ShardContents(TimeSeriesStore store, ShardPlacement placement)
 {
     /// <summary>What there is as of the last commit.</summary>
     /// <param name="request">Digests, or points.</param>

@@ -5,7 +5,7 @@ using Trefoil.TimeSeries.Store;
 namespace Trefoil.TimeSeries.Sync;
 
 /// <summary>What points are told apart by while two nodes look for those that differ: each level divides a part of the one above.</summary>
-public enum DigestLevel
+internal enum DigestLevel
 {
     /// <summary>All points, by shard.</summary>
     Shards,
@@ -26,7 +26,7 @@ public enum DigestLevel
 /// <summary>Some of the points, and what they come to.</summary>
 /// <param name="Key">The shard, the first nanosecond of a part of time, or which series.</param>
 /// <param name="Digest">The sum of the hashes of all values, with their versions. A part without points is not listed.</param>
-public readonly record struct PartDigest(long Key, ulong Digest)
+internal readonly record struct PartDigest(long Key, ulong Digest)
 {
     /// <summary>What it takes in an answer, in bytes.</summary>
     public const int Size = 16;
@@ -36,7 +36,7 @@ public readonly record struct PartDigest(long Key, ulong Digest)
 }
 
 /// <summary>What a <see cref="ShardSession"/> asks either side. Each is one call, and may be repeated.</summary>
-public abstract record ShardRequest
+internal abstract record ShardRequest
 {
     private ShardRequest()
     {
@@ -83,7 +83,7 @@ public abstract record ShardRequest
 }
 
 /// <summary>What either side answers.</summary>
-public abstract record ShardAnswer
+internal abstract record ShardAnswer
 {
     private ShardAnswer()
     {
@@ -122,7 +122,7 @@ public abstract record ShardAnswer
 }
 
 /// <summary>How large messages get: each stays below the 4 MiB of a call.</summary>
-public static class ShardLimits
+internal static class ShardLimits
 {
     /// <summary>Parts of one answer.</summary>
     public const int PartsPerAnswer = 128 << 10;
@@ -137,4 +137,4 @@ public static class ShardLimits
 /// <summary>The next thing to do for a session.</summary>
 /// <param name="Side">Who is asked.</param>
 /// <param name="Request">What.</param>
-public sealed record ShardStep(SyncSide Side, ShardRequest Request);
+internal sealed record ShardStep(SyncSide Side, ShardRequest Request);

@@ -3,7 +3,7 @@ using Trefoil.Sharding.Copies;
 namespace Trefoil.TimeSeries.Sync;
 
 /// <summary>What a <see cref="ShardSession"/> came to.</summary>
-public sealed class ShardReport
+internal sealed class ShardReport
 {
     /// <summary>Shards of which everything that was there has been brought, and their digests there. One without points
     /// is not among them.</summary>

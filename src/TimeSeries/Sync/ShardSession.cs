@@ -16,7 +16,7 @@ namespace Trefoil.TimeSeries.Sync;
 /// <param name="from">Who has what is brought.</param>
 /// <param name="through">Values with a higher version do not count: they may be on their way.</param>
 /// <param name="taken">What earlier sessions between these two brought, in the same direction.</param>
-public sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong through, TakenWindows taken)
+internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulong through, TakenWindows taken)
 {
     /// <summary>Where more of 64 parts differ, all of it is compared by series: further steps would cost more than they spare.</summary>
     private const int MaxParts = 16;

@@ -17,7 +17,7 @@ namespace Trefoil.TimeSeries.Sync;
 /// <param name="Act">Does what follows from comparisons; an outcome that came to nothing comes again.</param>
 /// <param name="Compared">Told of each comparison that is over, and how long it took.</param>
 /// <param name="Rules">Another number than before when points may be taken that were refused: <see cref="Store.TimeSeriesStore.Rules"/>.</param>
-public sealed record SyncSurroundings(
+internal sealed record SyncSurroundings(
     Func<ShardRouter> Map,
     Func<HybridTime> Clock,
     Func<ShardRequest, CancellationToken, Task<ShardAnswer>> Here,
@@ -48,7 +48,7 @@ public sealed record SyncSurroundings(
 
 /// <summary>Keeps the shards of this node equal to what their other owners have: runs what <see cref="ShardComparisons"/> decides.</summary>
 /// <remarks>Whatever a write missed (an owner that was away, a lost call, a hint that expired) is found here, without anybody's hand.</remarks>
-public sealed class ShardSyncer : IAsyncDisposable
+internal sealed class ShardSyncer : IAsyncDisposable
 {
     private readonly AntiEntropyDriver _driver;
     private readonly SyncSurroundings _surroundings;

@@ -3,7 +3,7 @@ using Trefoil.TimeSeries.Store;
 namespace Trefoil.TimeSeries.Sync;
 
 /// <summary>How time is divided where points are compared: the same on every node, whatever its retention policies and groups of rows are.</summary>
-public static class ShardWindows
+internal static class ShardWindows
 {
     /// <summary>A window is 2^42 ns long, about 73 minutes.</summary>
     public const int WindowBits = TimeSeriesStore.WindowBits;

@@ -7,7 +7,7 @@ namespace Trefoil.TimeSeries.Sync;
 /// <param name="Peer">The other one.</param>
 /// <param name="Takes">Shards that both keep, or this one is about to: it takes what it lacks.</param>
 /// <param name="Gives">Shards that only the other one keeps: it gets what is still here of them.</param>
-public sealed record SharedShards(ShardNode Peer, IReadOnlySet<int> Takes, IReadOnlySet<int> Gives)
+internal sealed record SharedShards(ShardNode Peer, IReadOnlySet<int> Takes, IReadOnlySet<int> Gives)
 {
     /// <summary>By node; those that keep nothing are left out.</summary>
     public static SortedDictionary<NodeId, SharedShards> Of(ShardRouter map)

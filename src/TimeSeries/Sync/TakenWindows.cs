@@ -2,7 +2,7 @@ namespace Trefoil.TimeSeries.Sync;
 
 /// <summary>Windows that were brought from a node and differ all the same, with what they were there: as long as they are that, there is nothing new in them.</summary>
 /// <remarks>This side may have more, or have refused some: points older than its retention policies keep. Without this they would come again with each comparison. One owner.</remarks>
-public sealed class TakenWindows
+internal sealed class TakenWindows
 {
     /// <summary>Windows that are kept at most; then they are forgotten, and brought once more. 4 MiB.</summary>
     public const int Max = 100_000;

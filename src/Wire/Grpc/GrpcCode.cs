@@ -1,7 +1,7 @@
 namespace Trefoil.Wire.Grpc;
 
 /// <summary>How a call ended; the numbers are gRPC's.</summary>
-public enum GrpcCode
+internal enum GrpcCode
 {
     Ok = 0,
     Cancelled = 1,

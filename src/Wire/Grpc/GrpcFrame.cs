@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Trefoil.Wire.Grpc;
 
 /// <summary>What stands before each message of a call: one byte, 1 if the message is compressed, then its length, big-endian.</summary>
-public static class GrpcFrame
+internal static class GrpcFrame
 {
     /// <summary>Bytes before the message.</summary>
     public const int HeaderSize = 5;

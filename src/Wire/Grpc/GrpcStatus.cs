@@ -6,7 +6,7 @@ namespace Trefoil.Wire.Grpc;
 /// <summary>The end of a call, as it stands in the trailers <c>grpc-status</c> and <c>grpc-message</c>.</summary>
 /// <param name="Code">How it ended.</param>
 /// <param name="Message">For people; empty if all is well.</param>
-public readonly record struct GrpcStatus(GrpcCode Code, string Message)
+internal readonly record struct GrpcStatus(GrpcCode Code, string Message)
 {
     /// <summary>The trailer with the number.</summary>
     public const string CodeHeader = "grpc-status";

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Trefoil.Wire.Grpc;
 
 /// <summary>The header <c>grpc-timeout</c>: how long the caller still waits, up to eight digits and a unit.</summary>
-public static class GrpcTimeout
+internal static class GrpcTimeout
 {
     public const string Header = "grpc-timeout";
 

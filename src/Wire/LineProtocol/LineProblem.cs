@@ -3,4 +3,4 @@ namespace Trefoil.Wire.LineProtocol;
 /// <summary>Why a point cannot be read.</summary>
 /// <param name="At">Where in the text, in bytes.</param>
 /// <param name="What">What is wrong, in words.</param>
-public readonly record struct LineProblem(int At, string What);
+internal readonly record struct LineProblem(int At, string What);

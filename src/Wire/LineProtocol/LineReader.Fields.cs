@@ -3,7 +3,7 @@ using System.Text.Unicode;
 namespace Trefoil.Wire.LineProtocol;
 
 /// <content>Fields and their values.</content>
-public ref partial struct LineReader
+internal ref partial struct LineReader
 {
     private const string NotABoolean = "invalid boolean: it is t, true, f or false; a text has quotes";
 

@@ -3,7 +3,7 @@ using System.Text.Unicode;
 namespace Trefoil.Wire.LineProtocol;
 
 /// <content>Measurement, tags, and what all names have in common.</content>
-public ref partial struct LineReader
+internal ref partial struct LineReader
 {
     private enum NameKind
     {

@@ -10,7 +10,7 @@ namespace Trefoil.Wire.LineProtocol;
 /// the next point goes on behind it. Names and texts are UTF-8 without their escapes, valid until the next call; nothing is allocated per point.
 /// </remarks>
 [SuppressMessage("Performance", "CA1815", Justification = "nobody compares readers")]
-public ref partial struct LineReader
+internal ref partial struct LineReader
 {
     private const string BadText = "invalid UTF-8";
 

@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Wire.LineProtocol;
 
 /// <summary>Writes points as line protocol: <see cref="Begin"/>, tags, fields, <see cref="End"/>.</summary>
-public sealed class LineWriter
+internal sealed class LineWriter
 {
     private readonly ByteWriter _bytes = new();
     private bool _hasFields;

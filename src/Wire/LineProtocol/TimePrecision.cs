@@ -1,7 +1,7 @@
 namespace Trefoil.Wire.LineProtocol;
 
 /// <summary>The unit in which timestamps are written; the value is its length in nanoseconds.</summary>
-public enum TimePrecision : long
+internal enum TimePrecision : long
 {
     Nanoseconds = 1,
     Microseconds = 1_000,
@@ -12,7 +12,7 @@ public enum TimePrecision : long
 }
 
 /// <summary>How clients name a <see cref="TimePrecision"/>.</summary>
-public static class TimePrecisions
+internal static class TimePrecisions
 {
     public const string Names = "ns, u, ms, s, m or h";
 

@@ -1,7 +1,7 @@
 namespace Trefoil.Wire.LineProtocol;
 
 /// <summary>What the value of a field is, as its spelling says.</summary>
-public enum ValueKind
+internal enum ValueKind
 {
     /// <summary><c>1</c>, <c>-1.5</c>, <c>2e9</c>: 64-bit floating point, never infinite.</summary>
     Float,

@@ -14,7 +14,7 @@ namespace Trefoil.Wire.Peer;
 /// replayed as a stream. It proves who wrote the bytes, not that they are fresh: SWIM's incarnations and sequence numbers
 /// make old packets harmless. Thread-safe.
 /// </remarks>
-public sealed class PacketSeal
+internal sealed class PacketSeal
 {
     /// <summary>What sealing adds at most, in bytes.</summary>
     public const int MaxOverhead = 1 + HMACSHA256.HashSizeInBytes;

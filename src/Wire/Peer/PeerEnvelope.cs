@@ -13,7 +13,7 @@ namespace Trefoil.Wire.Peer;
 /// <param name="Cluster">The random id of the cluster that the sender was in.</param>
 /// <param name="Sender">The sender's node id.</param>
 /// <param name="ReplyTo">Where the sender accepts control messages.</param>
-public sealed record PeerEnvelope(string ClusterName, ClusterId Cluster, NodeId Sender, HostPort ReplyTo)
+internal sealed record PeerEnvelope(string ClusterName, ClusterId Cluster, NodeId Sender, HostPort ReplyTo)
 {
     /// <summary>The version of a message to a node.</summary>
     public const byte Version = 1;

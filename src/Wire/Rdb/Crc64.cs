@@ -8,7 +8,7 @@ namespace Trefoil.Wire.Rdb;
 /// <summary>CRC-64 with Jones' polynomial 0xad93d23594c935a9, reflected, initial 0: the checksum of RDB files and DUMP payloads.</summary>
 /// <remarks>Eight tables take eight bytes at a step ("slicing-by-8", Kounavis and Berry 2008). Where the processor
 /// multiplies without carries, long inputs are first folded to 64 bytes (Gopal et al., Intel 2009).</remarks>
-public static class Crc64
+internal static class Crc64
 {
     private const ulong ReflectedPolynomial = 0x95ac9329ac4bc9b5;
     private const int FoldBytes = 64;

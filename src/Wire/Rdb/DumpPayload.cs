@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Trefoil.Wire.Rdb;
 
 /// <summary>What DUMP answers and RESTORE takes: type byte and value, then the RDB version (2 bytes) and the CRC64 of all before it (8), little-endian.</summary>
-public static class DumpPayload
+internal static class DumpPayload
 {
     /// <summary>Bytes behind the value.</summary>
     public const int FooterBytes = 10;

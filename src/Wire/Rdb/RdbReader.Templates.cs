@@ -15,7 +15,7 @@ internal sealed record HashTemplate(ulong Count, byte[] Names);
 /// type 32     id, values
 /// </code>
 /// </remarks>
-public ref partial struct RdbReader
+internal ref partial struct RdbReader
 {
     private const ulong PackedNames = 0;
     private const ulong CountedNames = 1;

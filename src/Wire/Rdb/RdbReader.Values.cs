@@ -14,7 +14,7 @@ namespace Trefoil.Wire.Rdb;
 /// </code>
 /// Whatever the type byte says (most forms are packed), the caller sees one of these five.
 /// </remarks>
-public ref partial struct RdbReader
+internal ref partial struct RdbReader
 {
     /// <summary>The expiry of a hash field that has none.</summary>
     internal const long NoExpiry = long.MaxValue;

@@ -6,7 +6,7 @@ namespace Trefoil.Wire.Rdb;
 
 /// <summary>Gives the window that begins <paramref name="consumed"/> bytes further on and holds at least <paramref name="needed"/> bytes, or fewer where the source ends.</summary>
 /// <remarks>The window stays as it is until the next call. <paramref name="needed"/> is never more than the source still has.</remarks>
-public delegate ReadOnlySpan<byte> RdbRefill(int consumed, int needed);
+internal delegate ReadOnlySpan<byte> RdbRefill(int consumed, int needed);
 
 /// <summary>Reads RDB, from bytes in memory or through a window that slides over a source of any length.</summary>
 /// <remarks>
@@ -14,7 +14,7 @@ public delegate ReadOnlySpan<byte> RdbRefill(int consumed, int needed);
 /// length is held against what the source still has before a byte is allocated for it. Texts that it hands out are valid until its next read.
 /// This part reads primitives; the other one values, element by element, so that a value of several GB needs no more room than its longest element.
 /// </remarks>
-public ref partial struct RdbReader
+internal ref partial struct RdbReader
 {
     /// <summary>Longest string, Redis' limit for a bulk; a longer one is a failure.</summary>
     public const int MaxString = 512 * 1024 * 1024;

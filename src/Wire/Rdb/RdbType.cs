@@ -1,7 +1,7 @@
 namespace Trefoil.Wire.Rdb;
 
 /// <summary>The byte in front of a value that says how it is written (rdb.h of Redis 7.0, and one of 7.2).</summary>
-public static class RdbType
+internal static class RdbType
 {
     public const byte String = 0;
     public const byte List = 1;
@@ -46,7 +46,7 @@ public static class RdbType
 }
 
 /// <summary>Bytes that stand in a file where a value's type could: they say something else.</summary>
-public static class RdbOpcode
+internal static class RdbOpcode
 {
     /// <summary>Redis 8.10: field names for the hashes that follow.</summary>
     internal const byte HashTemplate = 242;
@@ -80,7 +80,7 @@ public static class RdbOpcode
 }
 
 /// <summary>What a value is, however it is written.</summary>
-public enum RdbKind : byte
+internal enum RdbKind : byte
 {
     String,
     List,
@@ -92,7 +92,7 @@ public enum RdbKind : byte
 /// <summary>What is wrong with the bytes, and where.</summary>
 /// <param name="What">A phrase, e.g. "a listpack whose entries do not add up".</param>
 /// <param name="Offset">Bytes from the start of the source to the value (or the packed container) that is wrong.</param>
-public readonly record struct RdbFailure(string What, long Offset)
+internal readonly record struct RdbFailure(string What, long Offset)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{What} at offset {Offset}";

@@ -11,7 +11,7 @@ namespace Trefoil.Wire.Rdb;
 /// One owner at a time. What goes to a file is taken from <see cref="Written"/> piece by piece and <see cref="Clear"/>ed; the owner carries
 /// the checksum on with <see cref="Crc64.Append"/> and hands it to <see cref="End"/>.
 /// </remarks>
-public sealed class RdbWriter : IDisposable
+internal sealed class RdbWriter : IDisposable
 {
     /// <summary>The version of data without newer types, and the newest that Redis 7.0 reads.</summary>
     public const int Version = 10;

@@ -1,4 +1,4 @@
 namespace Trefoil.Wire.Resp;
 
 /// <summary>Where one argument stands, counted from the first byte of its command.</summary>
-public readonly record struct ArgumentRange(int Start, int Length);
+internal readonly record struct ArgumentRange(int Start, int Length);

@@ -1,7 +1,7 @@
 namespace Trefoil.Wire.Resp;
 
 /// <summary>What <see cref="CommandParser.Read"/> found.</summary>
-public enum ParseStatus
+internal enum ParseStatus
 {
     /// <summary>The command has not arrived in full.</summary>
     Incomplete,
@@ -23,7 +23,7 @@ public enum ParseStatus
 /// <para>A finished command's arguments are <see cref="Ranges"/>[0..<see cref="Count"/>) relative to its first byte, or, for a line, in
 /// <see cref="Line"/>. Nothing is allocated once the arrays have their size. Checks happen in Redis' order, so errors come at the same byte.</para>
 /// </remarks>
-public sealed class CommandParser
+internal sealed class CommandParser
 {
     private const int KeepRanges = 1024;
 

@@ -5,7 +5,7 @@ namespace Trefoil.Wire.Resp;
 /// The caller keeps the bytes from the first one of the unfinished reply on and passes them again, longer: nothing is looked at twice. What a
 /// reply nests is counted and not remembered, so its depth costs nothing. After a <see cref="Failure"/> the connection has lost its place.
 /// </remarks>
-public sealed class ReplyScanner
+internal sealed class ReplyScanner
 {
     private int _position;
     private long _open = 1; // values that are still to come before the reply is whole

@@ -1,7 +1,7 @@
 namespace Trefoil.Wire.Resp;
 
 /// <summary>How much one client may make a server hold; defaults are Redis 7's.</summary>
-public sealed record RespLimits
+internal sealed record RespLimits
 {
     /// <summary>A line without an end (inline command, length of an array or bulk) beyond this many bytes is a protocol error.</summary>
     public const int MaxLine = 64 * 1024;

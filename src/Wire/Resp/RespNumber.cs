@@ -1,7 +1,7 @@
 namespace Trefoil.Wire.Resp;
 
 /// <summary>Decimal integers as Redis' string2ll reads them: no blanks, no plus, no leading zeros, 64 signed bits.</summary>
-public static class RespNumber
+internal static class RespNumber
 {
     /// <summary>False for anything but the one canonical form of a number.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out long value)

@@ -7,7 +7,7 @@ namespace Trefoil.Wire.Resp;
 /// Feed bytes, then read until <see cref="TryRead"/> is false. An unfinished aggregate is kept on a stack, so nothing is
 /// parsed twice. After a <see cref="Failure"/> nothing more is read: the connection has lost its place and must be closed.
 /// </remarks>
-public sealed class RespReplyReader
+internal sealed class RespReplyReader
 {
     /// <summary>Items of one aggregate; more is a failure.</summary>
     public const int MaxItems = 16 * 1024 * 1024;

@@ -10,7 +10,7 @@ namespace Trefoil.Wire.Resp;
 /// a push as an array, a double and a verbatim string as a bulk, a boolean as 0 or 1. The owner takes <see cref="Written"/> to the
 /// socket and says with <see cref="Drain"/> how much of it left.
 /// </remarks>
-public sealed class RespWriter : IDisposable
+internal sealed class RespWriter : IDisposable
 {
     /// <summary>First size of the buffer, in bytes.</summary>
     public const int InitialBytes = 4096;

@@ -77,7 +77,7 @@ public sealed class ClientTests(PackedClients clients) : IClassFixture<PackedCli
         using var client = new ClaimClient(urls, new() { Ack = "all", Timeout = Deadline });
         await client.PutAllAsync(
             from colour in (string[])["green", "green", "grey"]
-            select SigningKey.Generate().Sign(new("catalogue/rug", "colour", colour, 0.9)), Token);
+            select SigningKey.Generate().Sign(new Claim("catalogue/rug", "colour", colour, 0.9)), Token);
         (await Tool.QuickVerbAsync("assert", "learn", "--prefix", "catalogue", "--url", urls[0])).Ok();
     }
 

@@ -6,7 +6,7 @@ using Xunit;
 namespace Trefoil.Unit.Consensus;
 
 /// <summary>Some peers on a network without delay, whose links can be cut: for tests that tell a story.</summary>
-public sealed class RaftGroup
+internal sealed class RaftGroup
 {
     private readonly SortedDictionary<ulong, RaftPeer> _peers = [];
     private readonly HashSet<(ulong From, ulong To)> _cut = [];

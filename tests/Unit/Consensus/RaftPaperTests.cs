@@ -12,7 +12,7 @@ public sealed class RaftPaperTests
     [InlineData(Role.Follower)]
     [InlineData(Role.Candidate)]
     [InlineData(Role.Leader)]
-    public void Section_5_1_Whoever_sees_a_higher_term_takes_it_and_becomes_a_follower(Role role)
+    internal void Section_5_1_Whoever_sees_a_higher_term_takes_it_and_becomes_a_follower(Role role)
     {
         var group = new RaftGroup([1, 2, 3]);
         if (role == Role.Leader)

@@ -6,7 +6,7 @@ using Xunit;
 namespace Trefoil.Unit.Consensus;
 
 /// <summary>Where a crash strikes while a Ready is performed.</summary>
-public enum CrashPoint
+internal enum CrashPoint
 {
     Never,
 
@@ -18,7 +18,7 @@ public enum CrashPoint
 }
 
 /// <summary>One participant with the disk that survives it, performing each Ready as a driver must.</summary>
-public sealed class RaftPeer
+internal sealed class RaftPeer
 {
     private readonly RaftConfig _config;
     private readonly Prng _random;

@@ -26,7 +26,7 @@ public sealed class ElectionRulesTests
     [InlineData(ReplicationMode.Quorum, 5, 3)]
     [InlineData(ReplicationMode.Quorum, 2, 1)]
     [InlineData(ReplicationMode.Synchronous, 3, 1)]
-    public void So_many_of_the_set_are_fenced_that_one_holds_every_acknowledged_record(ReplicationMode mode, int size, int needed)
+    internal void So_many_of_the_set_are_fenced_that_one_holds_every_acknowledged_record(ReplicationMode mode, int size, int needed)
     {
         var shard = Shard(mode, [.. Enumerable.Range(1, size)]);
         for (var answered = 1; answered < size; answered++)

@@ -17,7 +17,7 @@ public sealed class LinkTests
     [InlineData(NodeLiveness.Suspect, false, true)]
     [InlineData(NodeLiveness.Unknown, false, true)]
     [InlineData(NodeLiveness.Dead, true, false)]
-    public void Only_a_link_in_doubt_is_tested_and_once_a_second(NodeLiveness state, bool isDoubted, bool isTested) =>
+    internal void Only_a_link_in_doubt_is_tested_and_once_a_second(NodeLiveness state, bool isDoubted, bool isTested) =>
         Assert.Equal(
             [isTested, false, isTested],
             Seconds.Select(second => _link.BeginTest(TimeSpan.FromSeconds(second), state, isDoubted, null)));

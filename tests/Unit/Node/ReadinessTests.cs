@@ -29,7 +29,7 @@ public sealed class ReadinessTests
     [Theory]
     [InlineData(RangeKind.Assertions)]
     [InlineData(RangeKind.TimeSeries)]
-    public void Two_of_three_owners_take_a_default_write_and_one_does_not(RangeKind kind)
+    internal void Two_of_three_owners_take_a_default_write_and_one_does_not(RangeKind kind)
     {
         Define([1, 2, 3]);
 

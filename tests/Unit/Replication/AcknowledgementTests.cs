@@ -15,7 +15,7 @@ public sealed class AcknowledgementTests
     [InlineData(ReplicationMode.Quorum, 4, 3, 2)]
     [InlineData(ReplicationMode.Quorum, 5, 3, 3)]
     [InlineData(ReplicationMode.Synchronous, 3, 3, 1)]
-    public void Required_counts_of_a_set(ReplicationMode mode, int members, int required, int fenced)
+    internal void Required_counts_of_a_set(ReplicationMode mode, int members, int required, int fenced)
     {
         Assert.Equal(required, RequiredAcks.Of(mode, members));
         Assert.Equal(fenced, RequiredAcks.ToFence(mode, members));
@@ -65,7 +65,7 @@ public sealed class AcknowledgementTests
     [InlineData(ReplicationMode.Asynchronous, false)]
     [InlineData(ReplicationMode.Quorum, true)]
     [InlineData(ReplicationMode.Synchronous, false)]
-    public void What_a_migration_relies_on_is_held_by_a_quorum_or_by_the_whole_set(ReplicationMode mode, bool isHeldWithoutTheThird)
+    internal void What_a_migration_relies_on_is_held_by_a_quorum_or_by_the_whole_set(ReplicationMode mode, bool isHeldWithoutTheThird)
     {
         var bench = new ReplicaBench(3) { Wanted = mode };
         bench.Commit(view => view with { Mode = mode });

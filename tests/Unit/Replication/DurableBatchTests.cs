@@ -27,7 +27,7 @@ public sealed class DurableBatchTests
     [InlineData(3, ReplicationMode.Quorum, new[] { 0, 100, 5 })]
     [InlineData(5, ReplicationMode.Quorum, new[] { 0, 100, 100, 5, 5 })]
     [InlineData(3, ReplicationMode.Synchronous, new[] { 0, 100, 100 })]
-    public void Only_the_copies_of_the_quorum_get_every_batch(int nodes, ReplicationMode mode, int[] expected)
+    internal void Only_the_copies_of_the_quorum_get_every_batch(int nodes, ReplicationMode mode, int[] expected)
     {
         var bench = Start(nodes, mode);
         var messages = new int[nodes];

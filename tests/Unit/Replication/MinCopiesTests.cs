@@ -64,7 +64,7 @@ public sealed class MinCopiesTests
     [InlineData(AckLevel.Local)]
     [InlineData(AckLevel.Quorum)]
     [InlineData(AckLevel.All)]
-    public void A_claim_with_one_owner_waits_for_a_second_node(AckLevel level)
+    internal void A_claim_with_one_owner_waits_for_a_second_node(AckLevel level)
     {
         var count = new CopyCount(level, [Id(0)]) { MinCopies = 2 };
         count.Add(Id(0));
@@ -78,7 +78,7 @@ public sealed class MinCopiesTests
     [InlineData(Consistency.Any, false)]
     [InlineData(Consistency.Quorum, false)]
     [InlineData(Consistency.Quorum, true)]
-    public void A_point_with_one_owner_depends_on_the_joining_node(Consistency level, bool isStored)
+    internal void A_point_with_one_owner_depends_on_the_joining_node(Consistency level, bool isStored)
     {
         var write = new QuorumWrite(Id(0), [Id(0)], [Id(1)], level, default, TimeSpan.FromSeconds(1)) { MinCopies = 2 };
 

@@ -28,7 +28,7 @@ public sealed class ShardStormTests
     [InlineData(ReplicationMode.Synchronous, AckKind.Durable, CrashMode.LoseAll, 2)]
     [InlineData(ReplicationMode.Quorum, AckKind.Received, CrashMode.KeepAll, 5)]
     [InlineData(ReplicationMode.Asynchronous, AckKind.Received, CrashMode.LoseAll, 3)]
-    public void No_storm_loses_what_was_acknowledged(ReplicationMode mode, AckKind ack, CrashMode crash, int members)
+    internal void No_storm_loses_what_was_acknowledged(ReplicationMode mode, AckKind ack, CrashMode crash, int members)
     {
         for (var seed = 1UL; seed <= (ulong)Soak.Times(3, 100); seed++)
         {

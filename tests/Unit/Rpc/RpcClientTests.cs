@@ -24,7 +24,7 @@ public sealed class RpcClientTests
     [InlineData(200, "00000000030A", GrpcCode.Unavailable)]
     [InlineData(200, "0000400001", GrpcCode.ResourceExhausted)]
     [InlineData(404, "", GrpcCode.Unavailable)]
-    public async Task The_peer_learns_the_deadline_and_every_response_becomes_a_status(int http, string body, GrpcCode expected)
+    internal async Task The_peer_learns_the_deadline_and_every_response_becomes_a_status(int http, string body, GrpcCode expected)
     {
         var (cancellation, timeout) = (TestContext.Current.CancellationToken, "");
         using var listener = Loopback.Listen();

@@ -120,7 +120,7 @@ public class RpcTests
     [InlineData("", "s", GrpcCode.Ok)]
     [InlineData("s", "", GrpcCode.Unauthenticated)]
     [InlineData("s", "other", GrpcCode.Unauthenticated)]
-    public async Task Calls_between_members_prove_the_secret_and_others_need_not(string secret, string clientSecret, GrpcCode expected)
+    internal async Task Calls_between_members_prove_the_secret_and_others_need_not(string secret, string clientSecret, GrpcCode expected)
     {
         await using var world = await StartAsync(
             [Greeting, RpcHandler.Unary(GreetMember, (name, _) => Task.FromResult<RpcAnswer<StringValue>>(name))], secret, clientSecret);

@@ -114,7 +114,7 @@ public sealed class ClusterFileTests
     [InlineData("sync", ReplicationMode.Synchronous)]
     [InlineData("ASYNCHRONOUS", ReplicationMode.Asynchronous)]
     [InlineData("quorum", ReplicationMode.Quorum)]
-    public void Modes_have_two_spellings_in_any_case(string word, ReplicationMode mode) =>
+    internal void Modes_have_two_spellings_in_any_case(string word, ReplicationMode mode) =>
         Assert.Equal(mode, Load(Sample.Replace("\"Quorum\"", $"\"{word}\"", StringComparison.Ordinal)).ReplicationMode);
 
     /// <summary>The transcript names each edit of the sample and below it the errors that it causes.</summary>

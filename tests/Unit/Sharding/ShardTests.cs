@@ -192,7 +192,7 @@ public sealed class ShardTests
     [InlineData(ReplicationMode.Quorum, 3, 2)]
     [InlineData(ReplicationMode.Quorum, 4, 3)]
     [InlineData(ReplicationMode.Synchronous, 3, 3)]
-    public void Required_acknowledgements_follow_the_mode_and_the_size_of_the_set(ReplicationMode mode, int size, int required) =>
+    internal void Required_acknowledgements_follow_the_mode_and_the_size_of_the_set(ReplicationMode mode, int size, int required) =>
         Assert.Equal(required, ShardRecord.Required(mode, size));
 
     private ShardRecord Shard(int member) => Topology.ShardOf(Member(member))!;

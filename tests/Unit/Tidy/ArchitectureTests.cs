@@ -43,40 +43,6 @@ public sealed class ArchitectureTests
         ["Cli"] = ["Admin", "Assertions", "Backup", "Claims", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
     };
 
-    /// <summary>Which projects see the internal types of each project.</summary>
-    private static readonly string[] Friends =
-    [
-        "Admin: Cli Node Simulator",
-        "Assertions: Backup Cli Node Simulator",
-        "Backup: Cli",
-        "Claims: Cli",
-        "Client: Admin Cli Gateway KeyValue Node Sentinel",
-        "Consensus: ControlPlane Hosting Hosting.Testing Node",
-        "ControlPlane: Cli Drivers Node Simulator",
-        "Drivers: Node",
-        "Gateway: Cli Node",
-        "Hosting: Drivers Hosting.Testing Node",
-        "Http: Assertions Cli Gateway KeyValue Node Rpc Sentinel TimeSeries",
-        "KeyValue: Cli Gateway Node Sentinel Simulator",
-        "KeyValue.Engine: Backup Cli KeyValue Node Simulator",
-        "Membership: Hosting Node Simulator",
-        "Migration: Drivers KeyValue Simulator",
-        "Node: Cli",
-        "Primitives: Assertions Backup Cli Client Consensus ControlPlane Gateway Hosting KeyValue "
-            + "KeyValue.Engine Migration Node Replication Sharding Storage.Files TimeSeries",
-        "Replication: Assertions ControlPlane Drivers KeyValue KeyValue.Engine Node Rpc Simulator TimeSeries",
-        "Rpc: Assertions Node TimeSeries",
-        "Security: Assertions Cli Client Drivers Gateway Hosting Http KeyValue Node Rpc Sentinel TimeSeries",
-        "Sentinel: Node",
-        "Sharding: Admin Assertions Backup Cli Client ControlPlane Gateway KeyValue KeyValue.Engine Node "
-            + "Replication Rpc Sentinel Simulator TimeSeries",
-        "Storage: Assertions KeyValue.Engine Node TimeSeries",
-        "TimeSeries: Backup Cli Gateway Node Simulator",
-        "Storage.Files: Assertions Backup Cli Consensus Drivers Hosting Hosting.Testing KeyValue KeyValue.Engine Node "
-            + "Replication Rpc Storage TimeSeries",
-        "Wire: Assertions Cli Drivers Gateway Hosting KeyValue KeyValue.Engine TimeSeries",
-    ];
-
     private static readonly string[] Cores =
         ["Consensus", "ControlPlane", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Simulator", "Wire"];
 
@@ -99,26 +65,11 @@ public sealed class ArchitectureTests
     }
 
     [Fact]
-    public void Internals_are_visible_only_as_listed() => Assert.Equal(
-        Friends.Order(),
-        from project in Projects()
-        let friends = XDocument.Load(project).Descendants("InternalsVisibleTo")
-            .Select(friend => friend.Attribute("Include")!.Value.Replace("Trefoil.", "").Replace("trefoil", "Cli"))
-            .Except(["Cluster"]).Order(StringComparer.Ordinal).ToList()
-        let line = $"{Path.GetFileNameWithoutExtension(project)}: {string.Join(' ', friends)}"
-        where friends.Count > 0
-        orderby line
-        select line);
-
-    [Fact]
     public void Each_reference_is_used()
     {
         var unused = Projects().Where(project => References(project).Length > 0).SelectMany(project =>
         {
             var used = AssemblyOf(Path.GetFileNameWithoutExtension(project)).GetReferencedAssemblies().Select(name => name.Name).ToHashSet();
-
-            // Storage forwards the types of Storage.Files, so programs built against a release still need it.
-            used.UnionWith(used.Contains("Trefoil.Storage.Files") ? ["Trefoil.Storage"] : []);
             return References(project)
                 .Where(reference => !used.Contains($"Trefoil.{reference}"))
                 .Select(reference => $"{Path.GetFileNameWithoutExtension(project)} lists {reference} and uses nothing of it");

@@ -19,7 +19,7 @@ public sealed class LayerTests
     public void A_folder_uses_only_those_above_it_in_the_readme(string project)
     {
         var rows = FolderOrder.Of(File.ReadAllText(Repository.PathOf($"src/{project}/README.md")));
-        var files = Sources($"src/{project}").Where(file => file.Path != "TypeForwards.cs").ToList();
+        var files = Sources($"src/{project}").ToList();
         var settings = XDocument.Load(Repository.PathOf($"src/{project}/{project}.csproj"));
         var root = settings.Descendants("RootNamespace").SingleOrDefault()?.Value ?? $"Trefoil.{project}";
         string[] aliases = [.. settings.Descendants("Using").Select(alias => alias.Attribute("Alias")!.Value)];

@@ -15,7 +15,7 @@ public sealed class ActReplicationTests
     [InlineData("/v1/votes", ""","value":1""", RecordKind.Vote)]
     [InlineData("/v1/lifecycle", ""","state":"Approved" """, RecordKind.Lifecycle)]
     [InlineData("/v1/admin/retract", "", RecordKind.Retraction)]
-    public async Task An_acknowledged_act_has_its_signed_claim_on_a_quorum(string route, string more, RecordKind kind)
+    internal async Task An_acknowledged_act_has_its_signed_claim_on_a_quorum(string route, string more, RecordKind kind)
     {
         await using var cluster = await ServedCluster.StartAsync(new RangeCluster(2, [1, 2]));
         var id = await StoreOnFirstNodeAsync(cluster);

@@ -81,7 +81,7 @@ public sealed class FixedPointTests
     [Theory]
     [InlineData(499_999, Verdict.Agreed)]
     [InlineData(500_000, Verdict.Contested)]
-    public void Agreed_is_below_a_half(int conflictPpm, Verdict expected)
+    internal void Agreed_is_below_a_half(int conflictPpm, Verdict expected)
     {
         var groups = ValueGroups.Of([Claim("x", 900_000), Claim("y", 100_000)], AgentTrust.Full);
         Assert.Equal(expected, Conflict.Judge(groups, (uint)conflictPpm));

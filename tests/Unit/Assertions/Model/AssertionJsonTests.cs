@@ -75,7 +75,7 @@ public sealed class AssertionJsonTests
     [InlineData("\"Clinical\"", SourceClass.PeerReviewed)]
     [InlineData("0", SourceClass.Regulatory)]
     [InlineData("\"Anecdotal\"", SourceClass.Anecdotal)]
-    public void A_source_class_is_a_number_or_a_name(string written, SourceClass tier) =>
+    internal void A_source_class_is_a_number_or_a_name(string written, SourceClass tier) =>
         Assert.Equal(tier, Read(Minimal[..^1] + $",\"sourceClass\":{written}}}").Assertion.StatedClass);
 
     [Fact]

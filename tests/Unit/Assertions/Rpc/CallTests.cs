@@ -7,16 +7,19 @@ using Xunit;
 namespace Trefoil.Unit.Assertions.Rpc;
 
 /// <summary>A node whose calls a test makes itself, without a wire.</summary>
-/// <param name="accepted">What its hybrid clock reads, always; null: nobody cares.</param>
-public abstract class CallTests(HybridTime? accepted = null) : IDisposable
+public abstract class CallTests : IDisposable
 {
     private static readonly FakeClock Clock = new(); // stands still
 
+    /// <param name="accepted">What its hybrid clock reads, always; null: nobody cares.</param>
+    private protected CallTests(HybridTime? accepted = null) =>
+        Service = LoneService.Open(Clock, accepted is { } reading ? () => reading : null);
+
     /// <summary>What is stored there.</summary>
-    protected AssertionService Service { get; } = LoneService.Open(Clock, accepted is { } reading ? () => reading : null);
+    private protected AssertionService Service { get; }
 
     /// <summary>What it was told that others have accepted.</summary>
-    protected IList<HybridTime> Observed { get; } = [];
+    private protected IList<HybridTime> Observed { get; } = [];
 
     protected static long NowMs => Clock.GetUtcNow().ToUnixTimeMilliseconds();
 

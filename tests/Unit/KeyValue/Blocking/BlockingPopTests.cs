@@ -16,7 +16,7 @@ public sealed class BlockingPopTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Who_came_first_is_served_first_before_the_next_command_sees_the_element(RespTransport transport)
+    internal async Task Who_came_first_is_served_first_before_the_next_command_sees_the_element(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var first = await BlockAsync(service, "BLPOP", "k", "0");
@@ -36,7 +36,7 @@ public sealed class BlockingPopTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_moved_element_wakes_who_waits_for_it_where_it_goes(RespTransport transport)
+    internal async Task A_moved_element_wakes_who_waits_for_it_where_it_goes(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var mover = await BlockAsync(service, "BLMOVE", "{k}1", "{k}2", "LEFT", "RIGHT", "0");
@@ -66,7 +66,7 @@ public sealed class BlockingPopTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_transaction_is_over_before_anybody_takes_from_it(RespTransport transport)
+    internal async Task A_transaction_is_over_before_anybody_takes_from_it(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var waiting = await BlockAsync(service, "BZPOPMIN", "k", "0");
@@ -89,7 +89,7 @@ public sealed class BlockingPopTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Who_waits_is_ended_by_its_timeout_or_by_another_client_and_goes_on(RespTransport transport)
+    internal async Task Who_waits_is_ended_by_its_timeout_or_by_another_client_and_goes_on(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var client = await service.ConnectAsync();
@@ -111,7 +111,7 @@ public sealed class BlockingPopTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_client_that_leaves_takes_nothing(RespTransport transport)
+    internal async Task A_client_that_leaves_takes_nothing(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var other = await service.ConnectAsync();
@@ -128,7 +128,7 @@ public sealed class BlockingPopTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_slot_that_goes_away_sends_those_who_wait_after_it(RespTransport transport)
+    internal async Task A_slot_that_goes_away_sends_those_who_wait_after_it(RespTransport transport)
     {
         var cluster = new ScriptedCluster(2);
         cluster.Assign(0, 0, HashSlot.Count - 1);

@@ -22,7 +22,7 @@ public sealed class BlockingStressTests
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
     [Trait(Soak.Trait, "yes")]
-    public async Task Every_element_is_popped_once_or_still_there(RespTransport transport)
+    internal async Task Every_element_is_popped_once_or_still_there(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport, threads: 4);
         var each = Soak.Times(500, 10_000);

@@ -18,7 +18,7 @@ public sealed class PauseAndWaitTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_pause_for_all_holds_every_command_and_none_is_lost_or_overtaken(RespTransport transport)
+    internal async Task A_pause_for_all_holds_every_command_and_none_is_lost_or_overtaken(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var pauser = await service.ConnectAsync();
@@ -44,7 +44,7 @@ public sealed class PauseAndWaitTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_server_that_stops_does_not_wait_for_a_pause(RespTransport transport)
+    internal async Task A_server_that_stops_does_not_wait_for_a_pause(RespTransport transport)
     {
         var service = await LoopbackServer.StartAsync(transport);
         using var client = await service.ConnectAsync();
@@ -57,7 +57,7 @@ public sealed class PauseAndWaitTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task WAITAOF_waits_for_the_disk_and_only_for_what_its_client_knows(RespTransport transport)
+    internal async Task WAITAOF_waits_for_the_disk_and_only_for_what_its_client_knows(RespTransport transport)
     {
         var disk = new GatedDisk();
         var keys = new Keyspace();
@@ -95,7 +95,7 @@ public sealed class PauseAndWaitTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_monitor_sees_what_others_do_in_its_order(RespTransport transport)
+    internal async Task A_monitor_sees_what_others_do_in_its_order(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var monitor = await service.ConnectAsync();

@@ -14,7 +14,7 @@ public sealed class MigrateTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_key_moves_with_its_value_and_its_time(RespTransport transport)
+    internal async Task A_key_moves_with_its_value_and_its_time(RespTransport transport)
     {
         await using var source = await LoopbackServer.StartAsync(transport, cluster: RespSession.Whole().Upgraded());
         await using var target = await LoopbackServer.StartAsync(transport, cluster: RespSession.Whole().Upgraded());

@@ -15,7 +15,7 @@ public sealed class ParkedCommandTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Only_commands_on_keys_in_flight_wait(RespTransport transport)
+    internal async Task Only_commands_on_keys_in_flight_wait(RespTransport transport)
     {
         await using var source = await LoopbackServer.StartAsync(transport);
         using var target = new FakeTarget();
@@ -51,7 +51,7 @@ public sealed class ParkedCommandTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_transaction_waits_as_a_whole_and_may_itself_move_keys(RespTransport transport)
+    internal async Task A_transaction_waits_as_a_whole_and_may_itself_move_keys(RespTransport transport)
     {
         await using var source = await LoopbackServer.StartAsync(transport);
         using var target = new FakeTarget();
@@ -80,7 +80,7 @@ public sealed class ParkedCommandTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_blocked_move_into_a_key_in_flight_is_served_when_that_has_landed(RespTransport transport)
+    internal async Task A_blocked_move_into_a_key_in_flight_is_served_when_that_has_landed(RespTransport transport)
     {
         await using var source = await LoopbackServer.StartAsync(transport);
         using var target = new FakeTarget();
@@ -106,7 +106,7 @@ public sealed class ParkedCommandTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_client_that_leaves_while_it_is_parked_is_gone(RespTransport transport)
+    internal async Task A_client_that_leaves_while_it_is_parked_is_gone(RespTransport transport)
     {
         await using var source = await LoopbackServer.StartAsync(transport);
         using var target = new FakeTarget();
@@ -129,7 +129,7 @@ public sealed class ParkedCommandTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task No_increment_is_lost_while_the_key_goes_back_and_forth(RespTransport transport)
+    internal async Task No_increment_is_lost_while_the_key_goes_back_and_forth(RespTransport transport)
     {
         const int Moves = 100;
         await using var left = await LoopbackServer.StartAsync(transport, OwnedBy(0));

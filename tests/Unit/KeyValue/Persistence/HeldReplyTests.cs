@@ -17,7 +17,7 @@ public class HeldReplyTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_write_is_acknowledged_only_once_it_is_synced_and_other_slots_go_on(RespTransport transport)
+    internal async Task A_write_is_acknowledged_only_once_it_is_synced_and_other_slots_go_on(RespTransport transport)
     {
         var disk = new GatedDisk();
         using var storage = Open(disk, SyncPolicy.Always, out var keys);
@@ -44,7 +44,7 @@ public class HeldReplyTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Every_second_no_reply_waits_for_the_disk(RespTransport transport)
+    internal async Task Every_second_no_reply_waits_for_the_disk(RespTransport transport)
     {
         var disk = new GatedDisk();
         using var storage = Open(disk, SyncPolicy.EverySecond, out var keys);
@@ -66,7 +66,7 @@ public class HeldReplyTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_client_that_never_stops_sending_gets_its_answers_across_many_segments(RespTransport transport)
+    internal async Task A_client_that_never_stops_sending_gets_its_answers_across_many_segments(RespTransport transport)
     {
         using var storage = Open(new GatedDisk(), SyncPolicy.Always, out var keys, segmentBytes: 4096);
         await using var service = await LoopbackServer.StartAsync(transport, keys: keys, storage: storage);
@@ -87,7 +87,7 @@ public class HeldReplyTests
     [Theory]
     [InlineData(SyncPolicy.Always)]
     [InlineData(SyncPolicy.EverySecond)]
-    public async Task While_a_write_hangs_other_clients_are_served_and_no_write_is_acknowledged(SyncPolicy policy)
+    internal async Task While_a_write_hangs_other_clients_are_served_and_no_write_is_acknowledged(SyncPolicy policy)
     {
         var disk = new GatedDisk();
         using var storage = Open(disk, policy, out var keys);

@@ -15,7 +15,7 @@ public sealed class PubSubTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Messages_come_in_order_between_replies_and_not_inside_them(RespTransport transport)
+    internal async Task Messages_come_in_order_between_replies_and_not_inside_them(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var subscriber = await service.ConnectAsync();
@@ -42,7 +42,7 @@ public sealed class PubSubTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Messages_reach_a_client_that_is_blocked(RespTransport transport)
+    internal async Task Messages_reach_a_client_that_is_blocked(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var client = await service.ConnectAsync();
@@ -60,7 +60,7 @@ public sealed class PubSubTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_subscriber_that_does_not_read_is_cut_at_its_limit_and_nobody_else_notices(RespTransport transport)
+    internal async Task A_subscriber_that_does_not_read_is_cut_at_its_limit_and_nobody_else_notices(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var slow = await service.ConnectAsync();
@@ -85,7 +85,7 @@ public sealed class PubSubTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_subscriber_over_its_soft_limit_for_too_long_is_cut_and_a_client_that_is_none_is_not(RespTransport transport)
+    internal async Task A_subscriber_over_its_soft_limit_for_too_long_is_cut_and_a_client_that_is_none_is_not(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var slow = await service.ConnectAsync();
@@ -108,7 +108,7 @@ public sealed class PubSubTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_slot_that_goes_away_ends_subscriptions_to_its_channels(RespTransport transport)
+    internal async Task A_slot_that_goes_away_ends_subscriptions_to_its_channels(RespTransport transport)
     {
         var cluster = new ScriptedCluster(2);
         cluster.Assign(0, 0, HashSlot.Count - 1);

@@ -15,7 +15,7 @@ public sealed class PublishLinksTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_message_reaches_subscribers_on_every_node_once_and_in_order(RespTransport transport)
+    internal async Task A_message_reaches_subscribers_on_every_node_once_and_in_order(RespTransport transport)
     {
         await using var left = await LoopbackServer.StartAsync(transport, Pair());
         await using var right = await LoopbackServer.StartAsync(transport, Pair());

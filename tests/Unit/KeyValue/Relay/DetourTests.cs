@@ -26,7 +26,7 @@ public sealed class DetourTests : IDisposable
     [InlineData(RespTransport.Epoll, true)]
     [InlineData(RespTransport.Kestrel, true)]
     [Slow]
-    public async Task A_broken_link_closes_its_subscribers_and_other_clients_go_on_through_a_third_node(
+    internal async Task A_broken_link_closes_its_subscribers_and_other_clients_go_on_through_a_third_node(
         RespTransport transport, bool tls)
     {
         await using var nodes = await StandaloneNodes.StartAsync(

@@ -14,11 +14,11 @@ namespace Trefoil.Unit.KeyValue.Relay;
 /// </summary>
 public sealed class KeptConnectionTests
 {
-    public static TheoryData<RespTransport> Transports => RelayTests.Transports;
+    public static IEnumerable<ITheoryDataRow> Transports => RelayTests.Transports;
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task After_a_crash_only_connections_without_unanswered_commands_or_lost_state_remain(
+    internal async Task After_a_crash_only_connections_without_unanswered_commands_or_lost_state_remain(
         RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
@@ -58,7 +58,7 @@ public sealed class KeptConnectionTests
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task A_hand_over_moves_commands_that_have_not_run_even_half_of_one(RespTransport transport)
+    internal async Task A_hand_over_moves_commands_that_have_not_run_even_half_of_one(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
         LoopbackClient[] clients =
@@ -88,7 +88,7 @@ public sealed class KeptConnectionTests
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task A_hand_over_moves_blocked_commands_and_breaks_watches(RespTransport transport)
+    internal async Task A_hand_over_moves_blocked_commands_and_breaks_watches(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
         LoopbackClient[] clients =
@@ -203,7 +203,7 @@ public sealed class KeptConnectionTests
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task After_a_crash_the_winner_closes_the_connections_that_knew_it_as_a_replica(RespTransport transport)
+    internal async Task After_a_crash_the_winner_closes_the_connections_that_knew_it_as_a_replica(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
         nodes[1].Server.Primary.DataPort = nodes[1].Endpoint.Port;

@@ -16,10 +16,11 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
 
     private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-relay-").FullName;
 
-    public static TheoryData<RespTransport> Transports => [RespTransport.Epoll, RespTransport.Kestrel];
+    public static IEnumerable<ITheoryDataRow> Transports =>
+        new TheoryData<RespTransport>(RespTransport.Epoll, RespTransport.Kestrel);
 
-    public static MatrixTheoryData<RespTransport, bool> WithAndWithoutTls =>
-        new([RespTransport.Epoll, RespTransport.Kestrel], [false, true]);
+    public static IEnumerable<ITheoryDataRow> WithAndWithoutTls =>
+        new MatrixTheoryData<RespTransport, bool>([RespTransport.Epoll, RespTransport.Kestrel], [false, true]);
 
     public void Dispose()
     {
@@ -29,7 +30,7 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
 
     [Theory]
     [MemberData(nameof(WithAndWithoutTls))]
-    public async Task A_pipeline_that_is_read_only_after_a_half_close_comes_back_whole(RespTransport transport, bool tls)
+    internal async Task A_pipeline_that_is_read_only_after_a_half_close_comes_back_whole(RespTransport transport, bool tls)
     {
         await using var nodes = await StartAsync(transport, tls ? StandaloneNodes.NewTls(_directory) : null);
         using var client = await nodes[1].ConnectAsync();
@@ -45,7 +46,7 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task A_subscriber_that_does_not_read_meets_the_primarys_limit_not_the_relays_memory(RespTransport transport)
+    internal async Task A_subscriber_that_does_not_read_meets_the_primarys_limit_not_the_relays_memory(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
         using var subscriber = await nodes[1].ConnectAsync();
@@ -67,7 +68,7 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task What_a_relay_holds_for_its_clients_counts_towards_its_own_bound(RespTransport transport)
+    internal async Task What_a_relay_holds_for_its_clients_counts_towards_its_own_bound(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
         using var subscriber = await nodes[1].ConnectAsync();
@@ -86,7 +87,7 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task A_blocked_client_that_leaves_takes_nothing(RespTransport transport)
+    internal async Task A_blocked_client_that_leaves_takes_nothing(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
         using var other = await nodes[2].ConnectAsync();
@@ -164,7 +165,7 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task A_new_connection_waits_for_the_next_primary(RespTransport transport)
+    internal async Task A_new_connection_waits_for_the_next_primary(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
         nodes[0].Server.Gate.Close();
@@ -200,7 +201,7 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
     [Theory]
     [MemberData(nameof(WithAndWithoutTls))]
     [Slow]
-    public async Task A_blocked_client_that_closes_takes_nothing_however_much_it_has_sent(
+    internal async Task A_blocked_client_that_closes_takes_nothing_however_much_it_has_sent(
         RespTransport transport, bool usesTls)
     {
         var tls = usesTls ? StandaloneNodes.NewTls(_directory) : null;
@@ -223,7 +224,7 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task What_a_blocked_client_sends_runs_after_it_and_counts_against_the_query_limit(
+    internal async Task What_a_blocked_client_sends_runs_after_it_and_counts_against_the_query_limit(
         RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
@@ -264,7 +265,7 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
     [Theory]
     [MemberData(nameof(Transports))]
     [Slow]
-    public async Task A_relay_closes_its_clients_when_a_silent_primary_is_replaced_or_given_up(RespTransport transport)
+    internal async Task A_relay_closes_its_clients_when_a_silent_primary_is_replaced_or_given_up(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
         using var first = await nodes[1].ConnectAsync();
@@ -282,7 +283,7 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task The_end_of_the_mode_closes_connections_behind_the_reply_that_they_wait_for(RespTransport transport)
+    internal async Task The_end_of_the_mode_closes_connections_behind_the_reply_that_they_wait_for(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
         using var idle = await nodes[0].ConnectAsync();
@@ -322,7 +323,7 @@ public sealed class OwnConnectionRelayTests() : RelayTests(isUpgraded: false)
     /// <summary>At later levels they move to the next primary.</summary>
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task A_deposed_primary_closes_its_ordinary_connections_without_a_redirect(RespTransport transport)
+    internal async Task A_deposed_primary_closes_its_ordinary_connections_without_a_redirect(RespTransport transport)
     {
         await using var nodes = await StartAsync(transport);
         using var busy = await nodes[0].ConnectAsync();

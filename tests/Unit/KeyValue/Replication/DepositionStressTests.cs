@@ -25,7 +25,7 @@ public sealed class DepositionStressTests
     [InlineData(RespTransport.Kestrel)]
     [Trait(Soak.Trait, "yes")]
     [Slow]
-    public async Task Nothing_changes_while_it_follows_and_every_change_is_in_the_log(RespTransport transport)
+    internal async Task Nothing_changes_while_it_follows_and_every_change_is_in_the_log(RespTransport transport)
     {
         var keys = new Keyspace();
         var opened = KeyStorage.Open(new GatedDisk(), new() { Follows = true, SegmentBytes = 50_000 }, keys, new Prng(1), TimeProvider.System);

@@ -165,7 +165,7 @@ public sealed class RewindTests
     [Theory]
     [InlineData(CrashMode.KeepAll)]
     [InlineData(CrashMode.LoseAll)]
-    public void The_commit_mark_outlives_the_segments_that_a_snapshot_covers(CrashMode crash)
+    internal void The_commit_mark_outlives_the_segments_that_a_snapshot_covers(CrashMode crash)
     {
         var disk = new MemoryDisk();
         CommitMark mark;

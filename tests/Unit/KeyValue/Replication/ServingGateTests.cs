@@ -149,7 +149,7 @@ public sealed class ServingGateTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_command_waits_at_a_shut_gate_and_runs_once_it_opens(RespTransport transport)
+    internal async Task A_command_waits_at_a_shut_gate_and_runs_once_it_opens(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport, gate: new ServingGate());
         using var client = await service.ConnectAsync();
@@ -174,7 +174,7 @@ public sealed class ServingGateTests
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
     [Slow]
-    public async Task After_three_seconds_it_is_told_that_the_cluster_is_down(RespTransport transport)
+    internal async Task After_three_seconds_it_is_told_that_the_cluster_is_down(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport, gate: new ServingGate());
         using var client = await service.ConnectAsync();
@@ -191,7 +191,7 @@ public sealed class ServingGateTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_reply_waits_for_the_lease_and_leaves_with_the_next_one(RespTransport transport)
+    internal async Task A_reply_waits_for_the_lease_and_leaves_with_the_next_one(RespTransport transport)
     {
         var now = 0L;
         var gate = new ServingGate(() => Interlocked.Read(ref now));
@@ -213,7 +213,7 @@ public sealed class ServingGateTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Replies_wait_for_acknowledgement_and_a_deposed_node_hangs_up_on_them(RespTransport transport)
+    internal async Task Replies_wait_for_acknowledgement_and_a_deposed_node_hangs_up_on_them(RespTransport transport)
     {
         var disk = new Engine.Persistence.GatedDisk();
         var keys = new Keyspace();

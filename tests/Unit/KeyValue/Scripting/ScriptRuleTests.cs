@@ -168,7 +168,7 @@ public sealed class ScriptRuleTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Scripts_commands_and_flushes_on_several_threads_lose_no_update(RespTransport transport)
+    internal async Task Scripts_commands_and_flushes_on_several_threads_lose_no_update(RespTransport transport)
     {
         const string Add = "for _, key in ipairs(ARGV) do redis.call('set', key, (redis.call('get', key) or 0) + 1) end return 1";
         await using var service = await LoopbackServer.StartAsync(transport, Standalone(), threads: 4);

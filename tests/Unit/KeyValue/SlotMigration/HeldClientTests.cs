@@ -14,7 +14,7 @@ public sealed class HeldClientTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_pipeline_stops_at_the_frozen_slot_and_goes_on_in_order(RespTransport transport)
+    internal async Task A_pipeline_stops_at_the_frozen_slot_and_goes_on_in_order(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         var frozen = TwoShards.SlotsOf("a");
@@ -36,7 +36,7 @@ public sealed class HeldClientTests
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
     [Slow]
-    public async Task A_client_that_leaves_or_is_killed_while_it_waits_does_nothing_any_more(RespTransport transport)
+    internal async Task A_client_that_leaves_or_is_killed_while_it_waits_does_nothing_any_more(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         var frozen = TwoShards.SlotsOf("a");
@@ -61,7 +61,7 @@ public sealed class HeldClientTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task While_a_slot_is_frozen_nobody_changes_it_and_nothing_is_lost(RespTransport transport)
+    internal async Task While_a_slot_is_frozen_nobody_changes_it_and_nothing_is_lost(RespTransport transport)
     {
         const int Freezes = 40;
         await using var service = await LoopbackServer.StartAsync(transport);
@@ -110,7 +110,7 @@ public sealed class HeldClientTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_flush_runs_before_a_freeze_or_after_the_thaw(RespTransport transport)
+    internal async Task A_flush_runs_before_a_freeze_or_after_the_thaw(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var client = await service.ConnectAsync();

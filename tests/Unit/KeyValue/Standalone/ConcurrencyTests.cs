@@ -12,7 +12,7 @@ public sealed class ConcurrencyTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Commands_across_slots_are_isolated(RespTransport transport)
+    internal async Task Commands_across_slots_are_isolated(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport, StandaloneCluster.OfOne(), threads: 4);
         await RepeatAsync(1, "SELECT 1", "MSET a 0 b 0", "RPUSH left x", "SELECT 0", "MSET a 0 b 0", "RPUSH left x");

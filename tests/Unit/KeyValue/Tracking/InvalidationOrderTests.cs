@@ -39,7 +39,7 @@ public sealed class InvalidationOrderTests : IDisposable
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Readers_that_race_with_a_writer_keep_no_stale_value(RespTransport transport)
+    internal async Task Readers_that_race_with_a_writer_keep_no_stale_value(RespTransport transport)
     {
         await using var node = await StartAsync(transport);
 
@@ -49,7 +49,7 @@ public sealed class InvalidationOrderTests : IDisposable
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_redirected_invalidation_waits_for_a_held_reply(RespTransport transport)
+    internal async Task A_redirected_invalidation_waits_for_a_held_reply(RespTransport transport)
     {
         await using var node = await StartAsync(transport);
         using LoopbackClient reader = await node.ConnectAsync(), listener = await node.ConnectAsync();

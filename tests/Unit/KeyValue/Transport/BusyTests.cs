@@ -16,7 +16,7 @@ public sealed class BusyTests : IDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-busy-").FullName;
     private readonly List<LoopbackClient> _clients = [];
 
-    public static TheoryData<RespTransport, int, bool, bool> Servers => new()
+    public static IEnumerable<ITheoryDataRow> Servers => new TheoryData<RespTransport, int, bool, bool>
     {
         { RespTransport.Epoll, 1, false, false }, { RespTransport.Epoll, 1, true, false },
         { RespTransport.Epoll, 4, false, false }, { RespTransport.Epoll, 4, true, true },
@@ -31,7 +31,7 @@ public sealed class BusyTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Servers))]
-    public async Task Old_and_new_clients_are_refused_and_one_of_them_kills_the_script(
+    internal async Task Old_and_new_clients_are_refused_and_one_of_them_kills_the_script(
         RespTransport transport, int threads, bool tls, bool runsAlone)
     {
         await using var service = await StartAsync(transport, threads, tls);

@@ -19,7 +19,7 @@ public sealed class PipelineTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_client_that_writes_a_whole_pipeline_first_gets_every_reply(RespTransport transport)
+    internal async Task A_client_that_writes_a_whole_pipeline_first_gets_every_reply(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var client = await service.ConnectAsync();
@@ -33,7 +33,7 @@ public sealed class PipelineTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Commands_that_wait_for_their_client_to_read_count_against_the_query_limit(RespTransport transport)
+    internal async Task Commands_that_wait_for_their_client_to_read_count_against_the_query_limit(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var client = await service.ConnectAsync();
@@ -49,7 +49,7 @@ public sealed class PipelineTests
     [InlineData(RespTransport.Kestrel, "")]
     [InlineData(RespTransport.Epoll, "BLPOP list 0\r\nPING\r\n")]
     [InlineData(RespTransport.Kestrel, "BLPOP list 0\r\nPING\r\n")]
-    public async Task Held_replies_survive_a_half_close_and_a_blocked_command_ends_the_connection(
+    internal async Task Held_replies_survive_a_half_close_and_a_blocked_command_ends_the_connection(
         RespTransport transport, string blocked)
     {
         var (disk, keys) = (new GatedDisk(), new Keyspace());
@@ -74,7 +74,7 @@ public sealed class PipelineTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Tcp_keepalive_applies_to_accepted_connections(RespTransport transport)
+    internal async Task Tcp_keepalive_applies_to_accepted_connections(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var client = await service.ConnectAsync();

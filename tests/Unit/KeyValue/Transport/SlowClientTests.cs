@@ -36,7 +36,7 @@ public sealed class SlowClientTests : IDisposable
     [InlineData(RespTransport.Epoll, true)]
     [InlineData(RespTransport.Kestrel, false)]
     [InlineData(RespTransport.Kestrel, true)]
-    public async Task A_backlog_is_held_once_and_arrives_whole_before_later_replies(RespTransport transport, bool hasTls)
+    internal async Task A_backlog_is_held_once_and_arrives_whole_before_later_replies(RespTransport transport, bool hasTls)
     {
         await using var service = await LoopbackServer.StartAsync(transport, tls: hasTls ? NewTls() : null, room: Room);
         var (publisher, subscribers) = (await ConnectAsync(service), new List<LoopbackClient>());
@@ -73,7 +73,7 @@ public sealed class SlowClientTests : IDisposable
     [Slow]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task The_slowest_readers_are_evicted_and_a_reply_beyond_the_bound_is_still_read(RespTransport transport)
+    internal async Task The_slowest_readers_are_evicted_and_a_reply_beyond_the_bound_is_still_read(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport, room: Room);
         var (value, warnings) = (new string('v', MiB), 0);
@@ -106,7 +106,7 @@ public sealed class SlowClientTests : IDisposable
     [InlineData(RespTransport.Epoll, "MONITOR")]
     [InlineData(RespTransport.Kestrel, "MONITOR")]
     [InlineData(RespTransport.Epoll, "CLIENT TRACKING ON BCAST")]
-    public async Task Monitors_and_tracking_clients_count_towards_the_bound(RespTransport transport, string command)
+    internal async Task Monitors_and_tracking_clients_count_towards_the_bound(RespTransport transport, string command)
     {
         await using var service = await LoopbackServer.StartAsync(transport, room: Room / 4);
         var (writer, key) = (await ConnectAsync(service), new string('k', 200_000));

@@ -21,7 +21,8 @@ public sealed class TlsTransportTests : IDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("trefoil-tls-").FullName;
     private readonly X509Certificate2 _authority = CertificateAuthority.Create(Now.AddDays(-9), Now.AddDays(9));
 
-    public static TheoryData<RespTransport> Transports => [RespTransport.Epoll, RespTransport.Kestrel];
+    public static IEnumerable<ITheoryDataRow> Transports =>
+        new TheoryData<RespTransport>(RespTransport.Epoll, RespTransport.Kestrel);
 
     public void Dispose()
     {
@@ -31,7 +32,7 @@ public sealed class TlsTransportTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task A_large_pipeline_that_is_read_only_afterwards_comes_back_whole(RespTransport transport)
+    internal async Task A_large_pipeline_that_is_read_only_afterwards_comes_back_whole(RespTransport transport)
     {
         await using var service = await StartAsync(transport);
         using var client = await service.ConnectAsync();
@@ -44,7 +45,7 @@ public sealed class TlsTransportTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task Subscribers_and_blocked_clients_are_woken_and_their_end_is_noticed(RespTransport transport)
+    internal async Task Subscribers_and_blocked_clients_are_woken_and_their_end_is_noticed(RespTransport transport)
     {
         await using var service = await StartAsync(transport);
         using var subscriber = await service.ConnectAsync();
@@ -65,7 +66,7 @@ public sealed class TlsTransportTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task Plaintext_is_served_or_told_to_use_TLS_by_the_mode(RespTransport transport)
+    internal async Task Plaintext_is_served_or_told_to_use_TLS_by_the_mode(RespTransport transport)
     {
         await using var lenient = await StartAsync(transport, TlsMode.Prefer);
         using var plain = await lenient.ConnectAsync();
@@ -81,7 +82,7 @@ public sealed class TlsTransportTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task A_bad_handshake_or_record_ends_only_its_connection(RespTransport transport)
+    internal async Task A_bad_handshake_or_record_ends_only_its_connection(RespTransport transport)
     {
         await using var service = await StartAsync(transport);
         using var good = await service.ConnectAsync();
@@ -115,7 +116,7 @@ public sealed class TlsTransportTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Transports))]
-    public async Task A_command_before_the_clients_close_notify_is_answered(RespTransport transport)
+    internal async Task A_command_before_the_clients_close_notify_is_answered(RespTransport transport)
     {
         await using var service = await StartAsync(transport);
         await using SslStream stream = await service.Server.Tls!.Dialer!.HandshakeAsync(

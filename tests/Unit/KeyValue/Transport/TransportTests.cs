@@ -13,7 +13,7 @@ public sealed class TransportTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Replies_keep_their_order_around_deferred_commands_and_others_go_on(RespTransport transport)
+    internal async Task Replies_keep_their_order_around_deferred_commands_and_others_go_on(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var waiting = await service.ConnectAsync();
@@ -36,7 +36,7 @@ public sealed class TransportTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_large_value_in_many_pieces_comes_back_whole(RespTransport transport)
+    internal async Task A_large_value_in_many_pieces_comes_back_whole(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var client = await service.ConnectAsync();
@@ -50,7 +50,7 @@ public sealed class TransportTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task One_client_more_than_allowed_is_told_so_and_closed(RespTransport transport)
+    internal async Task One_client_more_than_allowed_is_told_so_and_closed(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var first = await service.ConnectAsync();
@@ -63,7 +63,7 @@ public sealed class TransportTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task Operators_and_peers_get_in_beyond_the_limit_of_clients(RespTransport transport)
+    internal async Task Operators_and_peers_get_in_beyond_the_limit_of_clients(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var first = await service.ConnectAsync();
@@ -84,7 +84,7 @@ public sealed class TransportTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_killed_client_is_closed_and_the_killer_answered(RespTransport transport)
+    internal async Task A_killed_client_is_closed_and_the_killer_answered(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var victim = await service.ConnectAsync();
@@ -100,7 +100,7 @@ public sealed class TransportTests
     [Theory]
     [InlineData(RespTransport.Epoll)]
     [InlineData(RespTransport.Kestrel)]
-    public async Task A_client_that_never_reads_holds_bounded_memory_and_can_still_read_it_all_later(RespTransport transport)
+    internal async Task A_client_that_never_reads_holds_bounded_memory_and_can_still_read_it_all_later(RespTransport transport)
     {
         await using var service = await LoopbackServer.StartAsync(transport);
         using var client = await service.ConnectAsync();

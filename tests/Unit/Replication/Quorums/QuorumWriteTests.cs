@@ -85,7 +85,7 @@ public sealed class QuorumWriteTests
     [InlineData("2", null)]
     [InlineData("", null)]
     [InlineData("most", null)]
-    public void Levels_are_read_in_any_case_and_by_name_only(string text, Consistency? level) =>
+    internal void Levels_are_read_in_any_case_and_by_name_only(string text, Consistency? level) =>
         Assert.Equal(level, Consistencies.TryParse(text, out var read) ? read : null);
 
     [Fact]

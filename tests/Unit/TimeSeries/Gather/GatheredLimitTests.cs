@@ -12,7 +12,7 @@ public sealed class GatheredLimitTests
 {
     private static readonly ShardPlacement Placement = new(new ShardingStrategy.BySeries(), 16);
 
-    public static TheoryData<QueryLimits, string, string> Costly() => new()
+    public static IEnumerable<ITheoryDataRow> Costly() => new TheoryData<QueryLimits, string, string>
     {
         { new QueryLimits { MaxRows = 300 }, "SELECT v FROM m", "max-select-rows limit exceeded: (" },
         { new QueryLimits { MaxPoints = 500 }, "SELECT count(v) FROM m", "max-select-point limit exceeded: (" },
@@ -23,7 +23,7 @@ public sealed class GatheredLimitTests
 
     [Theory]
     [MemberData(nameof(Costly))]
-    public void A_question_that_costs_too_much_on_all_nodes_together_fails_with_the_reason(QueryLimits limits, string query, string error)
+    internal void A_question_that_costs_too_much_on_all_nodes_together_fails_with_the_reason(QueryLimits limits, string query, string error)
     {
         using var cluster = new AskedCluster(Placement, shard => [shard % 3], limits);
         cluster.Write(Enumerable.Range(0, 600).Select(i => $"m,host=h{i % 6} v={i} {i}"));

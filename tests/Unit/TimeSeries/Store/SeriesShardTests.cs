@@ -16,11 +16,12 @@ public class SeriesShardTests
     private static readonly ShardPlacement ByTime = new(new ShardingStrategy.ByTime(100), 4);
     private static readonly ShardPlacement Composite = new(new ShardingStrategy.Composite(100), 4);
 
-    public static TheoryData<ShardPlacement> Placements => [BySeries, ByMeasurement, ByTime, Composite];
+    public static IEnumerable<ITheoryDataRow> Placements =>
+        new TheoryData<ShardPlacement>(BySeries, ByMeasurement, ByTime, Composite);
 
     [Theory]
     [MemberData(nameof(Placements))]
-    public void Each_point_is_in_the_shard_that_the_placement_says_before_and_after_a_seal_and_a_restart(ShardPlacement placement)
+    internal void Each_point_is_in_the_shard_that_the_placement_says_before_and_after_a_seal_and_a_restart(ShardPlacement placement)
     {
         using var world = SeriesWorld.Open(placement);
         world.Write([.. Points()]);

@@ -47,7 +47,7 @@ public sealed class ModelShards
         return isSame;
     }
 
-    public ShardAnswer Answer(ShardRequest request) => request switch
+    internal ShardAnswer Answer(ShardRequest request) => request switch
     {
         ShardRequest.GetDigests question => Digests(question),
         ShardRequest.GetPoints question => Fetch(question),

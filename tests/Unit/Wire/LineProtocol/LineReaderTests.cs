@@ -56,7 +56,7 @@ public sealed class LineReaderTests
     [InlineData(TimePrecision.Seconds, "2", 2_000_000_000)]
     [InlineData(TimePrecision.Hours, "-1", -3_600_000_000_000)]
     [InlineData(TimePrecision.Milliseconds, "", 1_234_000_000)]
-    public void Times_are_in_the_unit_asked_for_and_the_present_is_cut_to_it(TimePrecision unit, string written, long time) =>
+    internal void Times_are_in_the_unit_asked_for_and_the_present_is_cut_to_it(TimePrecision unit, string written, long time) =>
         Assert.Equal([$"a [] [v = float 1,] {time}"], ReadAll(Encoding.UTF8.GetBytes("a v=1 " + written), unit, now: 1_234_567_890).Points);
 
     [Fact]

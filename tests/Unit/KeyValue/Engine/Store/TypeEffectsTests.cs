@@ -56,7 +56,7 @@ public sealed class TypeEffectsTests
     [InlineData((int)EffectKind.PushTail, EntryType.List)]
     [InlineData((int)EffectKind.AddMember, EntryType.Set)]
     [InlineData((int)EffectKind.SetScore, EntryType.SortedSet)]
-    public void An_effect_on_a_key_of_another_type_replaces_it(int kind, EntryType type)
+    internal void An_effect_on_a_key_of_another_type_replaces_it(int kind, EntryType type)
     {
         using var heap = new HeapWatch();
         var space = new Keyspace();
