@@ -1,10 +1,11 @@
 using System.Text;
 using BenchmarkDotNet.Attributes;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Dispatch;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Settings;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

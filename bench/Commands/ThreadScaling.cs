@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Commands;
 

@@ -1,7 +1,7 @@
 namespace Trefoil.Client;
 
 /// <summary>Gets replies as they came, on the thread that reads the connection: must not block.</summary>
-internal interface IReplyReceiver
+public interface IReplyReceiver
 {
     /// <summary>One whole reply in RESP, valid during the call. A connection that ended answers with errors of the client's own (<see cref="RespConnection"/>).</summary>
     /// <returns>What to run once all that arrived together is handed out, such as sending it on in one piece; null: nothing.</returns>

@@ -53,7 +53,7 @@ public sealed partial class RespConnection : IAsyncDisposable
     /// <param name="time">For time-outs.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <param name="unasked">Gets what answers no command: pushes, and a subscriber's messages; null: they are dropped.</param>
-    internal static async Task<(RespConnection? Connection, string? Failure)> ConnectAsync(
+    public static async Task<(RespConnection? Connection, string? Failure)> ConnectAsync(
         HostPort address, TimeSpan timeout, TimeProvider time, CancellationToken cancellation, IReplyReceiver? unasked = null)
     {
         var opened = await OpenAsync(address, new() { ConnectTimeout = timeout }, time, unasked, cancellation);

@@ -2,7 +2,7 @@ using Trefoil.Consensus;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.ControlPlane;
 

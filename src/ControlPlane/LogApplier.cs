@@ -1,7 +1,7 @@
 using Trefoil.Consensus;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.ControlPlane;
 

@@ -1,5 +1,5 @@
 using Trefoil.Consensus.Machines;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Hosting.Testing;
 

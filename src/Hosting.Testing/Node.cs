@@ -1,7 +1,7 @@
 using Trefoil.Consensus;
 using Trefoil.Consensus.Machines;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Hosting.Testing;
 

@@ -1,6 +1,6 @@
 using Trefoil.Consensus;
 using Trefoil.Consensus.Machines;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Hosting.Testing;
 

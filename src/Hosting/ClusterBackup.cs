@@ -3,7 +3,7 @@ using Trefoil.Consensus;
 using Trefoil.Consensus.Machines;
 using Trefoil.Hosting.Services;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Hosting;
 

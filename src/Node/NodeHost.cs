@@ -17,7 +17,7 @@ using Trefoil.Node.TimeSeries;
 using Trefoil.Node.Upkeep;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node;
 

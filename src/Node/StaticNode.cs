@@ -1,13 +1,13 @@
 using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
-using Trefoil.Drivers.Peers;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
+using Trefoil.Node.Drivers.Peers;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Security;
 using Trefoil.Primitives;

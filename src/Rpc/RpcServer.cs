@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Http;
 using Trefoil.Security;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Rpc;

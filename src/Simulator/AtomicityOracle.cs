@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Simulator.Clients;
 using Trefoil.Simulator.Nodes;
 

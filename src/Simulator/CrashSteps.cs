@@ -1,4 +1,4 @@
-using Trefoil.Migration;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Nodes;
 

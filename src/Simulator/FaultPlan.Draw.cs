@@ -1,9 +1,9 @@
 using Trefoil.Consensus;
 using Trefoil.ControlPlane;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.Migration;
+using Trefoil.KeyValue.Engine.Log;
 using Trefoil.Primitives;
 using Trefoil.Replication;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Nodes;
 

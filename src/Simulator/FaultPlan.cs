@@ -1,7 +1,7 @@
 using Trefoil.ControlPlane;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.Migration;
+using Trefoil.KeyValue.Engine.Log;
 using Trefoil.Replication;
+using Trefoil.Replication.Migration;
 
 namespace Trefoil.Simulator;
 

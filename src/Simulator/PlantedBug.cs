@@ -1,4 +1,4 @@
-namespace Trefoil.Simulator.Planting;
+namespace Trefoil.Simulator;
 
 /// <summary>A plausible bug, injected around the production code to verify that the oracles detect it.</summary>
 /// <param name="Name">Its name for <c>trefoil sim --plant</c>.</param>

@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
-namespace Trefoil.Simulator.Scenarios;
+namespace Trefoil.Simulator;
 
 /// <summary>A seed that once violated an oracle and is now always run. <paramref name="Nodes"/> is the node count (0
 /// lets the seed choose), and <paramref name="What"/> describes the failure.</summary>

@@ -1,7 +1,7 @@
 using Trefoil.Consensus;
 using Trefoil.ControlPlane;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Simulator;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.Migration;
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.Primitives;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Simulator.Clients;

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>An archive has stored a log up to an LSN. Its archiver last said so at a Unix time.</summary>
 internal readonly record struct ArchivePosition(ulong Archive, ulong Lsn, long ReportedMs);

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>What <see cref="AtomicFile.Read"/> found.</summary>
 internal abstract record AtomicFileResult

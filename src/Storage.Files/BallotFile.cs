@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Raft's term and vote, in two slots written in turn: a torn write hits the older ballot's slot, never the newest.</summary>
 /// <remarks>Slot: magic u32, CRC32C of the rest u32, sequence u64, term u64, vote u64. The slot with the higher sequence counts.</remarks>

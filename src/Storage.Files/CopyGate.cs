@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Keeps claims or points off a full disk, and remembers that their store has missed some. Any thread.</summary>
 internal sealed class CopyGate(DiskRoom room)

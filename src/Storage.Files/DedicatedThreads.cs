@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Threads of one priority, for work too long for the thread pool. Callers limit their number.</summary>
 /// <remarks>An idle thread stays for a while, because starting one costs more than a short query.</remarks>

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Keeps a second process out of a data directory, by flock on its <c>LOCK</c> file.</summary>
 /// <remarks>The kernel releases it when the process ends, however it ends, so a stale file never has to be removed.</remarks>

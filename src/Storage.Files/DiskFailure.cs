@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>A sync or a log write failed: what the disk holds is unknown, and the process must end and recover from it.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>How full a disk is, by what it refuses. Each level also refuses what those before it do.</summary>
 internal enum DiskLevel

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Measures the file system that holds a directory.</summary>
 /// <remarks>

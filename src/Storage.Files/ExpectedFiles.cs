@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>The files that a process has used and not removed, to notice if another deletes one. Thread-safe.</summary>
 /// <param name="exists">Looks at the disk. It is called under a lock, so that no removal begins meanwhile.</param>

@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>The real disk, below one root directory.</summary>
 /// <remarks>The directories that it creates and the files that it opens to write are private to their owner.</remarks>

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>The only calls of fsync and its kin.</summary>
 internal static partial class FileSync

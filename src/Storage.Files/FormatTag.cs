@@ -1,7 +1,7 @@
 using System.Numerics;
 using System.Text;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>The magic at the start of a file: letters, then the format's version in decimal digits.</summary>
 internal static class FormatTag

@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>A thread with a bounded queue: writes that arrive during one sync share the next.</summary>
 /// <remarks>

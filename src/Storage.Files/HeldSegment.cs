@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>A segment that its log has dropped, and that stays for an archive. Its name gives its records.</summary>
 internal readonly record struct HeldSegment(ulong FirstLsn, ulong LastLsn)

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>An archive has a model's log up to an LSN. A shard names a log of keys, and a node one of points.</summary>
 internal readonly record struct StoredLog(string Model, NodeId Log, ulong Lsn);

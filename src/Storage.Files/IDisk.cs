@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>One directory tree that a log lives in: <see cref="FileDisk"/> in production, <c>MemoryDisk</c> in the simulator.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>What a crash does to what was not synced.</summary>
 internal enum CrashMode

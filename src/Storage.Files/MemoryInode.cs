@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>A file: what a reader sees now, what a power cut leaves, and the changes between the two.</summary>
 internal sealed class MemoryInode

@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>
 /// On Windows a file that another program has open, such as a virus scanner, cannot be replaced or deleted.

@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Keeps other users of the machine out of directories and files, whatever the umask.</summary>
 /// <remarks>A mode that cannot be changed stays: another user owns the entry, or the file system has no modes. On

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Names the page cache behind a directory. While the name stays the same, unsynced writes are still there.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>The calls to a disk that have not returned, so that another thread can tell when it hangs. Thread-safe.</summary>
 /// <remarks>

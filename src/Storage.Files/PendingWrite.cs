@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>The size of a write, or a limit on the total size of several.</summary>
 internal readonly record struct WriteSize(long Bytes, long Records = 0)

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>The priority of a thread. The value is added to the nice value of the process.</summary>
 /// <remarks>Busy threads share a core in the proportion 6 : 2 : 1, so the lowest still makes progress.</remarks>

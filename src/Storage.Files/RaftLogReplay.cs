@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Collects the entries of a Raft log while it is replayed, and fits them to the snapshot.</summary>
 /// <param name="keepsEntries">If false, only the first entry of each term is kept.</param>

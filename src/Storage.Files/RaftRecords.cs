@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>One entry of the Raft log as it is stored. <paramref name="Kind"/> is the caller's; persisted, so append-only.</summary>
 internal sealed record StoredEntry(ulong Index, ulong Term, byte Kind, ReadOnlyMemory<byte> Data);

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Writes a <see cref="SnapshotFile"/> of any size in constant memory. One thread at a time.</summary>
 /// <param name="file">A temporary file, which <see cref="Dispose"/> deletes unless it was finished.</param>

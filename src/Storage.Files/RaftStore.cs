@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Everything that Raft persists: the ballot in a two-slot file, the entries in a log (index = LSN), one snapshot file.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>The data of a Raft snapshot, which stays in its open file. Any thread may read it.</summary>
 /// <remarks>Each read is checked, so that damage on this disk is not passed on to a peer or an export.</remarks>

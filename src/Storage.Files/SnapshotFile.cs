@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>The layout of a Raft snapshot inside its <see cref="AtomicFile"/>.</summary>
 internal static class SnapshotFile

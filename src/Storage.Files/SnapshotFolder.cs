@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>A snapshot file, and the temporary files that may replace it. Thread-safe.</summary>
 /// <remarks>A file that was replaced stays readable until it is closed.</remarks>

@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Reads a path as people type it, also where no shell has expanded it: in a file, a variable or after =.</summary>
 internal static class TypedPath

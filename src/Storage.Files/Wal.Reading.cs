@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Reading back what was written, for an owner that keeps little of it in memory.</summary>
 internal sealed partial class Wal

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Syncing, rolling and trimming without holding the owner up: each in a Begin, a <see cref="WalTask"/> and an <see cref="End"/>.</summary>
 internal sealed partial class Wal

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>A write-ahead log: numbered records, written in groups, each group with one write and at most one sync.</summary>
 /// <remarks>

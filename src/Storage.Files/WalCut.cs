@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>How a segment is made to end at a given record.</summary>
 /// <remarks>Between two groups the file is truncated. A group cannot be shortened in place, because a crash could then

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Reads the files of a log without truncating groups, on any one thread, while its owner writes and trims it.</summary>
 /// <remarks>It remembers where it stopped, so reading on from there does not search the segment again. It also reads

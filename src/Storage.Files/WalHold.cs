@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Keeps the segments that a log has dropped until every archive has their records. Thread-safe.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>A sparse index of one segment, which knows where its groups void earlier records.</summary>
 internal sealed class WalIndex

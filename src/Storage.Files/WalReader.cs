@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Reads a segment through a window, so that small groups do not cost a system call each.</summary>
 internal sealed class WalReader(IDiskFile file, byte[]? window = null, int windowBytes = 256 << 10)

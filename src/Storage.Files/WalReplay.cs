@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>Reads a log from its beginning and decides, at the first group that is not whole, between torn and corrupt.</summary>
 /// <remarks>

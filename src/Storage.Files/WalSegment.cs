@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>One file of a log, named by the number of its first group: LSNs are reused by truncation, numbers are not.</summary>
 internal sealed class WalSegment(ulong number, ulong liveLast)

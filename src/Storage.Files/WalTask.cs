@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>The slow part of a sync, a roll or a trim, to be run by another thread while the log's owner goes on appending and committing.</summary>
 /// <remarks>

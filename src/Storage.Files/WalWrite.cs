@@ -1,4 +1,4 @@
-namespace Trefoil.Storage;
+namespace Trefoil.Storage.Files;
 
 /// <summary>One sealed group on its way into a segment. It touches only the file, so it needs no lock of the log's owner.</summary>
 /// <param name="File">The segment.</param>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Http;
 using Trefoil.Primitives;
@@ -101,7 +102,7 @@ internal sealed class AssertionCluster : IDisposable
     /// <summary>Whether a node's disk is too full for new claims.</summary>
     internal Func<NodeId, bool> LacksRoom { get; init; } = static _ => false;
 
-    /// <inheritdoc cref="Storage.CopyGate.TakeLack"/>
+    /// <inheritdoc cref="Storage.Files.CopyGate.TakeLack"/>
     internal bool TakeLack() => _service.Pump.Room.TakeLack();
 
     /// <summary>The refusal of a write whose range has too few owners with room for its copies; null if it has enough.</summary>

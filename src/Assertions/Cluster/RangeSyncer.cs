@@ -6,7 +6,7 @@ using Trefoil.Rpc;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Assertions.Cluster;
 

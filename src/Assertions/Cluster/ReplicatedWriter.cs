@@ -1,4 +1,5 @@
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;

@@ -1,6 +1,7 @@
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Rpc;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Assertions.Cluster;
 

@@ -4,8 +4,9 @@ using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Http;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Assertions.Http;
 

@@ -6,6 +6,7 @@ using Trefoil.Assertions.Export;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Http;
 using Trefoil.Primitives;

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Http;
 using Trefoil.Security;
 

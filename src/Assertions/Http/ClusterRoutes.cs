@@ -3,6 +3,7 @@ using System.Text.Json;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Replication.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;

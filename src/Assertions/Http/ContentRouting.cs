@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;

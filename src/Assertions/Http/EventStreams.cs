@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;

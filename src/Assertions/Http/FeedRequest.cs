@@ -1,6 +1,7 @@
 using System.Globalization;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;

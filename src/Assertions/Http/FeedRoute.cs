@@ -3,6 +3,7 @@ using System.Text;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 
 namespace Trefoil.Assertions.Http;
 

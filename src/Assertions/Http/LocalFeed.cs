@@ -2,6 +2,7 @@ using System.Buffers;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;

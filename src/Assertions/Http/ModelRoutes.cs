@@ -3,6 +3,7 @@ using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Learning;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Reliability;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Sharding;
 

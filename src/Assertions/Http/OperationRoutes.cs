@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Trefoil.Assertions.Service;
 
 namespace Trefoil.Assertions.Http;
 

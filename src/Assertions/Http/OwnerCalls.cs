@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Http;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;

@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 
 namespace Trefoil.Assertions.Http;

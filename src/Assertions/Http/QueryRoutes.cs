@@ -2,6 +2,7 @@ using System.Text.Json;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 
 namespace Trefoil.Assertions.Http;

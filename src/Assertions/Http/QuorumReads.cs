@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;

@@ -2,6 +2,7 @@ using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Service;
 
 namespace Trefoil.Assertions.Http;
 

@@ -1,4 +1,5 @@
 using Trefoil.Assertions.Cluster;
+using Trefoil.Assertions.Service;
 using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;

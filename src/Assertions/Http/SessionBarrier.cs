@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 
 namespace Trefoil.Assertions.Http;
 

@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Http;

@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;

@@ -5,6 +5,7 @@ using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 

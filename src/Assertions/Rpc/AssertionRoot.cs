@@ -1,4 +1,5 @@
 using Trefoil.Assertions.Engine;
+using Trefoil.Assertions.Service;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Rpc;

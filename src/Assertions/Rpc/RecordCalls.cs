@@ -3,12 +3,14 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc.Messages;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
+using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Assertions.Rpc;

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc.Messages;
+using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;

@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 

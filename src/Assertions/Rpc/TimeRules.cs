@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
+using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Rpc;

@@ -2,7 +2,6 @@ using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Reliability;
-using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
 using Trefoil.Http;
@@ -11,7 +10,7 @@ using Trefoil.Replication.Merkle;
 using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 
-namespace Trefoil.Assertions.Http;
+namespace Trefoil.Assertions.Service;
 
 /// <summary>The store behind the routes. Writes are group-committed in clock order; reads see committed data.</summary>
 /// <remarks>Disposal closes the group-commit writer, which commits pending writes, and then the store.</remarks>

@@ -1,7 +1,7 @@
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 
-namespace Trefoil.Assertions.Http;
+namespace Trefoil.Assertions.Service;
 
 /// <summary>Every problem <c>code</c>, with its status and title. The names are public and must not change.</summary>
 internal static class ProblemCodes

@@ -1,5 +1,5 @@
 using Trefoil.Assertions.Records;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Assertions.Store;
 

@@ -1,7 +1,7 @@
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Store;

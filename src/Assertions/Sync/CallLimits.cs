@@ -1,4 +1,4 @@
-namespace Trefoil.Assertions.Rpc;
+namespace Trefoil.Assertions.Sync;
 
 /// <summary>Request and response size limits for one call of the sync service.</summary>
 internal static class CallLimits

@@ -2,7 +2,7 @@ using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Replication.Merkle;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Assertions.Sync;
 

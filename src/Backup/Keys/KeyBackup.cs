@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -38,7 +38,7 @@ internal sealed class KeyBackup(IClusterLink link, TimeProvider time) : IModelBa
     public Task<ChangeBatch> ReadChangesAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation) =>
         _changes.ReadAsync(cursor, cancellation);
 
-    public IEnumerable<Storage.StoredLog> LogsIn(ReadOnlyMemory<byte> cursor) => KeyChanges.LogsIn(cursor);
+    public IEnumerable<Storage.Files.StoredLog> LogsIn(ReadOnlyMemory<byte> cursor) => KeyChanges.LogsIn(cursor);
 
     public async Task CheckTargetAsync(IRestoreSource source, CancellationToken cancellation)
     {

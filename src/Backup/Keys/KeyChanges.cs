@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Engine.Backup;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Backup.Keys;
 

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;

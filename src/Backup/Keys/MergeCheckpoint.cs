@@ -1,5 +1,5 @@
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

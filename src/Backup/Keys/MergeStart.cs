@@ -1,5 +1,5 @@
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;

@@ -1,6 +1,6 @@
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.Backup.Keys;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Engine.Backup;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -1,6 +1,6 @@
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;

@@ -1,5 +1,5 @@
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Engine.Backup;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

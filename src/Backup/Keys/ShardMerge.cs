@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Engine.Backup;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;

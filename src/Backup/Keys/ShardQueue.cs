@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Engine.Backup;
 
 namespace Trefoil.Backup.Keys;
 

@@ -1,6 +1,6 @@
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

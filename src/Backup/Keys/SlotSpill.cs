@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 
 namespace Trefoil.Backup.Keys;

@@ -1,8 +1,8 @@
 using Trefoil.Backup.Models;
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.Backup.Keys;
 

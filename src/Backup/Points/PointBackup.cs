@@ -88,7 +88,7 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
     public Task<ChangeBatch> ReadChangesAsync(ReadOnlyMemory<byte> cursor, CancellationToken cancellation) =>
         PointChanges.ReadAsync(_nodes, cursor, cancellation);
 
-    public IEnumerable<Storage.StoredLog> LogsIn(ReadOnlyMemory<byte> cursor) => PointChanges.Parse(cursor).Logs;
+    public IEnumerable<Storage.Files.StoredLog> LogsIn(ReadOnlyMemory<byte> cursor) => PointChanges.Parse(cursor).Logs;
 
     public async Task<ModelDigest> RestoreAsync(IRestoreSource source, CancellationToken cancellation)
     {

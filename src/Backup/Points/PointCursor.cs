@@ -1,6 +1,6 @@
 using Trefoil.Backup.Models;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Export;
 
 namespace Trefoil.Backup.Points;

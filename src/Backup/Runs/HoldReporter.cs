@@ -1,6 +1,6 @@
 using Trefoil.Backup.Models;
 using Trefoil.Backup.Repository;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using SegmentHeader = Trefoil.Backup.Repository.SegmentHeader;
 
 namespace Trefoil.Backup.Runs;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Backup.Stores;
 

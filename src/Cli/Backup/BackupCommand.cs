@@ -33,12 +33,12 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
 
     private static RestoreOptions RestoreOf(
         BackupSession session, Option<string> id, Option<string> source, Option<long?> until) => new()
-    {
-        BackupId = session.Parsed.GetValue(id),
-        Cluster = session.Parsed.GetValue(source),
-        UntilMs = session.Parsed.GetValue(until) ?? (session.Parsed.GetValue(id) is null ? RestoreOptions.Latest : null),
-        Progress = session.Progress.Show,
-    };
+        {
+            BackupId = session.Parsed.GetValue(id),
+            Cluster = session.Parsed.GetValue(source),
+            UntilMs = session.Parsed.GetValue(until) ?? (session.Parsed.GetValue(id) is null ? RestoreOptions.Latest : null),
+            Progress = session.Progress.Show,
+        };
 
     private Command Create()
     {

@@ -10,7 +10,7 @@ using Trefoil.Cli.Local;
 using Trefoil.Cli.Output;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Cli.Backup;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Cli.Input;
 

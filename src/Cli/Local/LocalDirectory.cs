@@ -1,7 +1,7 @@
 using System.Globalization;
 using Trefoil.Cli.Output;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Cli.Local;
 

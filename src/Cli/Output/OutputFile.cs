@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Cli.Output;
 

@@ -7,7 +7,7 @@ using Trefoil.Cli.Processes;
 using Trefoil.Node;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Lifetime;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Cli.Serve;
 

@@ -1,3 +1,4 @@
+using Trefoil.Simulator;
 using Trefoil.Simulator.Scenarios;
 
 namespace Trefoil.Cli.Simulate;

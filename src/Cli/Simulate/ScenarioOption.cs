@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Trefoil.Cli.Output;
 using Trefoil.Security;
+using Trefoil.Simulator;
 using Trefoil.Simulator.Scenarios;
 
 namespace Trefoil.Cli.Simulate;

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using Trefoil.Cli.Output;
 using Trefoil.Simulator;
 using Trefoil.Simulator.Planting;
-using Trefoil.Simulator.Scenarios;
 
 namespace Trefoil.Cli.Simulate;
 

@@ -1,8 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.Simulator;
-using Trefoil.Simulator.Planting;
-using Trefoil.Simulator.Scenarios;
 
 namespace Trefoil.Cli.Simulate;
 

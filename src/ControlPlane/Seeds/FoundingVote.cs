@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.ControlPlane.Seeds;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Trefoil.Client;
 using Trefoil.KeyValue.Acl;
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;

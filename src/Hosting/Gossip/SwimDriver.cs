@@ -1,11 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
-using Trefoil.Hosting.Gossip;
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.Drivers;
+namespace Trefoil.Hosting.Gossip;
 
 /// <summary>Runs one <see cref="Swim"/>: sockets in, effects out, on threads of its own.</summary>
 /// <remarks>

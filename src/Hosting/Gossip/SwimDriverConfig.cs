@@ -1,7 +1,7 @@
 using System.Net;
 using Trefoil.Security;
 
-namespace Trefoil.Drivers;
+namespace Trefoil.Hosting.Gossip;
 
 /// <summary>The limits of one SWIM driver, and its secret.</summary>
 internal sealed record SwimDriverConfig

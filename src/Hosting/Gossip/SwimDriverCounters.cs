@@ -1,4 +1,4 @@
-namespace Trefoil.Drivers;
+namespace Trefoil.Hosting.Gossip;
 
 /// <summary>What the driver saw that the core never learns of. All counts only grow.</summary>
 internal sealed record SwimDriverCounters

@@ -1,4 +1,4 @@
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
 
 namespace Trefoil.Hosting.Gossip;
 

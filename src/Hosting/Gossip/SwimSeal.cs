@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Cryptography;
-using Trefoil.Drivers;
 using Trefoil.Security;
 using Trefoil.Wire.Peer;
 

@@ -1,6 +1,6 @@
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
 
-namespace Trefoil.Drivers;
+namespace Trefoil.Hosting.Gossip;
 
 /// <summary>What other threads may see of the core: immutable, and replaced as a whole.</summary>
 /// <param name="Members">Everyone known, this node and dead ones included, sorted by id.</param>

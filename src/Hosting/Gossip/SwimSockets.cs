@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Trefoil.Drivers;
+namespace Trefoil.Hosting.Gossip;
 
 /// <summary>What came of binding the SWIM port.</summary>
 internal abstract record SwimBinding

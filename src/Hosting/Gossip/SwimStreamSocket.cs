@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Trefoil.Consensus.Membership;
 using Trefoil.Hosting.Peers;
-using Trefoil.Membership;
 
 namespace Trefoil.Hosting.Gossip;
 

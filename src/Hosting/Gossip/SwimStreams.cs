@@ -1,7 +1,6 @@
 using System.Net.Sockets;
-using Trefoil.Drivers;
-using Trefoil.Membership;
-using Trefoil.Storage;
+using Trefoil.Consensus.Membership;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Hosting.Gossip;
 

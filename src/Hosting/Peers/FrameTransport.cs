@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Trefoil.Drivers.Peers;
 using Trefoil.Primitives;
 using Trefoil.Security;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Wire.Peer;
 
 namespace Trefoil.Hosting.Peers;

@@ -1,4 +1,4 @@
-namespace Trefoil.Drivers.Peers;
+namespace Trefoil.Hosting.Peers;
 
 /// <summary>What the transport has done since it was started.</summary>
 internal sealed class PeerCounters

@@ -1,9 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Trefoil.Drivers.Peers;
 using Trefoil.Primitives;
 using Trefoil.Security;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Hosting.Peers;
 

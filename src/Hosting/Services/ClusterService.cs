@@ -4,8 +4,8 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Trefoil.Drivers;
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
+using Trefoil.Hosting.Gossip;
 using Trefoil.Primitives;
 using Trefoil.Security;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Trefoil.Consensus.Machines;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Hosting.Services;
 

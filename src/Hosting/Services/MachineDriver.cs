@@ -1,7 +1,7 @@
 using Trefoil.Consensus.Machines;
+using Trefoil.Consensus.Membership;
 using Trefoil.Hosting.Peers;
 using Trefoil.Hosting.Threads;
-using Trefoil.Membership;
 using Trefoil.Primitives;
 using Trefoil.Wire.Peer;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
 using Trefoil.Primitives;
 
 namespace Trefoil.Hosting.Services;

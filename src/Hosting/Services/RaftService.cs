@@ -6,7 +6,7 @@ using Trefoil.Consensus.Machines;
 using Trefoil.Hosting.Peers;
 using Trefoil.Primitives;
 using Trefoil.Security;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Hosting.Services;
 

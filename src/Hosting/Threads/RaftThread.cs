@@ -1,6 +1,6 @@
 using Trefoil.Consensus;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Hosting.Threads;
 

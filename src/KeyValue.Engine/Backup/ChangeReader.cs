@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Backup;
+namespace Trefoil.KeyValue.Engine.Backup;
 
 /// <summary>Reads the entries of a <see cref="ChangeRecord"/>, each with its time. It never throws.</summary>
 internal ref struct ChangeReader

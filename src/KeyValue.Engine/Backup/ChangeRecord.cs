@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Backup;
+namespace Trefoil.KeyValue.Engine.Backup;
 
 /// <summary>The entries of a <see cref="ChangeRecord"/>. The numbers are stored in archives.</summary>
 internal enum ChangeEntry : byte

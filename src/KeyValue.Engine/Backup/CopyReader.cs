@@ -1,8 +1,9 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Backup;
+namespace Trefoil.KeyValue.Engine.Backup;
 
 /// <summary>Reads a record of a plain <c>SlotMigration.SlotCopy</c>, and fails at any other effect.</summary>
 internal ref struct CopyReader(ReadOnlySpan<byte> record)

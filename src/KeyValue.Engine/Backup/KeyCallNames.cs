@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
-namespace Trefoil.KeyValue.Backup;
+namespace Trefoil.KeyValue.Engine.Backup;
 
 /// <summary>The key-value RPCs of <c>trefoil backup</c>.</summary>
 /// <remarks>Each request and reply starts with <see cref="Version"/>. Numbers are varints. <em>Frames</em> are records

@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Replication;
 
-namespace Trefoil.KeyValue.Backup;
+namespace Trefoil.KeyValue.Engine.Backup;
 
 /// <summary>Where reading a log resumes. The numbers are stored in archives.</summary>
 internal enum LogStart : byte

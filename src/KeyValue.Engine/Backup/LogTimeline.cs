@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
-namespace Trefoil.KeyValue.Backup;
+namespace Trefoil.KeyValue.Engine.Backup;
 
 /// <summary>A shard's slots from a log position on, encoded as in <see cref="ChangeEntry.Slots"/>.</summary>
 internal sealed record SlotChange(NodeId Shard, ulong Version, ulong AfterLsn, long TimeMs, byte[] Slots);

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Backup;
+namespace Trefoil.KeyValue.Engine.Backup;
 
 /// <summary>A shard's role for a slot. The numbers are stored in backups.</summary>
 internal enum SlotRole : byte

@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Backup;
+namespace Trefoil.KeyValue.Engine.Backup;
 
 /// <summary>The position in a shard's log at which each of a range of slots was copied.</summary>
 /// <remarks>Backup format: shard (16 bytes), epoch, topology version, role (1), first slot, slot count, then runs of

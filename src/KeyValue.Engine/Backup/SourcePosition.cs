@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Backup;
+namespace Trefoil.KeyValue.Engine.Backup;
 
 /// <summary>How far a standby has applied its source's log. It is a catalog entry, so that one WAL record holds
 /// both the effects and the position after them.</summary>

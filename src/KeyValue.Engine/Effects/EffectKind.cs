@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Effects;
+namespace Trefoil.KeyValue.Engine.Effects;
 
 /// <summary>The kind of state change. The numbers are stored in the WAL: append only, never reuse.</summary>
 internal enum EffectKind : byte

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Effects;
+namespace Trefoil.KeyValue.Engine.Effects;
 
 /// <summary>Reads the effects that <see cref="EffectWriter"/> wrote. It never throws.</summary>
 /// <remarks>Records are checksummed, so bad data means another format version. It sets <see cref="Failed"/>.</remarks>

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Effects;
+namespace Trefoil.KeyValue.Engine.Effects;
 
 /// <summary>Writes one record: what one command changed in one slot.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Effects;
+namespace Trefoil.KeyValue.Engine.Effects;
 
 /// <summary>A primary's first record in an epoch: <c>[65534 u16][cluster 16][epoch u64]</c>. Changes no key.</summary>
 internal static class EpochRecord

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Effects;
+namespace Trefoil.KeyValue.Engine.Effects;
 
 /// <summary>The only effect that refers to two tables. It fills a part of its record, under the source's number.</summary>
 /// <remarks>The target's new value is not logged. So whatever copies tables one at a time must not have the source from

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Effects;
+namespace Trefoil.KeyValue.Engine.Effects;
 
 /// <summary>Names a relayed connection in the log. It is a hash, so reading the log reveals no relay's token.</summary>
 internal readonly record struct ReceiptId(ulong High, uint Low);

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Effects;
+namespace Trefoil.KeyValue.Engine.Effects;
 
 /// <summary>What a note says. The numbers are stored in the WAL: append only, never reuse.</summary>
 internal enum NoteKind : byte

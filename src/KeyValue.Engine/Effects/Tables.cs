@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Effects;
+namespace Trefoil.KeyValue.Engine.Effects;
 
 /// <summary>The numbers of a keyspace's tables, as stored in the WAL and in snapshots.</summary>
 /// <remarks>Physical database 0 has a table per hash slot. The others are never sharded, so each is one table.

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Encodings;
+namespace Trefoil.KeyValue.Engine.Encodings;
 
 /// <summary>Compares byte arrays by content, and supports lookup by span.</summary>
 internal sealed class ByteComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>

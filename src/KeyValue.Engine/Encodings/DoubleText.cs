@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Trefoil.KeyValue.Encodings;
+namespace Trefoil.KeyValue.Engine.Encodings;
 
 /// <summary>Reads doubles as Valkey does: decimal or infinity, with an optional sign and no spaces.</summary>
 internal static class DoubleText

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Encodings;
 
 /// <summary>The type of a key's value. The numbers are meant to be persisted: append only.</summary>
 internal enum EntryType : byte

@@ -1,6 +1,6 @@
 using System.Buffers.Text;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Encodings;
 
 /// <summary>Signed 64-bit integers as Redis reads and writes them (its <c>string2ll</c>).</summary>
 internal static class IntegerText

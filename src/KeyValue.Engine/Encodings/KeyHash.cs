@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
-namespace Trefoil.KeyValue.Encodings;
+namespace Trefoil.KeyValue.Engine.Encodings;
 
 /// <summary>SipHash-1-3 of a key under a secret generated at process start, folded to 32 bits.</summary>
 /// <remarks>The secret keeps an attacker from choosing colliding keys (Aumasson, Bernstein 2012). Redis uses

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 
-namespace Trefoil.KeyValue.Encodings;
+namespace Trefoil.KeyValue.Engine.Encodings;
 
 /// <summary>An 80-bit extended double in software, the type that Redis' INCRBYFLOAT uses on x86.</summary>
 /// <remarks>The value is ± mantissa · 2^exponent with a 64-bit mantissa, rounded half to even. A C# double has 53 bits,

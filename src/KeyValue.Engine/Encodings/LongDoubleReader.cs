@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 
-namespace Trefoil.KeyValue.Encodings;
+namespace Trefoil.KeyValue.Engine.Encodings;
 
 /// <summary>Reads text as C's strtold does, and refuses what Redis' <c>string2ld</c> refuses.</summary>
 internal static class LongDoubleReader

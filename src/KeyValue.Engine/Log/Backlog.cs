@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 
-namespace Trefoil.KeyValue.Log;
+namespace Trefoil.KeyValue.Engine.Log;
 
 /// <summary>Receives one record under the backlog's lock. The span is valid only during the call.</summary>
 internal delegate void RecordVisitor(ulong lsn, ReadOnlySpan<byte> record);

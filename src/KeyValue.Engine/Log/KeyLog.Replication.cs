@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 
-namespace Trefoil.KeyValue.Log;
+namespace Trefoil.KeyValue.Engine.Log;
 
 /// <summary>The replication side of the WAL: epochs, acknowledgements, and records from another node.</summary>
 /// <remarks>The log either records local commands or appends another node's records. Only <see cref="Follow"/> and
@@ -372,7 +372,7 @@ internal sealed partial class KeyLog
         Released();
     }
 
-    /// <summary>Durably drops a replica's records after <paramref name="lsn"/>; see <see cref="Storage.Wal.CutAfter"/>.</summary>
+    /// <summary>Durably drops a replica's records after <paramref name="lsn"/>; see <see cref="Storage.Files.Wal.CutAfter"/>.</summary>
     public void CutAfter(ulong lsn)
     {
         lock (_gate)

@@ -1,6 +1,6 @@
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Log;
+namespace Trefoil.KeyValue.Engine.Log;
 
 /// <summary>The WAL thread. It syncs by policy, rolls segments and deletes old ones, so that command threads do not
 /// wait for the disk.</summary>

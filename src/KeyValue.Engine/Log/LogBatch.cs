@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Log;
+namespace Trefoil.KeyValue.Engine.Log;
 
 /// <summary>What replication, the WAL thread and the event loops know of a primary's current batch. Thread-safe.</summary>
 internal sealed class LogBatch

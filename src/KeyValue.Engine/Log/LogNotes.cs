@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Log;
+namespace Trefoil.KeyValue.Engine.Log;
 
 /// <summary>What the notes of the records appended after <paramref name="lastLsn"/> have said.</summary>
 internal sealed class LogNotes(ulong lastLsn)

@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
 
-namespace Trefoil.KeyValue.Log;
+namespace Trefoil.KeyValue.Engine.Log;
 
 /// <summary>The source of a script, and whether SCRIPT LOAD has made it permanent.</summary>
 internal sealed record NotedScript(byte[] Sha, byte[] Source, bool IsLoaded);

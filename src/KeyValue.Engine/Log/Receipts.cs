@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 
-namespace Trefoil.KeyValue.Log;
+namespace Trefoil.KeyValue.Engine.Log;
 
 /// <summary>What the log's recent receipts say about each relayed connection. Not thread-safe.</summary>
 /// <remarks>It keeps two generations, and drops the older one as a whole. It is not stored, and so knows only the

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Log;
 
 /// <summary>When WAL records become durable (<c>appendfsync</c>). Under every policy, a record reaches the kernel
 /// before its reply is sent.</summary>

@@ -1,7 +1,7 @@
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Log;
+namespace Trefoil.KeyValue.Engine.Log;
 
 /// <summary>Decides which WAL segments stay for other members although the snapshot covers them.</summary>
 /// <remarks>For an absent member they stay while they are smaller than the keys, since a snapshot is cheaper beyond

@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Trefoil.KeyValue.Engine.Encodings;
 
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>A pointer to one allocation with a key, its value and its expiry. Collection members use it too.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>A zero-copy view of a field and its value, valid under the slot's lock until the next mutation.</summary>
 internal readonly ref struct HashFieldView()

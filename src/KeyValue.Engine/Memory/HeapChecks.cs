@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>The checking mode of the allocator, for tests. It changes no size, and costs nothing while off.</summary>
 /// <remarks>New blocks are filled with one pattern and freed blocks with another, so reading either gives visibly wrong

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>A pointer to one struct on the native heap. Its owner frees it.</summary>
 internal readonly unsafe struct Native<T>

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>An array on the native heap, with bounds checks. It is embedded in its owner, which frees it.</summary>
 [StructLayout(LayoutKind.Sequential, Pack = 4)]

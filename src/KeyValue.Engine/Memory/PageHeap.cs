@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>Runs of pages for slabs, lowest address first. A few freed pages stay resident for reuse.</summary>
 internal sealed unsafe class PageHeap

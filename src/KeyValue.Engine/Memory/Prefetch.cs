@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics.X86;
 
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>Hints to the processor's cache. They never fault, and do nothing where .NET has no instruction.</summary>
 internal static unsafe class Prefetch

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>32 MiB of size-aligned address space, divided into pages. The first pages describe the slabs.</summary>
 /// <remarks>A segment is never unmapped, so reading a stale address in it cannot fault. Prefetching relies on that.

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>A pointer to a reference-counted block of items. Only a sole owner may change it.</summary>
 /// <remarks>Owners are added under the slot's lock, but any thread may release its reference.</remarks>

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>The slabs of one block size. Sizes rise by 2 bytes up to 128, then in 16 steps per doubling.</summary>
 internal sealed unsafe class SizeClass

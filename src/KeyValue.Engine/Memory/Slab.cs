@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>A run of pages cut into blocks of one size. Blocks that were never used are not touched.</summary>
 [StructLayout(LayoutKind.Sequential, Size = DescriptorSize)]

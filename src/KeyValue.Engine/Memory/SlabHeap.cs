@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>The process's allocator for keys and values. It is thread-safe. Callers keep their blocks' sizes.</summary>
 internal static unsafe class SlabHeap

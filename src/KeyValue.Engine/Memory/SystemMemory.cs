@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Trefoil.KeyValue.Memory;
+namespace Trefoil.KeyValue.Engine.Memory;
 
 /// <summary>Address space from the operating system, and advice about its pages.</summary>
 internal static unsafe partial class SystemMemory

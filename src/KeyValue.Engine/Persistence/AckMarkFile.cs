@@ -1,9 +1,9 @@
 using System.Text;
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>Keeps the <see cref="AckMark"/> of the key-value WAL.</summary>
 /// <remarks>The file exists unless the mark is <see cref="AckMark.Synced"/>. It names the page cache that holds the

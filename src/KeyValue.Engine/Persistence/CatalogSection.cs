@@ -1,10 +1,11 @@
 using System.Globalization;
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>The catalog in a snapshot: its LSN, the layout and a standby's position as metadata, and libraries in
 /// Redis' format.</summary>

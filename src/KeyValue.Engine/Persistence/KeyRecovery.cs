@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>What recovery read and dropped, and how long it took.</summary>
 /// <param name="SnapshotKeys">Keys in the snapshot.</param>

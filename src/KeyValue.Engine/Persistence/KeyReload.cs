@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Store;
-using Trefoil.Storage;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>Replaces keys with what a restart would read from disk: all of them, or those that the log's tail touched.</summary>
 /// <remarks>The files are loaded into a second keyspace, which is then swapped in. Each method returns null, or why the

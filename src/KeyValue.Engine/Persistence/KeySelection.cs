@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>Some keys and some whole tables: what the tail of a log has touched, and must be rebuilt without it.</summary>
 /// <remarks>Once it is filled, any number of threads may ask it. <see cref="Narrow"/> is for one thread.</remarks>

@@ -1,6 +1,7 @@
+using Trefoil.KeyValue.Engine.Log;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>Options for persisting keys.</summary>
 internal sealed record KeyStorageOptions
@@ -41,13 +42,13 @@ internal sealed record KeyStorageOptions
     /// <summary>A snapshot of this cluster is not from elsewhere.</summary>
     internal ClusterId Cluster { get; init; }
 
-    /// <summary>The name of the disk's page cache (<see cref="Storage.PageCache"/>); empty if it is unknown.</summary>
+    /// <summary>The name of the disk's page cache (<see cref="Storage.Files.PageCache"/>); empty if it is unknown.</summary>
     internal string PageCache { get; init; } = "";
 
-    internal Storage.DiskRoom Room { get; init; } = new();
+    internal Storage.Files.DiskRoom Room { get; init; } = new();
 
     /// <summary>Keeps trimmed segments of the WAL for archives; null keeps none.</summary>
-    internal Storage.WalHold? Hold { get; init; }
+    internal Storage.Files.WalHold? Hold { get; init; }
 
     /// <summary>The bytes of the disk that segments for other members and the next snapshot may take.</summary>
     internal Func<long> FreeBytes { get; init; } = static () => long.MaxValue;

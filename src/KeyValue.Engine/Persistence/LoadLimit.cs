@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
-using Trefoil.Storage;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>Keeps a store within the process's memory during loading, by dropping whole slots.</summary>
 /// <remarks>Single keys cannot be dropped, because a later record would rebuild part of one. The caller decides

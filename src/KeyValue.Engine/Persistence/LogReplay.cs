@@ -1,12 +1,12 @@
 using System.Buffers.Binary;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>Applies WAL records as they are read: in order within a slot, in parallel across slots.</summary>
 internal sealed class LogReplay(Keyspace keys, ReplayWorkers workers, SnapshotLoad snapshot, LoadLimit? limit)

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>The keys in a file that cannot be loaded: their count, and the first few with name and reason.</summary>
 internal sealed class RefusedKeys

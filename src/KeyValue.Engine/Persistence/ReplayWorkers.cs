@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>Worker threads for recovery. Each applies its batches in the order they were posted.</summary>
 /// <remarks>Slots are independent, so posting all of a slot to one worker preserves its order. A separate thread reads

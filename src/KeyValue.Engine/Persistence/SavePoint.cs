@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>A snapshot is due once both this many seconds and this many changes have passed (<c>save</c>).</summary>
 internal readonly record struct SavePoint(int Seconds, long Changes)

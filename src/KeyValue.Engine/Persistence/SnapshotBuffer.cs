@@ -1,8 +1,8 @@
 using System.Buffers;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>The part of a streamed snapshot that has been written and not acknowledged yet. Thread-safe.</summary>
 internal sealed class SnapshotBuffer : IDiskFile

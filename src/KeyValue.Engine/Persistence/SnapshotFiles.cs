@@ -1,7 +1,7 @@
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>The files beside the snapshot, and which of them count.</summary>
 /// <remarks>

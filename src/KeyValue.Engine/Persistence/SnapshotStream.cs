@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Threading.Channels;
-using Trefoil.KeyValue.Store;
-using Trefoil.Storage;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>Streams a snapshot to a client (SYNC): the same bytes as the file, generated while they are sent.</summary>
 /// <remarks>A dedicated thread writes slot by slot and blocks until its chunks are consumed, so no command waits for a

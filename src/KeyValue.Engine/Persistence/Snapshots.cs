@@ -1,9 +1,9 @@
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>Takes background snapshots, one at a time, and trims the WAL. Serves BGSAVE, SAVE and
 /// BGREWRITEAOF.</summary>

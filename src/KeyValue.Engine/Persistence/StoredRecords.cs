@@ -1,9 +1,9 @@
-using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Engine.Log;
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>Records that have left the backlog, read from the WAL's files a block ahead of the replicas. Thread-safe.</summary>
 /// <param name="storage">Whose WAL it is.</param>

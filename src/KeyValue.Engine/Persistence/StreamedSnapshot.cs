@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 
-namespace Trefoil.KeyValue.Persistence;
+namespace Trefoil.KeyValue.Engine.Persistence;
 
 /// <summary>A snapshot for one replica, made from memory a little ahead of what it has acknowledged.</summary>
 /// <remarks>It needs no file, and no thread while the link is slow or broken: a job in the background writes the next

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>A reader's set of keys or members. Like the store's sets, it grows in small steps.</summary>
 internal sealed class ByteSet : IDisposable

@@ -1,7 +1,8 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>The header that precedes the elements of a large value. <c>Count</c> is the number of elements, the bytes
 /// of a string, or 1 for a stream. <c>ExpireAtMs</c> and <c>Clock</c> are as in <c>KeyEntry</c>.</summary>

@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>A position in an index, stored as a hash, so it stays valid across any change to the index.</summary>
 internal sealed class IndexCursor

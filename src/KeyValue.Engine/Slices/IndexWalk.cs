@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>A large hash or set, in the order of its index.</summary>
 internal sealed class IndexWalk(KeyEntry entry) : MemberWalk(entry, entry.Hash?.Count ?? entry.Set!.Value.Count)

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>Walks a large list from its head. Elements have no names, so the walk tracks their positions.</summary>
 /// <remarks>Runs cover the list in order: elements to read, and elements to skip because they are new or already read.

@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>Walks a large hash, set or sorted set. A member changed before it is read is saved and skipped.</summary>
 internal abstract class MemberWalk(KeyEntry entry, int count) : ValueWalk(entry, count)

@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>Memory that has left its slot and is freed by the last reader that needs it.</summary>
 internal sealed class Retained(Action free)

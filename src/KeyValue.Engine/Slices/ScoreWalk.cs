@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>A large sorted set in ascending order, which is the cheapest to read and to build again.</summary>
 internal sealed class ScoreWalk(KeyEntry entry) : MemberWalk(entry, entry.SortedSet!.Value.Count)

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>Limits on a <c>SlotReader</c> slice. Work is counted, not timed, for determinism.</summary>
 /// <param name="Work">Work per slice: bytes, plus <see cref="ItemWork"/> per key or element.</param>

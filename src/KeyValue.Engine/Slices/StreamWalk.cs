@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>Walks a large stream from a copy-on-write snapshot, so it needs no change notifications.</summary>
 internal sealed class StreamWalk(KeyEntry entry) : ValueWalk(entry, count: 1)

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>A large string, from its first byte on. Pages that are written before they are read are copied.</summary>
 internal sealed class StringWalk(KeyEntry entry) : ValueWalk(entry, entry.Length)

@@ -1,7 +1,8 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Slices;
+namespace Trefoil.KeyValue.Engine.Slices;
 
 /// <summary>One reader's iteration over one large value, as the value was when the walk was created.</summary>
 /// <remarks>It keeps no handle to a value that is still in the slot, because such a value may move.</remarks>

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Interprets the 24 bits of access data per key: last access time or access frequency (Redis' LRU and LFU
 /// fields).</summary>

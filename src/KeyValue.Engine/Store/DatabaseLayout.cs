@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Maps database numbers to physical databases. SWAPDB changes only this mapping.</summary>
 /// <param name="Bits">Four bits per database: its physical number XOR its own, so zero is the identity.</param>

@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Walks a keyspace in small steps and moves blocks out of sparse slabs to free those slabs.</summary>
 /// <remarks>A step holds one slot's lock, so the caller must hold none. Thread-safe.</remarks>

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Which keys are evicted when memory is full (Redis' <c>maxmemory-policy</c>).</summary>
 internal enum EvictionPolicy

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>The best eviction candidates sampled so far, best last. It makes sampling five keys nearly as good as
 /// sorting all keys.</summary>

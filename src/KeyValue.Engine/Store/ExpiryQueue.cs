@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>A binary min-heap of (time, key hash), 12 bytes per expiry.</summary>
 /// <remarks>Redis samples random keys and so retains up to a quarter of the expired ones; a heap finds exactly the due

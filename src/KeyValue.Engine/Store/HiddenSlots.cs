@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>An immutable set of slots stored here but not owned: incoming copies and migration leftovers.</summary>
 /// <remarks>Only the owner may serve their keys. Only the migration changes them: no expiry or eviction.</remarks>

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Receives every change of a key, for client-side caching.</summary>
 internal interface IKeyObserver

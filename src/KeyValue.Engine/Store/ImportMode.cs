@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>How a command treats an expired key that the store keeps.</summary>
 internal enum ExpiredKeys

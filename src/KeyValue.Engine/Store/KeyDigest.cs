@@ -1,13 +1,14 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 using Trefoil.Wire.Resp;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>The reply of DEBUG DIGEST and DIGEST-VALUE: 20 bytes that are equal for equal contents, regardless of
 /// encoding and storage order.</summary>

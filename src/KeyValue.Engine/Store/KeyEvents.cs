@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>The classes of keyspace notifications and their two kinds of channel:
 /// <c>notify-keyspace-events</c>.</summary>

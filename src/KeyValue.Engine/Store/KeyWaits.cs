@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Engine.Encodings;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>A blocked command, as the store sees it.</summary>
 internal interface IKeyWaiter

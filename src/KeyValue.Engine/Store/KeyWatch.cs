@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>One client's WATCH of one key. The first change of the key breaks it.</summary>
 internal sealed class KeyWatch(int slot, byte[] key)

@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Active expiry: removes expired keys and hash fields that are no longer accessed.</summary>
 internal sealed partial class Keyspace

@@ -1,9 +1,9 @@
 using System.Buffers;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>The replica side: applying another node's records.</summary>
 internal sealed partial class Keyspace

@@ -1,12 +1,12 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Slices;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Slices;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>The keys of this node: one <see cref="SlotTable"/> per slot.</summary>
 /// <remarks>Tables are created on first use and never removed, because each is its slot's lock. Members that walk the

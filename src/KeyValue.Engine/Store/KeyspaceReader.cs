@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Gives a snapshot one <see cref="SlotReader"/> for each table.</summary>
 /// <remarks>A table's reader starts when the snapshot reaches the table, unless it was pinned earlier. One thread at a

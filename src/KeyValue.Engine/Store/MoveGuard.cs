@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Keeps a <see cref="KeyMove"/> from falling between the copies of its two tables.</summary>
 /// <remarks>A running snapshot gets both tables from before the move. One that begins while they are locked gets both

@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Applies a record that has a <see cref="KeyMove"/>, part by part.</summary>
 /// <remarks>A table may have several parts, so it gets the record's LSN only after the last.</remarks>

@@ -1,11 +1,12 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Encodes a slot's contents as records that rebuild it in an empty slot. Not thread-safe.</summary>
 /// <remarks>Records batch many keys to cut overhead, but stay near <see cref="RecordBytes"/> so that applying one

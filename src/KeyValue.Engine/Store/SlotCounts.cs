@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>A count per slot, plus a sum per block of 128 slots. An update is two additions, and a weighted draw reads
 /// 256 numbers instead of 16384.</summary>

@@ -1,9 +1,9 @@
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Slices;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Slices;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Reads a slot as of one LSN, in slices, releasing the slot's lock between them.</summary>
 /// <remarks>One thread at a time calls <see cref="Read"/> and <see cref="Dispose"/>, which take the lock. The other

@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Slices;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Slices;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>The readers of one slot, to which its mutators announce each change before they make it.</summary>
 /// <remarks>A slot has this object only while it has readers. Every call is under the slot's lock.</remarks>

@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Every mutator logs its effect; <see cref="Apply"/> replays it.</summary>
 internal sealed partial class SlotTable

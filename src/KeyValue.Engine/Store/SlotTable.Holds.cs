@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Fencing, freezing and importing during slot migration.</summary>
 internal sealed partial class SlotTable

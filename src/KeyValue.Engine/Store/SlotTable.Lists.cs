@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Changes inside lists. An empty list does not exist.</summary>
 internal sealed partial class SlotTable

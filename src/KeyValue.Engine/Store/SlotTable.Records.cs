@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Collects effects into a record under the slot's lock. The log's lock is taken only to append it.</summary>
 internal sealed partial class SlotTable

@@ -1,10 +1,10 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Loading whole values from RESTORE, snapshots and the log.</summary>
 internal sealed partial class SlotTable

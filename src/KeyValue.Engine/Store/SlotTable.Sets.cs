@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Changes inside sets. An empty set does not exist.</summary>
 internal sealed partial class SlotTable

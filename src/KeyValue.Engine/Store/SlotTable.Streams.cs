@@ -1,10 +1,10 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Streams;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Streams;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Changes inside streams. Each mutator encodes its effect and applies that, as a replay does.</summary>
 internal sealed partial class SlotTable

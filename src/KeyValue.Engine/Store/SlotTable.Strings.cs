@@ -1,9 +1,9 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Strings whose encoding differs from the one SET would choose. Only OBJECT ENCODING shows it, and neither
 /// the log nor Redis persists it.</summary>

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Keys that blocked clients wait for. As with watches, effects make a key ready. A slot without waiters pays
 /// only a null check.</summary>

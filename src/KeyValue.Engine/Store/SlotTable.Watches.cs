@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Engine.Encodings;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Keys that clients watch. Every change is an effect, so effects break watches. A slot without watches pays
 /// only a null check.</summary>

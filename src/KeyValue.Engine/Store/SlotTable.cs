@@ -1,9 +1,9 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Values;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>The keys of one slot: the unit of locking, counting, accounting and scanning.</summary>
 /// <remarks>The object is its own lock, which callers must hold for every member except the counts. Every change goes

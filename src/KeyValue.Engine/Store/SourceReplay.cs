@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Applies records of another cluster's log on a standby's primary, which logs them under its own
 /// LSNs.</summary>

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>The destination of a STORE command: cleared, filled by the caller, and notified on dispose.</summary>
 /// <remarks>A replaced key raises no <c>new</c>. An empty result raises <c>del</c> if the key existed.</remarks>

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Raises keyspace notifications outside a command: for expiry, eviction or a served pop.</summary>
 /// <remarks>The caller holds the table's lock, so a key's events are published in the order of its changes.</remarks>

@@ -1,9 +1,10 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Slices;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Slices;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>Encodes values as RDB for DUMP, MIGRATE and snapshots; decodes them for RESTORE, the WAL and
 /// snapshots.</summary>

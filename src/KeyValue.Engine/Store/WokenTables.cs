@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Store;
+namespace Trefoil.KeyValue.Engine.Store;
 
 /// <summary>The tables in which a key with blocked clients has changed. Thread-safe.</summary>
 /// <remarks>A command serves its own tables' waiters. This covers expiry, eviction, flushes and replication.</remarks>

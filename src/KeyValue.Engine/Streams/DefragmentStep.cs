@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>A bounded part of a walk through nested trees. The cursor is the path: six bits for each level.</summary>
 /// <remarks>Changes between steps shift the path, so some blocks are visited twice or left for the next pass.</remarks>

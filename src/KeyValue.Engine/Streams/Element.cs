@@ -1,6 +1,7 @@
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>A stored field name or value: text, or the integer that the text represents.</summary>
 /// <remarks>It starts with a varint of up to 65 bits. If the lowest bit is set, the rest is the zigzag-encoded integer.

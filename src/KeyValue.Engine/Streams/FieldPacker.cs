@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>Builds the <see cref="PackedFields"/> of an entry.</summary>
 internal sealed class FieldPacker

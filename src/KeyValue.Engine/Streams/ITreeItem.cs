@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>An item of a <see cref="SharedTree{TKey, TItem}"/>, which may own reference-counted memory.</summary>
 internal interface ITreeItem<out TKey>

@@ -1,7 +1,8 @@
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>The fields of an entry: <c>[varint length of the names][names][values]</c>.</summary>
 /// <remarks>Each name and value is an <see cref="Element"/>. This form is in logs and backups.</remarks>

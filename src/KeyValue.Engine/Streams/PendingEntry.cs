@@ -1,6 +1,6 @@
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>When an entry was last delivered, and how often.</summary>
 internal readonly record struct Delivery(StreamId Id, long DeliveredMs, long Deliveries);

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>Buffers that a thread reuses.</summary>
 internal static class Scratch

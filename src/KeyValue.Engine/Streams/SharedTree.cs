@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>A copy-on-write B+ tree on the native heap, embedded in its owner.</summary>
 /// <remarks>A copy of this struct plus <see cref="Retain"/> is a snapshot. A change copies the shared nodes on its

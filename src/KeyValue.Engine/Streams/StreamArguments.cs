@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>Encodes the arguments of stream effects. Every number is a varint.</summary>
 internal static class StreamArguments

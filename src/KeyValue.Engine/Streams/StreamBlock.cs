@@ -1,11 +1,11 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>One or more adjacent entries in one allocation. Its key is the ID that started it.</summary>
 /// <remarks>

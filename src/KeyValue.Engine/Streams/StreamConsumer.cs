@@ -1,6 +1,6 @@
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>A consumer of a group. A copy of it is valid until the stream changes.</summary>
 internal struct StreamConsumer(StreamName name) : ITreeItem<StreamName>

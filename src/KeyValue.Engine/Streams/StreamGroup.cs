@@ -1,6 +1,6 @@
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>A consumer group. A copy is read-only, and valid until the stream changes.</summary>
 internal struct StreamGroup : ITreeItem<StreamName>

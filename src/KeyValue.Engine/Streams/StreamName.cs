@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>The name of a group or consumer. The group or consumer owns its memory.</summary>
 internal readonly struct StreamName(Shared data) : IComparable<StreamName>

@@ -1,6 +1,6 @@
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>Enumerates the entries between two IDs, both included. It is valid until the stream changes.</summary>
 internal ref struct StreamRange(

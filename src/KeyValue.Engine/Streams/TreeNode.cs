@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Streams;
+namespace Trefoil.KeyValue.Engine.Streams;
 
 /// <summary>Operations shared by the leaves and inner nodes of a <see cref="SharedTree{TKey, TItem}"/>.</summary>
 /// <remarks>Methods that take <c>bytes</c> add to it what they allocate, and subtract what they free.</remarks>

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>Frees data removed from the store: after the current command, and in the background if large.</summary>
 internal static class Garbage

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A copy of a field and its value.</summary>
 internal readonly record struct HashField(byte[] Field, byte[] Value, long ExpireAtMs = Entry.NoExpiry)

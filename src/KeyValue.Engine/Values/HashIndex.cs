@@ -1,11 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using System.Runtime.CompilerServices;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>Finds entries by key: extendible hashing (Fagin et al. 1979) over <see cref="BucketPage"/>s.</summary>
 /// <remarks>The first bits of a hash select the page, and the next 16 are the tag. A page grows by about a quarter at a

@@ -1,9 +1,9 @@
 using System.Runtime.InteropServices;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A hash: packed in one array in insertion order while small, indexed when larger.</summary>
 /// <remarks>As in Valkey, a hash within the <see cref="PackingLimits"/> keeps insertion order, which users rely on. An

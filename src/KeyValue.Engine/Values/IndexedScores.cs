@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>The large form of a sorted set: an index by member and a tree by score, which share their entries (the
 /// member and 8 bytes of score).</summary>

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>Redis' intset: sorted integers in one array, all 2, 4 or 8 bytes wide as the largest requires.</summary>
 /// <remarks>A mutable struct, embedded in its owner: never copy it. The width never shrinks.</remarks>

@@ -1,6 +1,7 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A lookup result: a view of the entry, valid under the slot's lock until the table next changes.</summary>
 internal readonly struct KeyEntry(Entry item)

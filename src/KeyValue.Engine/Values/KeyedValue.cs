@@ -1,6 +1,7 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A handle to a collection: its <see cref="Memory.Entry"/>, valid while the entry is.</summary>
 internal interface IKeyedValue<TSelf>

@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A list: packed strings while they fit one chunk, otherwise a ring of chunks.</summary>
 /// <remarks>Like Valkey's listpack and quicklist. <see cref="PackingLimits"/> bounds a chunk, and a longer element gets

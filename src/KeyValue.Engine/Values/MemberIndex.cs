@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>The large form of a hash, set or sorted set: an index that owns its entries.</summary>
 /// <remarks>A mutable struct, embedded in its owner.</remarks>

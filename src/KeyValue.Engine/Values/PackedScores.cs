@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>Members with scores in one array, in the order of (score, member), found by walking: the small form of a sorted set.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>Byte strings one after the other in one array, walked in both directions: a chunk of a list, a small set.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>The sizes up to which collections are packed: Valkey's <c>*-max-listpack-*</c> settings.</summary>
 /// <remarks>A change applies to later writes. The form is not logged, so copies of a value may differ in it.</remarks>

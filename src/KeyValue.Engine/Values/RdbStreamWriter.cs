@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Engine.Streams;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>Writes the body of a stream in the form <see cref="RdbStream.Type"/>. Each block becomes a node.</summary>
 internal static class RdbStreamWriter

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A cut point in a sorted set, by score, by member or by both.</summary>
 /// <remarks>A bound by member alone is valid only if all scores are equal, as its commands require.</remarks>

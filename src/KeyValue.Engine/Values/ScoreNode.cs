@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A <see cref="ScoreTree"/> node. A leaf has entries; an inner node owns one separator per child.</summary>
 /// <remarks>Methods add what they allocate to <c>bytes</c>, and subtract what they free.</remarks>

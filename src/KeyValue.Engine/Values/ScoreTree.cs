@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>The order of a large sorted set: a B-tree over (score, member) with subtree counts.</summary>
 /// <remarks>Rank and range take O(log n), as with Redis' skip list, in a third of the memory, because a leaf stores

@@ -1,4 +1,4 @@
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A copy of a sorted set member and its score.</summary>
 internal readonly record struct ScoredMember(byte[] Member, double Score);

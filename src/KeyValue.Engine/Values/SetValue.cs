@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Primitives;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A set: a sorted array of integers, a packed array of a few short members, or an index.</summary>
 /// <remarks>OBJECT ENCODING reports these as intset, listpack and hashtable. A set never returns to a form that it has

@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A sorted set: packed in one array while small, otherwise indexed by member and ordered by a tree.</summary>
 /// <remarks>A set that outgrew the packed form (<see cref="PackingLimits"/>) never returns to it. Every range query

@@ -1,9 +1,9 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Streams;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>Checks and applies the effects on streams. Commands and replay both go through it.</summary>
 internal static class StreamEffects

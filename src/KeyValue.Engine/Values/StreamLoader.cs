@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Streams;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>Fills an empty stream from RDB. Each node becomes a block.</summary>
 /// <param name="stream">After a failure it may only be freed.</param>

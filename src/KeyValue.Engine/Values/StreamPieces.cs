@@ -1,10 +1,10 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Streams;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
-using Piece = (Trefoil.KeyValue.Effects.EffectKind Kind, System.ReadOnlyMemory<byte> Arguments);
+using Piece = (Trefoil.KeyValue.Engine.Effects.EffectKind Kind, System.ReadOnlyMemory<byte> Arguments);
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>Splits a stream into the small effects that rebuild it. Equal streams give equal pieces.</summary>
 /// <remarks>The stream must not change meanwhile. A piece is valid until the next is read.</remarks>

@@ -1,8 +1,9 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Streams;
 using Trefoil.Wire.Rdb;
 
-namespace Trefoil.KeyValue.Values;
+namespace Trefoil.KeyValue.Engine.Values;
 
 /// <summary>A stream: blocks of entries in the order of their IDs, and consumer groups. It may be empty.</summary>
 internal readonly struct StreamValue(Entry entry) : IKeyedValue<StreamValue>

@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
 using Trefoil.Wire.Resp;
 

@@ -4,7 +4,6 @@ using System.Text;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Diagnostics;
 using Trefoil.KeyValue.PubSub;
 using Trefoil.Security;

@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

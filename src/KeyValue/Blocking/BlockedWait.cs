@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Commands;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;

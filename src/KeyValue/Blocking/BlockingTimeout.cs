@@ -1,6 +1,5 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
 
 namespace Trefoil.KeyValue.Blocking;
 

@@ -1,5 +1,5 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Planning;

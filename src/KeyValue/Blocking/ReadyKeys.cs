@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Blocking;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Planning;

@@ -1,4 +1,4 @@
-using Trefoil.Migration;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Cluster;

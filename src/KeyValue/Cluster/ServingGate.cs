@@ -1,9 +1,8 @@
 using System.Diagnostics;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
-namespace Trefoil.KeyValue.Replication;
+namespace Trefoil.KeyValue.Cluster;
 
 /// <summary>Whether this node may serve its slots: it is the primary, its replica set has acknowledged its epoch, and
 /// its lease is valid. Thread-safe.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Settings;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Security;

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Settings;
 
-namespace Trefoil.KeyValue.Connections;
+namespace Trefoil.KeyValue.Commands;
 
 /// <summary>The connected clients, oldest first. Thread-safe.</summary>
 internal sealed class ClientRegistry

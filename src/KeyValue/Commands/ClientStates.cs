@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;

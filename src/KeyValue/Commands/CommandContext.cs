@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;
@@ -10,7 +10,7 @@ namespace Trefoil.KeyValue.Commands;
 /// <summary>A handler's arguments, reply and store. One per connection, reused for every command.</summary>
 /// <remarks>Arguments point into the receive buffer. They are valid until the handler returns, and not after an await
 /// in deferred work.</remarks>
-internal sealed partial class CommandContext
+internal sealed class CommandContext
 {
     private byte[] _source = [];
     private int _origin;
@@ -45,6 +45,9 @@ internal sealed partial class CommandContext
     internal ShardMember Member { get; }
 
     internal CommandTable Commands { get; set; } = null!;
+
+    /// <summary>The server behind this connection, which is of a higher layer.</summary>
+    internal object Host { get; set; } = null!;
 
     /// <summary>The cluster as this node sees it.</summary>
     public IClusterSource Cluster => Member.Cluster;

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Cluster;
 
-namespace Trefoil.KeyValue.Connections;
+namespace Trefoil.KeyValue.Commands;
 
 /// <summary>Holds replies until the WAL records they depend on are released and they are known to be fresh.</summary>
 internal sealed partial class Connection

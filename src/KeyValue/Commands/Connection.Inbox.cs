@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Output;
+using Trefoil.KeyValue.Settings;
 
-namespace Trefoil.KeyValue.Connections;
+namespace Trefoil.KeyValue.Commands;
 
 /// <summary>Out-of-band messages: pub/sub, MONITOR output and notices of moved slots.</summary>
 internal sealed partial class Connection : IOutputClient

@@ -1,7 +1,6 @@
-using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 
-namespace Trefoil.KeyValue.Connections;
+namespace Trefoil.KeyValue.Commands;
 
 /// <summary>MULTI and WATCH.</summary>
 internal sealed partial class Connection

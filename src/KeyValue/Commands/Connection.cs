@@ -1,11 +1,11 @@
 using System.Net;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Settings;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;
 
-namespace Trefoil.KeyValue.Connections;
+namespace Trefoil.KeyValue.Commands;
 
 /// <summary>The transport-independent state of one client: identity, protocol, modes, reply buffer.</summary>
 /// <remarks>Owned by the flow that runs its commands. Other connections may read the counters (CLIENT LIST) and call

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.KeyValue.Commands;
 

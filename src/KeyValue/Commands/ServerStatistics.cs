@@ -1,8 +1,7 @@
 using Trefoil.Http;
-using Trefoil.KeyValue.Commands;
 using Trefoil.Wire.Resp;
 
-namespace Trefoil.KeyValue.Server;
+namespace Trefoil.KeyValue.Commands;
 
 /// <summary>Counters for INFO. Any thread may write them; readers may see them a moment late.</summary>
 internal sealed class ServerStatistics(TimeProvider time)

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Engine.Encodings;
 
 namespace Trefoil.KeyValue.Commands;
 

@@ -62,7 +62,7 @@ internal sealed class TransactionRun(Transaction transaction, int slot)
 
     public int Slot => slot;
 
-    /// <summary>It runs under <see cref="Store.SlotLocks"/>: in standalone mode, or because it has scripts.</summary>
+    /// <summary>It runs under <see cref="Engine.Store.SlotLocks"/>: in standalone mode, or because it has scripts.</summary>
     public bool IsSpanning { get; init; }
 
     public int Next { get; set; }

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.KeyValue.Dispatch;
 

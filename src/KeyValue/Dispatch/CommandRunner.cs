@@ -2,10 +2,10 @@ using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.KeyValue.Tracking;
-using Trefoil.KeyValue.Values;
 
 namespace Trefoil.KeyValue.Dispatch;
 

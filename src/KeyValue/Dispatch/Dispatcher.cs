@@ -5,7 +5,7 @@ using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.KeyValue.Eviction;
 using Trefoil.KeyValue.Tracking;
 

@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.KeyValue.Dispatch;
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Settings;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Dispatch;

@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.KeyValue.Eviction;
 

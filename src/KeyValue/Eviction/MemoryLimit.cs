@@ -2,10 +2,12 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Output;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Settings;
 
 namespace Trefoil.KeyValue.Eviction;
 

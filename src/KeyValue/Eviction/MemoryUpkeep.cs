@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.KeyValue.Eviction;
 

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Sharding;
 using Trefoil.Wire.Rdb;
 using Trefoil.Wire.Resp;

@@ -1,7 +1,8 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Migration;

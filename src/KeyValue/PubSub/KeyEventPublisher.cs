@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.PubSub;

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

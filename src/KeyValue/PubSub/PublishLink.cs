@@ -1,5 +1,6 @@
 using Trefoil.Client;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
 using Trefoil.Security;
 

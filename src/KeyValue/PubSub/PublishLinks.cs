@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;

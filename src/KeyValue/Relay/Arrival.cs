@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Engine.Log;
 
 namespace Trefoil.KeyValue.Relay;
 

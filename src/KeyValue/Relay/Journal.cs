@@ -3,8 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Connections;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Relay;

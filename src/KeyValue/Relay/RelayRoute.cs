@@ -1,4 +1,5 @@
 using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 
 namespace Trefoil.KeyValue.Relay;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Connections;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

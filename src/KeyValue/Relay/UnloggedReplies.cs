@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Relay;

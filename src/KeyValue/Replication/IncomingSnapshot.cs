@@ -1,7 +1,7 @@
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.KeyValue.Eviction;
-using Trefoil.KeyValue.Persistence;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.KeyValue.Replication;
 

@@ -1,11 +1,11 @@
 using Trefoil.KeyValue.Blocking;
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.KeyValue.Replication;
 

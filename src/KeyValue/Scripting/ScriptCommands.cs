@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Commands;
 namespace Trefoil.KeyValue.Scripting;
 
 /// <summary>EVAL, EVALSHA, their read-only forms, and SCRIPT.</summary>
-/// <remarks>The cache is used under <see cref="Store.SlotLocks"/>, which the dispatcher takes for a script.</remarks>
+/// <remarks>The cache is used under <see cref="Engine.Store.SlotLocks"/>, which the dispatcher takes for a script.</remarks>
 internal sealed class ScriptCommands(BusyScripts busy, ScriptHost scripts)
 {
     public IEnumerable<CommandBinding> Bindings =>

@@ -1,11 +1,12 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Log;
 
 namespace Trefoil.KeyValue.Scripting;
 
 /// <summary>Passes a standalone primary's scripts to its replicas, as notes in the log, so that they outlive it.</summary>
-/// <remarks>Used under <see cref="Store.SlotLocks"/>, which keeps this node's role from changing.</remarks>
+/// <remarks>Used under <see cref="Engine.Store.SlotLocks"/>, which keeps this node's role from changing.</remarks>
 internal sealed class SharedScripts(ShardMember member)
 {
     private Audience _audience;

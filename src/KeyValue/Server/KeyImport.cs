@@ -1,8 +1,8 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Eviction;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
 using Trefoil.Replication;
 using Trefoil.Sharding;
 

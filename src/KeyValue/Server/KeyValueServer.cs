@@ -6,15 +6,16 @@ using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
 using Trefoil.KeyValue.Dispatch;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Eviction;
 using Trefoil.KeyValue.Migration;
-using Trefoil.KeyValue.Persistence;
 using Trefoil.KeyValue.PubSub;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Scripting;
 using Trefoil.KeyValue.Scripting.Functions;
 using Trefoil.KeyValue.Server.Admin;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Settings;
 using Trefoil.KeyValue.Tracking;
 using Trefoil.Primitives;
 using Trefoil.Security;
@@ -383,7 +384,7 @@ internal sealed class KeyValueServer : IDisposable
         new(address, localAddress, abort, Member, Clients, Statistics, Busy)
         {
             Authenticated = !Guard.NeedsLogin,
-            Context = { Server = this, Commands = Table },
+            Context = { Host = this, Commands = Table },
         };
 
     private void Forget(Connection client)

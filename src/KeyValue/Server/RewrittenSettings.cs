@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.KeyValue.Server;
 

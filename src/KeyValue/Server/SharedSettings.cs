@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.KeyValue.Server;
 

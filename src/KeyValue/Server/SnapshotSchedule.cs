@@ -1,6 +1,7 @@
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
-using Trefoil.Storage;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Settings;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.KeyValue.Server;
 

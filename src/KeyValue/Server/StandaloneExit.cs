@@ -1,7 +1,8 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Dispatch;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.KeyValue.Handlers.Data;
 using Trefoil.Sharding;
 

@@ -1,10 +1,10 @@
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Streams;
 using Trefoil.Security;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
-namespace Trefoil.KeyValue.Server;
+namespace Trefoil.KeyValue.Settings;
 
 /// <summary>The effective settings that CONFIG SET can change. Each is a single value, read where it is used and
 /// written while no other command runs.</summary>
@@ -49,7 +49,7 @@ internal sealed class ServerSettings
     public OutputLimit ReplicaOutput { get; set; } = new(256L << 20, 64L << 20, 60);
 
     /// <summary>When snapshots are taken automatically (save).</summary>
-    public IReadOnlyList<Persistence.SavePoint> SavePoints { get; set; } = Persistence.SavePoint.Default;
+    public IReadOnlyList<Engine.Persistence.SavePoint> SavePoints { get; set; } = Engine.Persistence.SavePoint.Default;
 
     /// <summary>WAL size that triggers a rewrite, in percent of the last snapshot's size; 0: never
     /// (auto-aof-rewrite-percentage).</summary>

@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
-using Trefoil.Migration;
 using Trefoil.Primitives;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Planning;
 

@@ -1,5 +1,5 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.SlotMigration;

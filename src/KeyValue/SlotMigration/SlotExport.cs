@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.SlotMigration;

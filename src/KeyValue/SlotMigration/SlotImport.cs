@@ -1,9 +1,9 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Slices;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Eviction;
-using Trefoil.KeyValue.Slices;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Planning;

@@ -1,8 +1,8 @@
 using System.Text;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.KeyValue.Tracking;
 

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.KeyValue.Transport;
 

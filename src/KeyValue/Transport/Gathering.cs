@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Engine.Log;
 
 namespace Trefoil.KeyValue.Transport;
 

@@ -1,4 +1,5 @@
 using Trefoil.Http;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 

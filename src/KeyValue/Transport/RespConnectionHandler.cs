@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Http;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Server;
 
 namespace Trefoil.KeyValue.Transport;

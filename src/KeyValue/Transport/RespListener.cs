@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Trefoil.KeyValue.Transport;
+using Trefoil.KeyValue.Server;
 
-namespace Trefoil.KeyValue.Server;
+namespace Trefoil.KeyValue.Transport;
 
 /// <summary>The transport of the RESP port.</summary>
 internal enum RespTransport

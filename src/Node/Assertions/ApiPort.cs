@@ -5,7 +5,7 @@ using Trefoil.Node.Context;
 using Trefoil.Node.Dashboard;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Observability;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Assertions;
 

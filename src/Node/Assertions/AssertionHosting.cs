@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Trefoil.Assertions.Cluster;
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Cluster;

@@ -1,4 +1,3 @@
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Service;

@@ -1,7 +1,7 @@
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Assertions;
 

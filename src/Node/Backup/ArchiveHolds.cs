@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Backup;
 

@@ -1,5 +1,5 @@
 using Trefoil.Assertions.Export;
-using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Storage.Ordered;

@@ -1,8 +1,8 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Export;
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;

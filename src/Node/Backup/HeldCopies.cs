@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.SlotMigration;
-using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.Node.Backup;

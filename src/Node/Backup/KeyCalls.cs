@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Engine.Backup;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;

@@ -1,9 +1,9 @@
-using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.SlotMigration;
-using Trefoil.KeyValue.Store;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

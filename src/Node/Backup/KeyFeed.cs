@@ -1,10 +1,10 @@
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Context;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Backup;
 

@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Node.Context;
 
 namespace Trefoil.Node.Backup;

@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
 using Trefoil.Node.Context;
 using Trefoil.Sharding;
 

@@ -1,12 +1,11 @@
 using Trefoil.Assertions.Model;
-using Trefoil.KeyValue.Backup;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

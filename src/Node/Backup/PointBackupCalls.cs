@@ -7,6 +7,7 @@ using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Node.Backup;

@@ -6,6 +6,7 @@ using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Node.Backup;

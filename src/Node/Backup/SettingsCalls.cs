@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Server.Admin;

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
 

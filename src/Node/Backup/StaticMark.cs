@@ -1,7 +1,7 @@
 using System.Text;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Backup;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Client;
 using Trefoil.Http;
 using Trefoil.KeyValue.Acl;
@@ -58,7 +59,7 @@ internal sealed class CallerKeys : IAsyncDisposable
 
         // An open server ignores an unknown user name and treats the client as the default user.
         var (name, given) =
-            (_identity.User.Name, Credentials.Read(Credentials.TextOf(exchange.Context.Request, false), false));
+            (_identity.User.Name, Http.Credentials.Read(Http.Credentials.TextOf(exchange.Context.Request, false), false));
         if (given is not null && (given.Name ?? name) == name)
         {
             options = options with { User = name, Password = () => Encoding.UTF8.GetString(given.Secret) };

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Node.Context;
 using Trefoil.Sharding;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Node.Browsing;

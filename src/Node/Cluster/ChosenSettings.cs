@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Trefoil.Consensus;
 using Trefoil.Node.Configuration;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Cluster;
 

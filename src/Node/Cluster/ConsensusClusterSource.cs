@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Trefoil.Consensus.Membership;
 using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
-using Trefoil.Drivers.Control;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Store;
-using Trefoil.Membership;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.Node.Drivers.Control;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Sharding;

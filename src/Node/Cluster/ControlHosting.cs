@@ -3,22 +3,22 @@ using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Trefoil.Client;
+using Trefoil.Consensus.Membership;
 using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
-using Trefoil.Drivers;
-using Trefoil.Drivers.Control;
-using Trefoil.Drivers.Peers;
+using Trefoil.Hosting.Gossip;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Store;
-using Trefoil.Membership;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Drivers.Control;
+using Trefoil.Node.Drivers.Peers;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Security;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Cluster;
 

@@ -1,6 +1,6 @@
 using Trefoil.ControlPlane;
-using Trefoil.Drivers.Control;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Drivers.Control;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

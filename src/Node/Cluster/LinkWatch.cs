@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
-using Trefoil.Drivers;
+using Trefoil.Hosting.Gossip;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Cluster;
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
+using Trefoil.Consensus.Membership;
 using Trefoil.ControlPlane;
-using Trefoil.Drivers;
+using Trefoil.Hosting.Gossip;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.Membership;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 

@@ -1,10 +1,10 @@
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
 using Trefoil.ControlPlane;
-using Trefoil.Migration;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 
 namespace Trefoil.Node.Cluster;

@@ -1,12 +1,12 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
-using Trefoil.Drivers.Control;
 using Trefoil.Node.Configuration;
+using Trefoil.Node.Drivers.Control;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Cluster;
 

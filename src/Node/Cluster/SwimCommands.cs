@@ -1,5 +1,5 @@
 using Trefoil.ControlPlane;
-using Trefoil.Drivers;
+using Trefoil.Hosting.Gossip;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Configuration;
 

@@ -1,6 +1,6 @@
 using Trefoil.Consensus;
+using Trefoil.Consensus.Membership;
 using Trefoil.ControlPlane;
-using Trefoil.Membership;
 using Trefoil.Sharding;
 
 namespace Trefoil.Node.Configuration;

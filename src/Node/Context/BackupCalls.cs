@@ -2,12 +2,13 @@ using System.Collections.Concurrent;
 using System.Net;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Context;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

@@ -12,7 +12,7 @@ using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Schema;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Trefoil.Assertions.Rpc;
 using Trefoil.ControlPlane;
-using Trefoil.Drivers.Peers;
+using Trefoil.Node.Drivers.Peers;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Rpc;

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Server;
 using Trefoil.Node.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Context;
 

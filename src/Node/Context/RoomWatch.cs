@@ -8,7 +8,7 @@ using Trefoil.Node.Configuration;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Context;

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
 

@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Rpc;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Hints;
 

@@ -1,8 +1,9 @@
 using System.Net.Sockets;
 using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;

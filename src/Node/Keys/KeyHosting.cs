@@ -1,13 +1,14 @@
 using Trefoil.Admin.Checks;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Relay;
+using Trefoil.KeyValue.Sentinel;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Node.Browsing;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
-using Trefoil.Sentinel;
 using Trefoil.Sharding.Copies;
 
 namespace Trefoil.Node.Keys;

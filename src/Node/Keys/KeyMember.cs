@@ -1,10 +1,11 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.Http;
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Replication;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Server.Admin;
+using Trefoil.KeyValue.Settings;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
@@ -12,7 +13,7 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Keys;
 

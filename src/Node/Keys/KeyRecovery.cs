@@ -1,14 +1,15 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Server.Admin;
-using Trefoil.KeyValue.Store;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Keys;
 

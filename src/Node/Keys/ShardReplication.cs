@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Logging;
-using Trefoil.Drivers.Replicas;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Cluster;
+using Trefoil.Node.Drivers.Replicas;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication;

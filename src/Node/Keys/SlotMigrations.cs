@@ -1,13 +1,13 @@
 using Microsoft.Extensions.Logging;
-using Trefoil.Drivers.Migrations;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.SlotMigration;
-using Trefoil.Migration;
 using Trefoil.Node.Cluster;
+using Trefoil.Node.Drivers.Migrations;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Replication;
+using Trefoil.Replication.Migration;
 
 namespace Trefoil.Node.Keys;
 

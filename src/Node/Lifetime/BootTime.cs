@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Replication;
+using Trefoil.KeyValue.Cluster;
 
 namespace Trefoil.Node.Lifetime;
 

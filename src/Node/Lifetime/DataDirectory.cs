@@ -1,5 +1,5 @@
 using Trefoil.ControlPlane;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Lifetime;
 

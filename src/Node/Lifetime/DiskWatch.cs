@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Lifetime;
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
 namespace Trefoil.Node.Lifetime;
 

@@ -1,5 +1,5 @@
 using Trefoil.Assertions.Cluster;
-using Trefoil.KeyValue.Replication;
+using Trefoil.KeyValue.Cluster;
 
 namespace Trefoil.Node.Lifetime;
 

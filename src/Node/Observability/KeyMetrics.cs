@@ -1,6 +1,6 @@
 using Trefoil.Http;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Context;
 using Trefoil.Sharding;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Node.Context;
 
 namespace Trefoil.Node.Overview;

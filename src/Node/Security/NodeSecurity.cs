@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Configuration;
 using Trefoil.Security;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Security;
 

@@ -7,9 +7,9 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Cluster;
-using Trefoil.TimeSeries.Http;
+using Trefoil.TimeSeries.Service;
 
 namespace Trefoil.Node.TimeSeries;
 

@@ -9,8 +9,8 @@ using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Agreement;
-using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 using Trefoil.TimeSeries.Sync;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Trefoil.Node.Upkeep.Messages;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Upkeep;
 

@@ -1,4 +1,4 @@
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Upkeep;
 

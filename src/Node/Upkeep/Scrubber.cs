@@ -1,9 +1,9 @@
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Upkeep;

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Replication.Hints;
 

@@ -3,7 +3,7 @@ using Trefoil.ControlPlane;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Nodes;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Simulator.Clients;
 

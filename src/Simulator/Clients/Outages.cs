@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Quorums;
 using Trefoil.Simulator.Nodes;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Simulator.Clients;
 

@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Simulator.Nodes;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using static Trefoil.Simulator.Nodes.OldFiles;
 
 namespace Trefoil.Simulator.Clients;

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Quorums;

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Connections;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Transport;

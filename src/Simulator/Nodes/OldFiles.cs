@@ -1,4 +1,4 @@
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Simulator.Nodes;

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Store;

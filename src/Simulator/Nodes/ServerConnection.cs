@@ -1,6 +1,5 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Dispatch;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Transport;

@@ -2,11 +2,11 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding.Ranges;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Simulator.Nodes;

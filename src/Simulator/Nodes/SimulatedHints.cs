@@ -4,7 +4,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Simulator.Nodes;
 

@@ -1,13 +1,16 @@
 using System.Text;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Replication;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Settings;
 using Trefoil.KeyValue.SlotMigration;
-using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Simulator.Nodes;
 

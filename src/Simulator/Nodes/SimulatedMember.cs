@@ -73,7 +73,7 @@ internal sealed class SimulatedMember
     public void Stop()
     {
         (_startedIn, _starts) = (null, _starts + 1);
-        Keys.Crash(Storage.CrashMode.KeepAll);
+        Keys.Crash(Storage.Files.CrashMode.KeepAll);
     }
 
     /// <summary>Sends an input to the node's control core, as <c>HostedClusterSource</c> and the drivers do.</summary>

@@ -1,7 +1,7 @@
 using Trefoil.ControlPlane.Replicas;
-using Trefoil.Migration;
 using Trefoil.Primitives;
 using Trefoil.Replication;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 
 namespace Trefoil.Simulator.Nodes;

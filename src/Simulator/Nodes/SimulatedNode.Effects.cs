@@ -1,6 +1,6 @@
 using Trefoil.Assertions.Cluster;
+using Trefoil.Consensus.Membership;
 using Trefoil.ControlPlane;
-using Trefoil.Membership;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Wire.Peer;

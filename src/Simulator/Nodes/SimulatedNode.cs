@@ -1,11 +1,11 @@
+using Trefoil.Consensus.Membership;
 using Trefoil.ControlPlane;
-using Trefoil.Membership;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Simulator.Clients;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Simulator.Nodes;
 

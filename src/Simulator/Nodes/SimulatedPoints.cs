@@ -3,7 +3,7 @@ using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.Simulator.Clients;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster;

@@ -1,7 +1,7 @@
 using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Simulator.Nodes;
 

@@ -1,10 +1,10 @@
-using Trefoil.KeyValue.Connections;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Replication;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Nodes;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Simulator.Planting;
 
@@ -28,7 +28,7 @@ internal static class KeyBugs
     {
         public override IDisk KeyDisk(SimulatedNode node, IDisk disk)
         {
-            const string directory = KeyValue.Persistence.KeyStorageOptions.LogDirectory;
+            const string directory = KeyValue.Engine.Persistence.KeyStorageOptions.LogDirectory;
             if (disk.List(directory) is [.., var last])
             {
                 using var file = disk.Open($"{directory}/{last}", create: false);
@@ -44,7 +44,7 @@ internal static class KeyBugs
     /// <summary>Every command counts as too long for one record, so each of its parts is logged alone.</summary>
     internal sealed class PartsLoggedApart : Sabotage
     {
-        public override void Opened(KeyValue.Log.KeyLog log) => log.SplitBytes = 1;
+        public override void Opened(KeyValue.Engine.Log.KeyLog log) => log.SplitBytes = 1;
     }
 
     /// <summary>A lease is never checked again after it is granted.</summary>

@@ -1,5 +1,5 @@
+using Trefoil.Consensus.Membership;
 using Trefoil.ControlPlane;
-using Trefoil.Membership;
 using Trefoil.Primitives;
 using Trefoil.Simulator.Nodes;
 

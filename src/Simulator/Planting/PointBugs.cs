@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Simulator.Nodes;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Simulator.Planting;

@@ -1,7 +1,7 @@
 using Trefoil.ControlPlane;
 using Trefoil.Sharding;
 using Trefoil.Simulator.Nodes;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Simulator.Planting;
 

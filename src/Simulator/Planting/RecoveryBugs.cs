@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Replication;
 using Trefoil.Simulator.Nodes;
 using Trefoil.TimeSeries.Sync;

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.KeyValue.Relay;
-using Trefoil.KeyValue.Values;
 using Trefoil.Simulator.Nodes;
 using Trefoil.Wire.Resp;
 

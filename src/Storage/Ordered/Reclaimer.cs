@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Storage.Ordered;
 

@@ -1,3 +1,5 @@
+using Trefoil.Storage.Files;
+
 namespace Trefoil.Storage.Ordered;
 
 using Native = RocksOptionsNative;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Trefoil.Primitives;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Storage.Ordered;
 

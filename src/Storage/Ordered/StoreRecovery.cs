@@ -1,3 +1,5 @@
+using Trefoil.Storage.Files;
+
 namespace Trefoil.Storage.Ordered;
 
 /// <summary>Replays into an ordered store the WAL records after its marker.</summary>

@@ -2,6 +2,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Agreement;

@@ -7,6 +7,7 @@ using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Wire.Grpc;
 

@@ -8,6 +8,7 @@ using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Service;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.TimeSeries.Agreement;

@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Cluster;

@@ -5,6 +5,7 @@ using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Wire.Grpc;
 

@@ -1,6 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Service;
 
 namespace Trefoil.TimeSeries.Cluster;
 

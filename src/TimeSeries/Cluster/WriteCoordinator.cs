@@ -6,6 +6,7 @@ using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Ordering;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Cluster;

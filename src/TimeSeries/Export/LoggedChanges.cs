@@ -1,5 +1,5 @@
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Export;

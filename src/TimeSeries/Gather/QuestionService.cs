@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Wire.Grpc;
 

@@ -4,6 +4,7 @@ using Trefoil.Security;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Http;

@@ -2,10 +2,11 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Trefoil.Http;
 using Trefoil.Security;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Prometheus;
 using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Service;
 using Trefoil.Wire.LineProtocol;
 
 namespace Trefoil.TimeSeries.Http;

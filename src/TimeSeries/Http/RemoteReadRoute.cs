@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Trefoil.Http;
 using Trefoil.TimeSeries.Prometheus;
 using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Service;
 
 namespace Trefoil.TimeSeries.Http;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Http;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Service;

@@ -6,6 +6,7 @@ using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Prometheus;
 using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Wire.LineProtocol;
 

@@ -1,6 +1,6 @@
 using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Downsampling;
 using Trefoil.TimeSeries.Query;

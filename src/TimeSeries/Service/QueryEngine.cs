@@ -5,9 +5,10 @@ using Trefoil.TimeSeries.Downsampling;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Ordering;
+using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
 
-namespace Trefoil.TimeSeries.Query;
+namespace Trefoil.TimeSeries.Service;
 
 /// <summary>Runs queries on one store, any number at a time, each on its caller's thread.</summary>
 /// <param name="store">The store to read.</param>

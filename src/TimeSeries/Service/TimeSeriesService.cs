@@ -11,7 +11,7 @@ using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
 
-namespace Trefoil.TimeSeries.Http;
+namespace Trefoil.TimeSeries.Service;
 
 /// <summary>The store behind the routes. Writes and changes go through the pump; queries read committed data.</summary>
 /// <remarks>Disposing it closes the pump, which commits pending writes, and then the store.</remarks>

@@ -53,7 +53,7 @@ internal sealed record TimeSeriesOptions
     internal Func<bool> UsesPartitions { get; init; } = static () => false;
 
     /// <summary>Keeps flushed segments of the WAL for archives; null keeps none.</summary>
-    internal Storage.WalHold? Hold { get; init; }
+    internal Storage.Files.WalHold? Hold { get; init; }
 
     /// <summary>A series leaves memory when its last point is this much older than the newest of its policy.</summary>
     internal long ColdAfterNs { get; init; } = 24 * Model.RetentionPolicy.HourNs;

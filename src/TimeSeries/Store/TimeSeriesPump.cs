@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Schema;

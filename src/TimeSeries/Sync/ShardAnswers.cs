@@ -1,8 +1,9 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Sync;

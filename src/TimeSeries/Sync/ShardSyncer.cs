@@ -29,7 +29,7 @@ internal sealed record SyncSurroundings(
     /// <inheritdoc cref="ShardSession.UsesGroups"/>
     internal Func<bool> UsesGroups { get; init; } = static () => false;
 
-    /// <inheritdoc cref="Storage.CopyGate.TakeLack"/>
+    /// <inheritdoc cref="Storage.Files.CopyGate.TakeLack"/>
     internal Func<bool> TakeLack { get; init; } = static () => false;
 
     /// <inheritdoc cref="RepairRound.IsUp"/>

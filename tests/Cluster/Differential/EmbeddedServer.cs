@@ -1,8 +1,10 @@
 using System.Net;
 using Trefoil.Cluster.Harness;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Settings;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

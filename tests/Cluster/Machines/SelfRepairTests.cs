@@ -3,7 +3,7 @@ using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
 using Trefoil.ControlPlane;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 using static Trefoil.Cluster.Machines.Health;
 using static Trefoil.Cluster.Managed.SeededNodes;

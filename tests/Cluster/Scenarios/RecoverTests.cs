@@ -1,6 +1,6 @@
 using Trefoil.Cluster.Harness;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Cluster.Scenarios;

@@ -2,7 +2,7 @@ using Trefoil.Cli;
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.Cli;

@@ -8,7 +8,7 @@ using Trefoil.Assertions.Sync;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.Unit.Testing;
 using Xunit;

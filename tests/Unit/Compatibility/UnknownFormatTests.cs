@@ -4,7 +4,7 @@ using Trefoil.ControlPlane;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.Unit.ControlPlane;
 using Trefoil.Unit.Storage;

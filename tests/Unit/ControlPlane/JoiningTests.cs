@@ -1,7 +1,7 @@
 using Trefoil.ControlPlane;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.ControlPlane;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Gateway;
 using Trefoil.Gateway.Http;
 using Trefoil.Http;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Trefoil.Drivers;
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
+using Trefoil.Hosting.Gossip;
 using Trefoil.Primitives;
 using Trefoil.Unit.Testing;
 using Xunit;

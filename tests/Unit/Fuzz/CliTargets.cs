@@ -8,7 +8,7 @@ using Trefoil.Cli.TimeSeries.Csv;
 using Trefoil.Client;
 using Trefoil.ControlPlane.Seeds;
 using Trefoil.Gateway.Http;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Node.Configuration;
 using Trefoil.Sharding.Planning;
 using Trefoil.Sharding.Routing;

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Unit.Fuzz;

@@ -1,7 +1,7 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Store;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Sharding;

@@ -3,7 +3,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster;

@@ -1,4 +1,4 @@
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
 using Trefoil.Primitives;
 using Trefoil.Unit.Testing;
 using Xunit;

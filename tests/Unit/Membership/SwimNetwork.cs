@@ -1,4 +1,4 @@
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
 using Trefoil.Primitives;
 
 namespace Trefoil.Unit.Membership;

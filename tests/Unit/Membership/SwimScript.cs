@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Trefoil.Membership;
+using Trefoil.Consensus.Membership;
 using Trefoil.Primitives;
 
 namespace Trefoil.Unit.Membership;

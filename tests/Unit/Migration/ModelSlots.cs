@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using Trefoil.Migration;
 using Trefoil.Primitives;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 using Trefoil.Unit.Replication;
 

@@ -1,7 +1,7 @@
-using Trefoil.Migration;
 using Trefoil.Primitives;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Replication;
 
 namespace Trefoil.Unit.Migration;

@@ -154,7 +154,7 @@ internal sealed partial class MoveWorld
                 break;
             case 7 when Answers(one) && one.Slots.IsFree:
                 one.Slots.Flush(slot => one.Seen.Owns(one.Id, slot));
-                one.Hand(new Trefoil.Migration.MigrationInput.Appended());
+                one.Hand(new Trefoil.Replication.Migration.MigrationInput.Appended());
                 Count("flushes");
                 break;
         }

@@ -1,8 +1,8 @@
-using Trefoil.Migration;
 using Trefoil.Primitives;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 using Trefoil.Unit.Sharding;
-using MigrationCodec = Trefoil.Migration.MigrationCodec;
+using MigrationCodec = Trefoil.Replication.Migration.MigrationCodec;
 
 namespace Trefoil.Unit.Migration;
 

@@ -1,5 +1,5 @@
-using Trefoil.Migration;
 using Trefoil.Primitives;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 using Xunit;
 

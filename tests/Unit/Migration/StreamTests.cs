@@ -1,7 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Trefoil.Migration;
 using Trefoil.Primitives;
+using Trefoil.Replication.Migration;
 using Trefoil.Unit.Testing;
 using Xunit;
 

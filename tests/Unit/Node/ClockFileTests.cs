@@ -1,6 +1,6 @@
 using Trefoil.Node.Assertions;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Trefoil.Unit.Testing;
 using Xunit;

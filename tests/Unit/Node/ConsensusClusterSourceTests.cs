@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Node.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Trefoil.Node.Hints;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -5,7 +5,7 @@ using System.Text.Json;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Compatibility;
 using Trefoil.Unit.Testing;
 using Xunit;

@@ -4,7 +4,7 @@ using Trefoil.Node;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Upkeep;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Testing;
 using Xunit;
 

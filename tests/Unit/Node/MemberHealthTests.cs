@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Trefoil.Consensus.Membership;
 using Trefoil.ControlPlane;
-using Trefoil.KeyValue.Store;
-using Trefoil.Membership;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Node.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

@@ -1,4 +1,4 @@
-using Trefoil.Sentinel;
+using Trefoil.KeyValue.Sentinel;
 using Xunit;
 
 namespace Trefoil.Unit.Node;

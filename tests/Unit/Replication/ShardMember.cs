@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Unit.Replication;
 

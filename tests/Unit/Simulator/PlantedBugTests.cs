@@ -1,7 +1,6 @@
 using Trefoil.Cli.Simulate;
 using Trefoil.Simulator;
 using Trefoil.Simulator.Planting;
-using Trefoil.Simulator.Scenarios;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 
 namespace Trefoil.Unit.Storage;
 

@@ -1,5 +1,5 @@
 using System.Runtime.Versioning;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.Storage;

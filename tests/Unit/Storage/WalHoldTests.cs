@@ -1,7 +1,7 @@
 using Trefoil.Node.Backup;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Testing;
 using Xunit;
 

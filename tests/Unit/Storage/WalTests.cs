@@ -1,6 +1,6 @@
 using System.Text;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.Storage;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Engine.Encodings;
 
 namespace Trefoil.Unit.Testing;
 

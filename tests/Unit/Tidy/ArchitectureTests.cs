@@ -12,11 +12,9 @@ public sealed class ArchitectureTests
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
         ["Primitives"] = [],
-        ["Membership"] = ["Primitives"],
         ["Consensus"] = ["Primitives", "Storage.Files"],
         ["Sharding"] = ["Primitives"],
-        ["Replication"] = ["Primitives", "Sharding", "Storage"],
-        ["Migration"] = ["Primitives", "Sharding"],
+        ["Replication"] = ["Primitives", "Sharding", "Storage.Files"],
         ["Wire"] = ["Primitives"],
         ["Security"] = [],
         ["Aspire.Hosting"] = [],
@@ -25,26 +23,24 @@ public sealed class ArchitectureTests
         ["Rpc"] = ["Http", "Primitives", "Replication", "Security", "Sharding", "Storage.Files", "Wire"],
         ["Storage.Files"] = ["Primitives"],
         ["Storage"] = ["Primitives", "Storage.Files"],
-        ["Hosting"] = ["Consensus", "Membership", "Primitives", "Security", "Storage.Files", "Wire"],
+        ["Hosting"] = ["Consensus", "Primitives", "Security", "Storage.Files", "Wire"],
         ["Hosting.Testing"] = ["Consensus", "Hosting", "Primitives", "Storage.Files"],
-        ["ControlPlane"] = ["Consensus", "Primitives", "Replication", "Sharding", "Storage"],
-        ["Drivers"] = ["ControlPlane", "Hosting", "Migration", "Primitives", "Replication", "Security", "Sharding", "Storage.Files", "Wire"],
+        ["ControlPlane"] = ["Consensus", "Primitives", "Replication", "Sharding", "Storage.Files"],
         ["Client"] = ["Primitives", "Security", "Sharding", "Wire"],
         ["Admin"] = ["Client", "ControlPlane", "Primitives", "Sharding", "Wire"],
-        ["KeyValue.Engine"] = ["Primitives", "Replication", "Sharding", "Storage", "Wire"],
-        ["KeyValue"] = ["Client", "Http", "KeyValue.Engine", "Migration", "Primitives", "Replication", "Security", "Sharding", "Storage", "Wire"],
-        ["Sentinel"] = ["Client", "Http", "KeyValue", "Primitives", "Security", "Sharding", "Wire"],
+        ["KeyValue.Engine"] = ["Primitives", "Replication", "Sharding", "Storage.Files", "Wire"],
+        ["KeyValue"] = ["Client", "Http", "KeyValue.Engine", "Primitives", "Replication", "Security", "Sharding", "Storage.Files", "Wire"],
         ["Assertions"] = ["Http", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "Wire"],
         ["TimeSeries"] = ["Http", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "Wire"],
-        ["Node"] = ["Admin", "Assertions", "Client", "ControlPlane", "Drivers", "Gateway", "Http", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Rpc", "Security", "Sentinel", "Sharding", "Storage", "TimeSeries", "Wire"],
+        ["Node"] = ["Admin", "Assertions", "Client", "Consensus", "ControlPlane", "Gateway", "Hosting", "Http", "KeyValue", "KeyValue.Engine", "Primitives", "Replication", "Rpc", "Security", "Sharding", "Storage", "TimeSeries", "Wire"],
         ["Gateway"] = ["Client", "Http", "KeyValue", "Primitives", "Security", "Sharding", "TimeSeries", "Wire"],
-        ["Simulator"] = ["Admin", "Assertions", "Consensus", "ControlPlane", "KeyValue", "KeyValue.Engine", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
-        ["Backup"] = ["Assertions", "KeyValue.Engine", "Primitives", "Sharding", "Storage", "TimeSeries"],
+        ["Simulator"] = ["Admin", "Assertions", "Consensus", "ControlPlane", "KeyValue", "KeyValue.Engine", "Primitives", "Replication", "Sharding", "Storage", "TimeSeries", "Wire"],
+        ["Backup"] = ["Assertions", "KeyValue.Engine", "Primitives", "Sharding", "Storage.Files", "TimeSeries"],
         ["Cli"] = ["Admin", "Assertions", "Backup", "Claims", "Client", "ControlPlane", "Gateway", "Node", "Primitives", "Security", "Simulator", "Wire"],
     };
 
     private static readonly string[] Cores =
-        ["Consensus", "ControlPlane", "Membership", "Migration", "Primitives", "Replication", "Sharding", "Simulator", "Wire"];
+        ["Consensus", "ControlPlane", "Primitives", "Replication", "Sharding", "Simulator", "Wire"];
 
     /// <summary>The simulator is the world of the engine inside it: it gives it a clock, asks whether its work is done, and makes events of what it awaits. It waits for nothing.</summary>
     private static readonly string[] GivenBySimulator =

@@ -3,7 +3,8 @@ using System.Text.RegularExpressions;
 namespace Trefoil.Unit.Tidy;
 
 /// <summary>The order of a project's folders, as its README gives it, and the references that go against it.</summary>
-/// <remarks>Subfolders count as their top-level folder, and the project's own directory as <c>.</c>.</remarks>
+/// <remarks>Subfolders count as their top-level folder, and the project's own directory as <c>.</c>.
+/// A file that has a row of its own is in that layer.</remarks>
 internal static partial class FolderOrder
 {
     /// <summary>The rows of the README's table, lowest layer first. Folders in one row may use each other.</summary>
@@ -18,13 +19,12 @@ internal static partial class FolderOrder
     /// <param name="rows">The order.</param>
     /// <param name="root">The project's root namespace.</param>
     /// <param name="files">Its sources.</param>
-    /// <param name="aliases">Types that every file sees through a global alias.</param>
     public static IEnumerable<string> Violations(
-        List<string[]> rows, string root, IEnumerable<(string Path, string Text)> files, string[] aliases)
+        List<string[]> rows, string root, IEnumerable<(string Path, string Text)> files)
     {
         var sources = files.Select(file => (file.Path, Code: CSharpText.Blank(file.Text)))
             .Select(file => (file.Path, file.Code, Space: Namespace().Match(file.Code).Groups[1].Value,
-                Layer: LayerOf(FolderOf(file.Path)))).ToList();
+                Layer: LayerOf(LayerOf(file.Path) < 0 ? FolderOf(file.Path) : file.Path))).ToList();
 
         // A partial type belongs to its lowest part.
         var types = sources.OrderBy(file => file.Layer)
@@ -45,8 +45,7 @@ internal static partial class FolderOrder
                 from type in types[parts[index]]
                 where type.Layer > file.Layer && (index > 0
                     ? type.Space.EndsWith("." + parts[index - 1], StringComparison.Ordinal)
-                    : aliases.Contains(type.Name)
-                        || $"{file.Space}.".StartsWith($"{type.Space}.", StringComparison.Ordinal))
+                    : $"{file.Space}.".StartsWith($"{type.Space}.", StringComparison.Ordinal))
                 select type.Name;
             return imported.Concat(named).Distinct().Select(name => $"{file.Path} uses {name}");
         });

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using System.Xml.Linq;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -20,15 +19,12 @@ public sealed class LayerTests
     {
         var rows = FolderOrder.Of(File.ReadAllText(Repository.PathOf($"src/{project}/README.md")));
         var files = Sources($"src/{project}").ToList();
-        var settings = XDocument.Load(Repository.PathOf($"src/{project}/{project}.csproj"));
-        var root = settings.Descendants("RootNamespace").SingleOrDefault()?.Value ?? $"Trefoil.{project}";
-        string[] aliases = [.. settings.Descendants("Using").Select(alias => alias.Attribute("Alias")!.Value)];
 
         Assert.Equal(
             files.Select(file => FolderOrder.FolderOf(file.Path)).Distinct().Order(),
-            rows.SelectMany(row => row).Order());
-        Assert.All(rows, row => Assert.InRange(row.Length, 1, root == "Trefoil.KeyValue" ? 1 : 3));
-        var violations = FolderOrder.Violations(rows, root, files, aliases).ToList();
+            rows.SelectMany(row => row).Where(name => !name.EndsWith(".cs", StringComparison.Ordinal)).Order());
+        Assert.All(rows, row => Assert.InRange(row.Length, 1, project is "KeyValue" or "KeyValue.Engine" ? 1 : 3));
+        var violations = FolderOrder.Violations(rows, $"Trefoil.{project}", files).ToList();
         Assert.True(violations.Count == 0, string.Join('\n', violations));
     }
 
@@ -36,39 +32,31 @@ public sealed class LayerTests
     [InlineData("using P.High;\nnamespace P.Low;", "P.High")]
     [InlineData("namespace P.Low;\nclass A(High.Top top);", "Top")]
     [InlineData("namespace P.Low;\nclass A(Root root);", "Root")]
-    [InlineData("namespace P.Low;\nclass A(Released released);", "Released")]
+    [InlineData("namespace P.Low;\nclass A(Base first);", null)]
     [InlineData("namespace P.Low;\nclass A(B b) { int Top => b.Root; } // Root", null)]
     public void A_use_of_a_higher_folder_is_found(string low, string? name) => Assert.Equal(
         name is null ? [] : [$"Low/A.cs uses {name}"],
         FolderOrder.Violations(
-            [["Low"], ["High"], ["."]],
+            [["Base.cs"], ["Low"], ["High"], ["."]],
             "P",
             [
                 ("Low/A.cs", low), ("Root.cs", "namespace P;\ninternal class Root;"),
-                ("High/Top.cs", "namespace P.High;\ninternal class Top;\npublic class Released;"),
-            ],
-            ["Released"]));
+                ("High/Top.cs", "namespace P.High;\ninternal class Top;"),
+                ("Base.cs", "namespace P;\npublic class Base;"),
+            ]));
+
+    [Fact]
+    public void The_engine_s_tests_use_nothing_of_the_server() => Assert.Empty(
+        from file in Sources("tests/Unit/KeyValue/Engine")
+        from space in Regex.Matches(file.Text, @"Trefoil\.(Unit\.)?KeyValue\.(?!Engine\b)\w+")
+        select $"{file.Path} uses {space.Value}");
 
     [Fact]
     public void Only_the_server_s_own_commands_reach_it_through_their_context() => Assert.Empty(
         from file in Sources("src/KeyValue")
         where FolderOrder.FolderOf(file.Path) != "Server"
-            && file.Text.Contains("context.Server", StringComparison.OrdinalIgnoreCase)
+            && file.Text.Contains("context.Host", StringComparison.OrdinalIgnoreCase)
         select file.Path);
-
-    [Fact]
-    public void The_engine_s_tests_use_nothing_of_the_server()
-    {
-        var engine = FolderOrder.Of(File.ReadAllText(Repository.PathOf("src/KeyValue.Engine/README.md")))
-            .SelectMany(row => row).Select(folder => $"Trefoil.KeyValue.{folder}")
-                .Append("Trefoil.Unit.KeyValue.Engine");
-
-        Assert.Empty(
-            from file in Sources("tests/Unit/KeyValue/Engine")
-            from space in Regex.Matches(file.Text, @"Trefoil\.(Unit\.)?KeyValue\.\w+")
-            where !engine.Contains(space.Value)
-            select $"{file.Path} uses {space.Value}");
-    }
 
     private static IEnumerable<(string Path, string Text)> Sources(string folder) =>
         Directory.EnumerateFiles(Repository.PathOf(folder), "*.cs", SearchOption.AllDirectories).Select(path =>

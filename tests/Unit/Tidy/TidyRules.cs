@@ -40,7 +40,7 @@ internal static partial class TidyRules
     /// <summary>Folder = namespace: src/A/B/C.cs is Trefoil.A.B. Files of top-level statements have none.</summary>
     public static IEnumerable<string> NamespaceIsFolder(string path, string text)
     {
-        var parts = Regex.Replace(path, @"^src/(\w+)\.(Engine|Files)/", "src/$1/").Split('/')[1..^1];
+        var parts = path.Split('/')[1..^1];
         var expected = $"Trefoil.{string.Join('.', parts)}";
         var found = Namespaces().Match(text);
         return found.Success && found.Groups[1].Value != expected

@@ -30,14 +30,9 @@ public sealed class TidyTests
         AssertNone(Texts().SelectMany(file => TidyRules.RegistryName(file.Path, file.Text)));
 
     [Fact]
-    public void Namespaces_are_folders()
-    {
-        var moved = File.ReadLines(Repository.PathOf("tests/Unit/Tidy/moved-types.txt")).ToHashSet();
-
-        AssertNone(Sources().Where(file => !file.Path.StartsWith("docs/", StringComparison.Ordinal))
-            .Where(file => !moved.Contains(file.Path))
+    public void Namespaces_are_folders() => AssertNone(
+        Sources().Where(file => !file.Path.StartsWith("docs/", StringComparison.Ordinal))
             .SelectMany(file => TidyRules.NamespaceIsFolder(file.Path, file.Text)));
-    }
 
     [Fact]
     public void Using_directives_are_in_order() => AssertNone(Sources().SelectMany(file => TidyRules.UsingsInOrder(file.Path, file.Text)));

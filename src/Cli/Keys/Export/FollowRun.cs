@@ -6,8 +6,8 @@ using Trefoil.Cli.Input;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Output;
 using Trefoil.Client;
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Memory;
 
 namespace Trefoil.Cli.Keys.Export;
 

@@ -1,9 +1,9 @@
 using Trefoil.Cli.Keys.Import;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.Cli.Keys.Export;

@@ -1,5 +1,5 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Streams;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 

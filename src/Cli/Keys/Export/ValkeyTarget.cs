@@ -1,7 +1,7 @@
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Cli.Output;
 using Trefoil.Client;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

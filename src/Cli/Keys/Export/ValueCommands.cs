@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Trefoil.Cli.Keys.Import;
 using Trefoil.Client;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.Cli.Keys.Export;

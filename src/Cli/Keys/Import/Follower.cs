@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.Cli.Output;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

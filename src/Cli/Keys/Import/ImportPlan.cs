@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 
 namespace Trefoil.Cli.Keys.Import;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Cluster.Printing;
 using Trefoil.Cli.Output;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 
 namespace Trefoil.Cli.Keys.Import;
 

@@ -1,6 +1,6 @@
 using Trefoil.Admin.Snapshots;
 using Trefoil.Client;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 using Trefoil.Wire.Resp;

@@ -1,7 +1,7 @@
 using Trefoil.Admin.Snapshots;
 using Trefoil.Cli.Connections;
 using Trefoil.Client;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.Cli.Keys.Import;

@@ -1,6 +1,6 @@
 using System.Text;
 using Trefoil.Client;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 

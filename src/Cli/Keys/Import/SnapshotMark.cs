@@ -1,6 +1,6 @@
 using System.Globalization;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.Cli.Keys.Import;
 

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.KeyValue.Handlers.Data;
-using Trefoil.KeyValue.Memory;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;

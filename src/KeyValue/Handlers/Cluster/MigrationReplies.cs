@@ -1,7 +1,7 @@
 using System.Globalization;
 using Trefoil.KeyValue.Commands;
-using Trefoil.Migration;
 using Trefoil.Primitives;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 

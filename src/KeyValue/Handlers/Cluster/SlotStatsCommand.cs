@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Handlers.Cluster;

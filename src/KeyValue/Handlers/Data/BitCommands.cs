@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 

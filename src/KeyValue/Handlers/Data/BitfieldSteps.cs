@@ -1,5 +1,5 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 

@@ -1,5 +1,5 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 

@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Data;
@@ -123,7 +123,7 @@ internal static class Databases
 
         // The copies go into an empty database, so database 0 stays intact if this is interrupted.
         var source = locks.JoinDatabase(physical)[0];
-        Memory.SlabHeap.RequireRoom(source.Bytes);
+        Engine.Memory.SlabHeap.RequireRoom(source.Bytes);
         foreach (var entry in source.Entries().Where(entry => entry.ExpireAtMs > nowMs))
         {
             var target = locks.Join(Tables.Of(0, entry.Key));

@@ -1,8 +1,8 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Handlers.Data;

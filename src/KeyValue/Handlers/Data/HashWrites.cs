@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Store;
 using static Trefoil.KeyValue.Handlers.Data.HashOptions;
 
 namespace Trefoil.KeyValue.Handlers.Data;

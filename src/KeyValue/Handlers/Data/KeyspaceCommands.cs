@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
@@ -91,7 +91,7 @@ internal static class KeyspaceCommands
 
     private static ulong Collect(CommandContext context, ulong cursor, ScanOptions options, List<byte[]> keys)
     {
-        var found = new List<(byte[] Key, Values.EntryType Type)>();
+        var found = new List<(byte[] Key, Engine.Encodings.EntryType Type)>();
         var next = context.Store.Scan(
             cursor, options.Count, context.ListingMs(), entry => found.Add((entry.Key.ToArray(), entry.Type)),
             context.Client.Database);

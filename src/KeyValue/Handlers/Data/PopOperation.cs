@@ -1,5 +1,5 @@
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Data;

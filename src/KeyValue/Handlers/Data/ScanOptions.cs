@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 

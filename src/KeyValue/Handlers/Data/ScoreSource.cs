@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 

@@ -1,8 +1,8 @@
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
@@ -78,7 +78,7 @@ internal sealed class SortCommands(Guard guard)
             {
                 var value = SortPattern.Look(context, context[pattern], element.Bytes.Span);
                 found.Add(new Element { Bytes = value, IsMissing = value is null });
-                Memory.SlabHeap.RequireRoom(bytes += (value?.Length ?? 0) + 64);
+                Engine.Memory.SlabHeap.RequireRoom(bytes += (value?.Length ?? 0) + 64);
             }
         }
 

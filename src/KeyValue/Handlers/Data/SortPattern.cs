@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Acl;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Handlers.Data;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Data;

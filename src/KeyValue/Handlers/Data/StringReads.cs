@@ -48,7 +48,7 @@ internal static class StringReads
             return;
         }
 
-        Span<byte> digits = stackalloc byte[Values.IntegerText.MaxLength];
+        Span<byte> digits = stackalloc byte[Engine.Encodings.IntegerText.MaxLength];
         var text = entry.Exists ? entry.Text(digits) : default;
         if (start < 0 && end < 0 && start > end)
         {

@@ -1,5 +1,5 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 

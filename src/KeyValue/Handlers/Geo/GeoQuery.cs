@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Encodings;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Values;
 
 namespace Trefoil.KeyValue.Handlers.Geo;
 

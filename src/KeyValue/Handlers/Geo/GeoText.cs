@@ -1,6 +1,6 @@
 using System.Globalization;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Geo;

@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Dispatch;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 
 namespace Trefoil.KeyValue.Handlers.HyperLogLog;
 

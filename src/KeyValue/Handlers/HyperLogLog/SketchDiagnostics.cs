@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 
 namespace Trefoil.KeyValue.Handlers.HyperLogLog;

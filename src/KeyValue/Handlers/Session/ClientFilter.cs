@@ -1,7 +1,7 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Security;
 using Trefoil.Wire.Resp;
 

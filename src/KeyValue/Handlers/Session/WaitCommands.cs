@@ -1,8 +1,8 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Diagnostics;
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Log;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Handlers.Session;

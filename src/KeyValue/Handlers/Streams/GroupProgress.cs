@@ -1,5 +1,5 @@
-using Trefoil.KeyValue.Streams;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Streams;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Handlers.Streams;

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Streams;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Streams;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 using Trefoil.Wire.Resp;
 

@@ -1,7 +1,8 @@
 using System.Globalization;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Streams;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Streams;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Sharding;
 using Trefoil.Wire.Rdb;
 

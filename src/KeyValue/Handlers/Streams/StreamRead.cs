@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Streams;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Streams;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 using Trefoil.Wire.Resp;
 

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Engine.Streams;
 using Trefoil.Wire.Rdb;
 using Trefoil.Wire.Resp;
 

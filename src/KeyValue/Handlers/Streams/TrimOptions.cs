@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Handlers.Streams;

@@ -1,6 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Scripting.Functions;

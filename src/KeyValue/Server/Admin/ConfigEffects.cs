@@ -1,8 +1,8 @@
 using System.Globalization;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using static Trefoil.KeyValue.Server.Admin.SettingType;

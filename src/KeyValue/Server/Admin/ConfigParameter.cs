@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Settings;
 using Trefoil.Sharding;
 using static Trefoil.KeyValue.Server.Admin.SettingType;
 

@@ -1,7 +1,8 @@
 using System.Net;
 using Trefoil.KeyValue.Diagnostics;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;

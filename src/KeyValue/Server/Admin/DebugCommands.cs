@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.KeyValue.Handlers.Data;
 using Trefoil.KeyValue.Scripting;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Server.Admin;

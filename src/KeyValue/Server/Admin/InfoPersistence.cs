@@ -44,7 +44,7 @@ internal static class InfoPersistence
         }
     }
 
-    private static void Log(InfoText text, Persistence.KeyStorage storage)
+    private static void Log(InfoText text, Engine.Persistence.KeyStorage storage)
     {
         var recovery = storage.Recovery;
         if (storage.Log.IsWritten)

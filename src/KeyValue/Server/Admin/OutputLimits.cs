@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.KeyValue.Settings;
 
 namespace Trefoil.KeyValue.Server.Admin;
 

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 using static Trefoil.KeyValue.Server.Admin.SettingType;
 
 namespace Trefoil.KeyValue.Server.Admin;

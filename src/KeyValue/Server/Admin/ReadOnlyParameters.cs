@@ -1,5 +1,5 @@
 using System.Net;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using static Trefoil.KeyValue.Server.Admin.ConfigParameter;
 using static Trefoil.KeyValue.Server.Admin.SettingType;
 
@@ -51,7 +51,7 @@ internal static class ReadOnlyParameters
     [
         .. Because("The files in data_dir have fixed names. Use 'trefoil kv import' to load another file",
             Always("dbfilename", "dump.rdb"),
-            Always("appenddirname", KeyValue.Persistence.KeyStorageOptions.LogDirectory),
+            Always("appenddirname", Engine.Persistence.KeyStorageOptions.LogDirectory),
             Always("appendfilename", ""), Always("cluster-config-file", "")),
         .. Because("Snapshots always have a checksum", Always("rdbchecksum", "yes")),
         .. Because("A file or payload of an unknown RDB version is always refused",

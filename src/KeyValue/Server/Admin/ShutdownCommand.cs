@@ -1,5 +1,5 @@
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.KeyValue.Relay;
 using Trefoil.Wire.Resp;
 

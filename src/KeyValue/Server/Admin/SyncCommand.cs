@@ -1,6 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 
 namespace Trefoil.KeyValue.Server.Admin;
 

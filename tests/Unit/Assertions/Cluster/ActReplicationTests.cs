@@ -2,7 +2,7 @@ using System.Net;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Claims;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Sharding.Ranges;
 using Xunit;
 

@@ -1,4 +1,4 @@
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Sharding.Ranges;
 using Xunit;
 

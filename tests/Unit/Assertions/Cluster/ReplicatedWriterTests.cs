@@ -1,5 +1,5 @@
 using Trefoil.Assertions.Cluster;
-using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Unit.Assertions.Http;

@@ -3,6 +3,7 @@ using System.Text;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;

@@ -1,6 +1,6 @@
 using Trefoil.Assertions.Cluster;
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding;

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Model;
+using Trefoil.Assertions.Service;
 using Trefoil.Http;
 using Xunit;
 

@@ -1,8 +1,8 @@
-using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.Unit.Assertions.Store;
 

@@ -4,7 +4,7 @@ using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding.Ranges;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Assertions.Store;
 using Trefoil.Unit.Assertions.Sync;

@@ -1,4 +1,4 @@
-using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Testing;

@@ -1,5 +1,5 @@
 using Trefoil.Assertions.Store;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 using Record = Trefoil.Assertions.Records.Record;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;

@@ -2,7 +2,7 @@ using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 using Record = Trefoil.Assertions.Records.Record;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;

@@ -3,7 +3,7 @@ using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Xunit;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;

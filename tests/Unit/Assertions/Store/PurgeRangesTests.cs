@@ -1,6 +1,6 @@
 using System.Text;
 using Trefoil.Assertions.Store;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.Unit.Storage.Ordered;
 using Xunit;

@@ -1,6 +1,6 @@
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Store;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.Unit.Storage.Ordered;
 using Xunit;

@@ -2,7 +2,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Testing;
 using Xunit;
 using Record = Trefoil.Assertions.Records.Record;

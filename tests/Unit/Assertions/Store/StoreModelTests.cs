@@ -49,7 +49,7 @@ public class StoreModelTests
                     break;
                 case 5:
                     world.Store.Commit();
-                    world.Crash(random, (Trefoil.Storage.CrashMode)random.Below(3));
+                    world.Crash(random, (Trefoil.Storage.Files.CrashMode)random.Below(3));
                     world.Start();
                     break;
             }

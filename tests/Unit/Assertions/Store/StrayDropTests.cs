@@ -1,6 +1,6 @@
 using Trefoil.Assertions.Export;
 using Trefoil.Assertions.Store;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;
 

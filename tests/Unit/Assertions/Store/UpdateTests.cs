@@ -4,7 +4,7 @@ using Trefoil.Assertions.Lenses;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;
 using Record = Trefoil.Assertions.Records.Record;

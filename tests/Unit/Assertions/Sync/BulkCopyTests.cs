@@ -4,7 +4,7 @@ using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding.Ranges;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Assertions.Store;
 using Xunit;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;

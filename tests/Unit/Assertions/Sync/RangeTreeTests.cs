@@ -4,7 +4,7 @@ using FsCheck.Fluent;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Ranges;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.Unit.Assertions.Store;
 using Trefoil.Unit.Testing;

@@ -1,6 +1,6 @@
 using Trefoil.Assertions.Cluster;
-using Trefoil.Assertions.Http;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Backup;
 using Trefoil.Backup.Claims;
@@ -9,7 +9,7 @@ using Trefoil.Node.Backup;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.Unit.Assertions.Store;
 using Trefoil.Unit.Rpc;

@@ -1,6 +1,6 @@
 using System.Text;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Unit.KeyValue.Replication;
 
 namespace Trefoil.Unit.Backup.Keys;

@@ -1,7 +1,7 @@
 using Trefoil.Backup;
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Slices;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Slices;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Unit.KeyValue.Slices;

@@ -1,4 +1,4 @@
-using Trefoil.Assertions.Http;
+using Trefoil.Assertions.Service;
 using Trefoil.Backup;
 using Trefoil.Backup.Keys;
 using Trefoil.Backup.Models;

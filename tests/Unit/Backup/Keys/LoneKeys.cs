@@ -1,7 +1,7 @@
 using System.Text;
-using Trefoil.KeyValue.Effects;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Engine.Values;
 using Trefoil.Unit.KeyValue.Replication;
 using Trefoil.Unit.KeyValue.Server;

@@ -1,5 +1,5 @@
 using Trefoil.Backup;
-using Trefoil.KeyValue.Slices;
+using Trefoil.KeyValue.Engine.Slices;
 using Trefoil.Primitives;
 using Trefoil.Unit.Testing;
 using Xunit;

@@ -1,8 +1,8 @@
 using System.Text;
 using Trefoil.Backup;
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Primitives;
 using Xunit;
 

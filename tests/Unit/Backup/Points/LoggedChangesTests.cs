@@ -1,6 +1,6 @@
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;

@@ -1,8 +1,8 @@
 using Trefoil.Backup;
 using Trefoil.Backup.Keys;
-using Trefoil.KeyValue.Backup;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Unit.Backup.Keys;

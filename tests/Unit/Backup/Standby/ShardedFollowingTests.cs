@@ -1,6 +1,6 @@
 using Trefoil.Backup;
 using Trefoil.Backup.Keys;
-using Trefoil.KeyValue.Backup;
+using Trefoil.KeyValue.Engine.Backup;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Unit.Backup.Keys;

@@ -1,6 +1,6 @@
 using System.Text;
 using Trefoil.Cli;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Wire.Rdb;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Trefoil.Gateway.Keys;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Unit.KeyValue.Server;

@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Acl;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Settings;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;

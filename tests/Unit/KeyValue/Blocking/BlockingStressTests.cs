@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;

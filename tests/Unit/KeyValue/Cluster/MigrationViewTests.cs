@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.Migration;
 using Trefoil.Primitives;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 using Xunit;
 

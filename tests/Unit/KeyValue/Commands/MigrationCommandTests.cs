@@ -1,8 +1,9 @@
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
-using Trefoil.Migration;
+using Trefoil.KeyValue.Settings;
 using Trefoil.Primitives;
+using Trefoil.Replication.Migration;
 using Trefoil.Sharding;
 using Trefoil.Unit.KeyValue.Server;
 using Xunit;

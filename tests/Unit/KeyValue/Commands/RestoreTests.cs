@@ -1,7 +1,7 @@
 using System.Text;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Engine.Store;
 using Trefoil.Unit.KeyValue.Engine.Streams;

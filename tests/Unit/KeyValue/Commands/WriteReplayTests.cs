@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Server;
 using Xunit;
 

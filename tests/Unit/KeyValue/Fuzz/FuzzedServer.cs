@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Connections;
 using Trefoil.KeyValue.Dispatch;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Settings;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Wire.Resp;

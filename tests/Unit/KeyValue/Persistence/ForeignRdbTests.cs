@@ -1,7 +1,7 @@
 using System.Text;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
-using Trefoil.Storage;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.Wire.Rdb;
 using Trefoil.Wire.Rdb;

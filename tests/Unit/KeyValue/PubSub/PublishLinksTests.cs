@@ -1,5 +1,5 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;

@@ -4,7 +4,7 @@ using Trefoil.KeyValue.Dispatch;
 using Trefoil.KeyValue.Relay;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Replication;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.Testing;

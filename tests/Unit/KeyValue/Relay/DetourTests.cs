@@ -2,6 +2,7 @@ using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;

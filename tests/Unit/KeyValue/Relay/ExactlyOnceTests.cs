@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Log;
 using Trefoil.KeyValue.Relay;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

@@ -1,7 +1,7 @@
 using System.Text;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Relay;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Resp;

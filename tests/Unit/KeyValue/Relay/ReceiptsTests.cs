@@ -1,5 +1,5 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Log;
 using Trefoil.KeyValue.Relay;
 using Xunit;
 

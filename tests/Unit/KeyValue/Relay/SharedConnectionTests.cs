@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Relay;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;

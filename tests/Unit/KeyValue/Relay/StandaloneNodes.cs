@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
+using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
-using Trefoil.KeyValue.Replication;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Trefoil.KeyValue.Log;
+using Trefoil.KeyValue.Engine.Log;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Xunit;

@@ -1,10 +1,10 @@
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;

@@ -1,10 +1,11 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Net.Sockets;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Replication;
-using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Unit.KeyValue.Engine.Persistence;
@@ -69,7 +70,7 @@ public sealed class DepositionStressTests
         {
             var length = (int)BinaryPrimitives.ReadUInt32LittleEndian(rest);
             var record = rest.Slice(sizeof(uint), length);
-            Assert.True(Trefoil.KeyValue.Effects.EpochRecord.TryRead(record, out _, out _) || replayed.Apply(lsn, record));
+            Assert.True(Trefoil.KeyValue.Engine.Effects.EpochRecord.TryRead(record, out _, out _) || replayed.Apply(lsn, record));
             rest = rest[(sizeof(uint) + length)..];
         }
 

@@ -1,6 +1,6 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.Testing;
 using Xunit;

@@ -1,7 +1,7 @@
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -1,4 +1,4 @@
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Replication;

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Trefoil.KeyValue.Replication;
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Replication;

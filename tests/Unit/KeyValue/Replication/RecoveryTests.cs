@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Replication;
 using Xunit;
 using static Trefoil.Unit.KeyValue.Replication.KeyShard;

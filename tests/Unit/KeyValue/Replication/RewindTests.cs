@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Replication;

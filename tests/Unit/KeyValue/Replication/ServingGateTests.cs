@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Replication;
-using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Unit.KeyValue.Transport;
@@ -51,7 +51,7 @@ public sealed class ServingGateTests
     public void Each_held_reply_counts_with_its_wait()
     {
         var clock = new FakeClock();
-        using var primary = Copy.Open(new Trefoil.Storage.MemoryDisk(), clock);
+        using var primary = Copy.Open(new Trefoil.Storage.Files.MemoryDisk(), clock);
         var (server, client, start) = (primary.Server, primary.Session.Client, 0);
         primary.Lead(new ClusterId(1, 1), 1);
         primary.Session.Call("SET a 0");
@@ -77,7 +77,7 @@ public sealed class ServingGateTests
     [InlineData(true)]
     public void A_confirmed_read_waits_for_a_later_answer_whatever_the_clock_says(bool isByLeader)
     {
-        using var primary = Copy.Open(new Trefoil.Storage.MemoryDisk());
+        using var primary = Copy.Open(new Trefoil.Storage.Files.MemoryDisk());
         var (gate, client, start) = (primary.Server.Gate, primary.Session.Client, 0);
         primary.Lead(new ClusterId(1, 1), 1);
         primary.Server.Member.CommitLog();
@@ -217,8 +217,8 @@ public sealed class ServingGateTests
     {
         var disk = new Engine.Persistence.GatedDisk();
         var keys = new Keyspace();
-        var opened = Trefoil.KeyValue.Persistence.KeyStorage.Open(disk, new() { Follows = true }, keys, new Prng(1), TimeProvider.System);
-        using var storage = Assert.IsType<Trefoil.KeyValue.Persistence.KeyStorageResult.Opened>(opened).Storage;
+        var opened = Trefoil.KeyValue.Engine.Persistence.KeyStorage.Open(disk, new() { Follows = true }, keys, new Prng(1), TimeProvider.System);
+        using var storage = Assert.IsType<Trefoil.KeyValue.Engine.Persistence.KeyStorageResult.Opened>(opened).Storage;
         storage.Start(failure => throw failure);
         await using var service = await LoopbackServer.StartAsync(transport, keys: keys, storage: storage, gate: new ServingGate());
         using var replica = new KeyReplica(service.Server, _ => { });

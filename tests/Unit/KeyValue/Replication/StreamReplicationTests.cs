@@ -1,5 +1,5 @@
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Wire.Rdb;
 using Xunit;
 

@@ -1,10 +1,11 @@
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Security;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Replication;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Transport;

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Xunit;
 

@@ -1,5 +1,5 @@
-using Trefoil.KeyValue.Persistence;
-using Trefoil.Storage;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Server;

@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Server;

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Slices;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Slices;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Replication;
 using Xunit;

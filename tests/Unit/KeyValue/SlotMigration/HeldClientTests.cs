@@ -1,5 +1,5 @@
 using System.Globalization;
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Unit.KeyValue.Transport;
 using Trefoil.Unit.Testing;
 using Xunit;

@@ -3,7 +3,7 @@ using System.Text;
 using Trefoil.KeyValue.SlotMigration;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Replication;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.Testing;

@@ -1,7 +1,7 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Dispatch;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Handlers.Data;
-using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Unit.KeyValue.Server;

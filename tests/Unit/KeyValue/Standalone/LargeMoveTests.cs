@@ -1,11 +1,11 @@
 using System.Text;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Slices;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Slices;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Replication;
 using Trefoil.Unit.Testing;
 using Xunit;

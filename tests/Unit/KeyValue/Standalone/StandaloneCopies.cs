@@ -1,9 +1,9 @@
 using System.Text;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Commands;
 using Trefoil.Unit.KeyValue.Engine.Values;
 using Trefoil.Unit.KeyValue.Replication;

@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Settings;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.Testing;

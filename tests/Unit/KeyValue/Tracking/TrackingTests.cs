@@ -1,10 +1,10 @@
 using Trefoil.KeyValue.Blocking;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Replication;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Standalone;

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Security;
 using Trefoil.Unit.Testing;
 using Xunit;

@@ -1,5 +1,6 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Server;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Commands;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Transport;
 using Xunit;
 

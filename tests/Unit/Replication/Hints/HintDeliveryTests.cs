@@ -1,6 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.Replication.Hints;

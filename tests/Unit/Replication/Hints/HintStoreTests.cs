@@ -3,7 +3,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -1,13 +1,14 @@
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Replication;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Settings;
 using Trefoil.Primitives;
 using Trefoil.Simulator;
 using Trefoil.Simulator.Clients;
 using Trefoil.Simulator.Nodes;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Server;
 using Xunit;
 

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Log;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Server;
 using Xunit;
 

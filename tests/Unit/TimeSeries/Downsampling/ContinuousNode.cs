@@ -1,7 +1,7 @@
 using System.Text;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Query;

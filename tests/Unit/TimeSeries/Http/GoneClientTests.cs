@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Service;
 using Trefoil.Unit.Testing;
 using Trefoil.Unit.TimeSeries.Store;
 using Xunit;

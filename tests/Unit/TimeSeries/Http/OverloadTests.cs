@@ -9,6 +9,7 @@ using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.Testing;
 using Trefoil.Unit.TimeSeries.Cluster;

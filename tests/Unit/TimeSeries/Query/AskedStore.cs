@@ -2,12 +2,13 @@ using System.Globalization;
 using System.Text;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 using Xunit;
 

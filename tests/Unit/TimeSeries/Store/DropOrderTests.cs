@@ -3,7 +3,7 @@ using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.Unit.Testing;
 using Xunit;

@@ -1,7 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;

@@ -1,7 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.Testing;
 using Xunit;

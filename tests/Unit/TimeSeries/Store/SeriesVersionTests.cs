@@ -4,7 +4,7 @@ using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Testing;
 using Xunit;
 

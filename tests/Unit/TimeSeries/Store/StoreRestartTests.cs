@@ -1,5 +1,5 @@
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
 using Xunit;

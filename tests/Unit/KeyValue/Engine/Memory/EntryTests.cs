@@ -1,5 +1,5 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Engine.Memory;

@@ -1,4 +1,4 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Primitives;
 using Trefoil.Unit.Testing;
 using Xunit;

@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Memory;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Engine.Persistence;

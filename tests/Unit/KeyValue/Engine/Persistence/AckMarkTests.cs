@@ -1,8 +1,8 @@
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Engine.Persistence;

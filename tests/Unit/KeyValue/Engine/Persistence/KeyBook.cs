@@ -1,10 +1,10 @@
 using System.Text;
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Persistence;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Persistence;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Engine.Persistence;

@@ -1,9 +1,9 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -1,9 +1,9 @@
 using System.Text;
-using Trefoil.KeyValue.Log;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Persistence;
+using Trefoil.KeyValue.Engine.Log;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Primitives;
-using Trefoil.Storage;
+using Trefoil.Storage.Files;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -174,8 +174,8 @@ public class KeyDamageTests
     public void A_record_of_a_newer_version_is_refused_and_not_skipped()
     {
         var book = KeyBook.Open(new MemoryDisk());
-        var record = new Trefoil.KeyValue.Effects.EffectWriter();
-        record.Begin(7, (Trefoil.KeyValue.Effects.EffectKind)255, "key"u8);
+        var record = new Trefoil.KeyValue.Engine.Effects.EffectWriter();
+        record.Begin(7, (Trefoil.KeyValue.Engine.Effects.EffectKind)255, "key"u8);
         book.Log.Record(record.Written);
         book.Log.Commit();
 
@@ -189,7 +189,7 @@ public class KeyDamageTests
     public void A_command_too_long_for_one_record_takes_several_and_all_come_back()
     {
         var disk = new MemoryDisk();
-        var keys = new Trefoil.KeyValue.Store.Keyspace();
+        var keys = new Trefoil.KeyValue.Engine.Store.Keyspace();
         using (var wal = Assert.IsType<WalOpenResult.Opened>(
             Wal.Open(disk, KeyStorageOptions.LogDirectory, new WalOptions { RollsByItself = false }, (_, _, _) => { })).Wal)
         {

@@ -1,9 +1,10 @@
 using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Rdb;

@@ -1,6 +1,6 @@
 using System.Text;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Xunit;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Store;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Unit.Testing;
 using Xunit;
 

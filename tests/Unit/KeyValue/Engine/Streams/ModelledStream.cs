@@ -1,7 +1,7 @@
 using System.Text;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Streams;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Streams;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 using Trefoil.Wire.Rdb;
 using Xunit;

@@ -1,9 +1,9 @@
-using Trefoil.KeyValue.Streams;
+using Trefoil.KeyValue.Engine.Streams;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Wire.Rdb;
 using Xunit;
-using Tree = Trefoil.KeyValue.Streams.SharedTree<Trefoil.Wire.Rdb.StreamId, Trefoil.KeyValue.Streams.PendingId>;
+using Tree = Trefoil.KeyValue.Engine.Streams.SharedTree<Trefoil.Wire.Rdb.StreamId, Trefoil.KeyValue.Engine.Streams.PendingId>;
 
 namespace Trefoil.Unit.KeyValue.Engine.Streams;
 

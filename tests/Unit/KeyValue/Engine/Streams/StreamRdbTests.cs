@@ -1,6 +1,6 @@
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Unit.Testing;

@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.Unit.KeyValue.Engine.Streams;

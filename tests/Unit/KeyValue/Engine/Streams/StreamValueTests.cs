@@ -1,9 +1,9 @@
 using System.Text;
-using Trefoil.KeyValue.Effects;
-using Trefoil.KeyValue.Memory;
-using Trefoil.KeyValue.Store;
-using Trefoil.KeyValue.Streams;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Effects;
+using Trefoil.KeyValue.Engine.Memory;
+using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Streams;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Unit.Testing;

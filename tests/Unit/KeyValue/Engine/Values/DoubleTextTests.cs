@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Encodings;
+using Trefoil.KeyValue.Engine.Encodings;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Engine.Values;

@@ -1,7 +1,7 @@
 using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Unit.KeyValue.Engine.Memory;
 using Trefoil.Unit.Testing;
 using Xunit;

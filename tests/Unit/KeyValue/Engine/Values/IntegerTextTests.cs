@@ -1,7 +1,7 @@
 using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.Unit.Testing;
 using Xunit;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Engine.Memory;
 using Xunit;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Trefoil.KeyValue.Values;
+using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Engine.Memory;
 using Xunit;

@@ -1,0 +1,218 @@
+using Trefoil.ControlPlane;
+using Trefoil.Hosting.Threads;
+using Trefoil.Node.Drivers.Peers;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Wire.Peer;
+
+namespace Trefoil.Node.Drivers.Control;
+
+/// <summary>What the control driver tells the rest of the node; called on the control thread, so none of it may block.</summary>
+internal sealed record ControlCallbacks
+{
+    /// <summary>There is a new topology.</summary>
+    public required Action<Topology> Published { get; init; }
+
+    /// <summary>Refuse or accept writes; returns the number of keys once refusing has taken effect.</summary>
+    public required Func<bool, long> Fence { get; init; }
+
+    /// <summary>Effects for SWIM: evict, admit, rebase, gossip a version.</summary>
+    public required Action<ControlEffect> Gossip { get; init; }
+
+    /// <summary>A lease: its epoch, and until when it holds, as a timestamp of the driver's clock.</summary>
+    public required Action<ulong, long> Leased { get; init; }
+
+    /// <summary>A lease of any key member, with such timestamps for the end of its promise and its own.</summary>
+    internal Action<ControlEffect.Lease, long, long> MemberLeased { get; init; } = static (_, _, _) => { };
+
+    /// <summary>An event for the log.</summary>
+    public required Action<ControlEvent, string> Note { get; init; }
+
+    /// <summary>A warning that peers have sent invalid Raft messages.</summary>
+    internal Action<string> Refused { get; init; } = static _ => { };
+
+    /// <summary>The disk failed, a committed entry is unknown or an invariant is broken. Must not return.</summary>
+    public required Action<Exception> Fatal { get; init; }
+
+    /// <summary>The loop was late by this much: an observable fact, not a mystery in someone else's timeout.</summary>
+    public required Action<TimeSpan> Late { get; init; }
+}
+
+/// <summary>The thread that owns a <see cref="ControlNode"/>: one bounded inbox, one loop, effects performed in order.</summary>
+internal sealed class ControlDriver : IDisposable
+{
+    private readonly ControlNode _node;
+    private readonly ControlStore _store;
+    private readonly PeerTransport _transport;
+    private readonly HostPort _self;
+    private readonly ControlCallbacks _callbacks;
+    private readonly RaftThread<ControlInput> _thread;
+    private readonly List<ControlEffect> _effects = [];
+    private readonly Lock _lock = new();
+    private readonly Dictionary<ulong, TaskCompletionSource<CommandResult>> _waiting = [];
+    private readonly AnswerThread _answers = new();
+    private readonly TaskCompletionSource _firstRound = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ulong _nextToken;
+
+    /// <summary>Builds the driver; <see cref="Start"/> lets it run.</summary>
+    /// <param name="node">The core, restored; owned by this driver's thread from now on.</param>
+    /// <param name="store">Performs the persistent effects.</param>
+    /// <param name="transport">Sends; its receiver must call <see cref="Post"/>.</param>
+    /// <param name="self">Where peers reach this node, for the envelope.</param>
+    /// <param name="callbacks">Where everything else goes.</param>
+    /// <param name="time">A monotonic clock that runs on while the machine sleeps: leases are counted by it.</param>
+    public ControlDriver(
+        ControlNode node, ControlStore store, PeerTransport transport, HostPort self, ControlCallbacks callbacks, TimeProvider time)
+    {
+        ArgumentNullException.ThrowIfNull(callbacks);
+        ArgumentNullException.ThrowIfNull(time);
+        _node = node;
+        _store = store;
+        _transport = transport;
+        _self = self;
+        _callbacks = callbacks;
+        _thread = new("control", time)
+        {
+            Deadline = () => node.Deadline,
+            Round = Round,
+            Counters = () => node.Raft?.Counters,
+            Refused = callbacks.Refused,
+            Late = callbacks.Late,
+            Fatal = callbacks.Fatal,
+        };
+        Status = node.Status();
+    }
+
+    /// <summary>Where the node stands, as of the last round.</summary>
+    public ControlStatus Status { get; private set; }
+
+    /// <summary>Completes once the node shows the cluster that it founded, or what its log has committed.</summary>
+    internal Task FirstRound => _firstRound.Task;
+
+    /// <summary>Starts the loop.</summary>
+    public void Start()
+    {
+        _answers.Start();
+        _thread.Start();
+    }
+
+    /// <summary>Hands over an input from any thread; false, and the input dropped, when the inbox is full.</summary>
+    public bool Post(ControlInput input) => _thread.Post(input);
+
+    /// <summary>Hands over an input that is answered, and returns the answer: when it is OK, this node shows the change.</summary>
+    /// <remarks>Who awaits it goes on at the thread of answers, as <see cref="AnswerThread"/> says.</remarks>
+    public Task<CommandResult> Ask(Func<ulong, ControlInput> build, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(build);
+        ulong token;
+        var answer = new TaskCompletionSource<CommandResult>();
+        lock (_lock)
+        {
+            token = ++_nextToken;
+            _waiting.Add(token, answer);
+        }
+
+        if (!Post(build(token)))
+        {
+            Answer(token, new CommandResult.Refused("ERR The control plane is stopped or overloaded, try again"));
+        }
+
+        return answer.Task.WaitAsync(cancellation);
+    }
+
+    /// <summary>Raft messages that were refused as invalid.</summary>
+    internal long RefusedMessages => _thread.RefusedMessages;
+
+    /// <summary>Stops the loop and waits for it.</summary>
+    public void Dispose()
+    {
+        if (_thread.Stop())
+        {
+            _store.Seal(Status.Commit);
+        }
+
+        _store.Dispose();
+        foreach (var token in _waiting.Keys.ToArray())
+        {
+            Answer(token, new CommandResult.Refused("ERR The node is shutting down"));
+        }
+
+        _answers.Dispose();
+    }
+
+    private void Round(TimeSpan now, List<ControlInput> inputs)
+    {
+        foreach (var input in inputs)
+        {
+            _node.Handle(now, input, _effects);
+        }
+
+        _node.Tick(now, _effects);
+        Perform(_effects);
+        _effects.Clear();
+        Status = _node.Status();
+        _firstRound.TrySetResult();
+    }
+
+    private void Perform(List<ControlEffect> effects)
+    {
+        foreach (var effect in effects)
+        {
+            switch (effect)
+            {
+                case ControlEffect.Send send:
+                    var sender = send.Member.IsNone ? _node.Identity.Node : send.Member;
+                    var envelope = new PeerEnvelope(_node.Identity.ClusterName, send.Cluster, sender, _self);
+                    _transport.Send(send.To, envelope, send.Message);
+                    break;
+                case ControlEffect.Publish publish:
+                    _callbacks.Published(publish.Topology);
+                    break;
+                case ControlEffect.Answer answer:
+                    Answer(answer.Token, answer.Result);
+                    break;
+                case ControlEffect.Fence fence:
+                    var keys = _callbacks.Fence(fence.On);
+                    if (fence.On)
+                    {
+                        Post(new ControlInput.Fenced(keys));
+                    }
+
+                    break;
+                case ControlEffect.Lease lease:
+                    var until = _thread.TimestampOf(lease.Until);
+                    _callbacks.MemberLeased(lease, _thread.TimestampOf(lease.Promised), until);
+                    if (lease.Member.IsNone)
+                    {
+                        _callbacks.Leased(lease.Epoch, until);
+                    }
+
+                    break;
+                case ControlEffect.Note note:
+                    _callbacks.Note(note.Event, note.Detail);
+                    break;
+                default:
+                    if (!_store.Perform(effect))
+                    {
+                        _callbacks.Gossip(effect);
+                    }
+
+                    break;
+            }
+        }
+    }
+
+    private void Answer(ulong token, CommandResult result)
+    {
+        TaskCompletionSource<CommandResult>? waiting;
+        lock (_lock)
+        {
+            _waiting.Remove(token, out waiting);
+        }
+
+        if (waiting is not null)
+        {
+            _answers.Answer(waiting, result);
+        }
+    }
+}

@@ -1,0 +1,144 @@
+using Trefoil.ControlPlane;
+using Trefoil.ControlPlane.Replicas;
+using Trefoil.Hosting.Threads;
+using Trefoil.Node.Drivers.Peers;
+using Trefoil.Primitives;
+using Trefoil.Replication;
+using Trefoil.Replication.Migration;
+using Trefoil.Sharding;
+using Trefoil.Storage.Files;
+
+namespace Trefoil.Node.Drivers.Migrations;
+
+/// <summary>The thread that owns a <see cref="MigrationNode"/>. It sleeps while no migration concerns this node.</summary>
+/// <remarks>A thread of its own and not replication's: copying slots is bulk work, and acknowledgements may not wait for it.</remarks>
+internal sealed class MigrationDriver : IDisposable, IMigrationPort
+{
+    /// <summary>The setting that limits how fast each node copies slots, in bytes per second; absent or 0: no limit.</summary>
+    public const string RateSetting = MigrationRound.RateSetting;
+
+    /// <summary>Messages that may wait; more are dropped, and said again by their senders.</summary>
+    private const int MaxInbox = 1024;
+
+    private readonly string _clusterName;
+    private readonly HostPort _self;
+    private readonly PeerTransport _transport;
+    private readonly MigrationCallbacks _callbacks;
+    private readonly TimeProvider _time;
+    private readonly long _start;
+    private readonly Thread _thread;
+    private readonly Inbox<MigrationInput> _inbox = new(MaxInbox);
+    private readonly MigrationRound _round;
+
+    /// <summary>Builds the driver; <see cref="Start"/> lets it run.</summary>
+    /// <param name="create">Makes the core for this node's id; again when a hard reset gives it another.</param>
+    /// <param name="transport">Sends; its <see cref="PeerTransport.MigrationReceived"/> must call <see cref="Take"/>.</param>
+    /// <param name="clusterName">For the envelope.</param>
+    /// <param name="self">Where peers reach this node.</param>
+    /// <param name="topology">As the node shows it now.</param>
+    /// <param name="selfId">This node.</param>
+    /// <param name="callbacks">Where everything else goes.</param>
+    /// <param name="time">The monotonic clock, and the wall clock of proposals.</param>
+    public MigrationDriver(
+        Func<NodeId, TimeSpan, MigrationNode> create, PeerTransport transport, string clusterName, HostPort self,
+        Topology topology, NodeId selfId, MigrationCallbacks callbacks, TimeProvider time)
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        ArgumentNullException.ThrowIfNull(time);
+        _transport = transport;
+        _clusterName = clusterName;
+        _self = self;
+        _callbacks = callbacks;
+        _time = time;
+        _start = time.GetTimestamp();
+        _round = new MigrationRound(create, topology, selfId, this);
+        _thread = new Thread(Run) { IsBackground = true, Name = "migration" };
+    }
+
+    /// <summary>The driver's clock: what the times in a status are counted by.</summary>
+    public TimeSpan Now => _time.GetElapsedTime(_start);
+
+    long IMigrationPort.WallMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Starts the loop.</summary>
+    public void Start() => _thread.StartAs(WorkPriority.Critical);
+
+    /// <summary>
+    /// This is the topology now, and this node's id in it. From any thread, and only once commands find it, too (<see cref="MigrationInput.TopologyChanged"/>).
+    /// A change that concerns no migration wakes nobody.
+    /// </summary>
+    public void Follow(Topology topology, NodeId self)
+    {
+        ArgumentNullException.ThrowIfNull(topology);
+        RingIf(_round.Follow(topology, self));
+    }
+
+    /// <summary>Where replication stands: from its thread, after each of its rounds.</summary>
+    public void Report(ReplicaStatus status)
+    {
+        ArgumentNullException.ThrowIfNull(status);
+        RingIf(_round.Report(status.MigratingEpoch, status.HeldLsn));
+    }
+
+    /// <summary>The log has grown. From any thread.</summary>
+    public void LogGrew() => RingIf(_round.LogGrew());
+
+    /// <summary>A transport thread: a peer said something. Dropped when too much waits, and unless it is a member of our cluster.</summary>
+    public void Take(PeerIdentity from, MigrationMessage message)
+    {
+        if (_round.IsMember(from.Cluster, from.Node))
+        {
+            _inbox.Post(new MigrationInput.Peer(from.Node, message), mayDrop: true);
+        }
+    }
+
+    /// <summary>Stops the loop and waits for it.</summary>
+    public void Dispose()
+    {
+        _inbox.Stop();
+        if (_thread.IsAlive)
+        {
+            _thread.Join(TimeSpan.FromSeconds(5));
+        }
+    }
+
+    void IMigrationPort.Send(Topology topology, NodeId from, NodeId to, MigrationMessage message)
+    {
+        if (MemberRoute.In(topology, from, to) is { } route)
+        {
+            _transport.Send(route.Address, PeerTransport.EnvelopeOf(route, _clusterName, _self), message);
+        }
+    }
+
+    void IMigrationPort.Propose(Func<RequestId, TopologyCommand> build, Func<CommandResult, MigrationInput?> translate) =>
+        ProposalResults.Post(_callbacks.Propose(build), translate, _inbox);
+
+    void IMigrationPort.Note(MigrationEvent what, string detail) => _callbacks.Note(what, detail);
+
+    void IMigrationPort.Reported(MigrationStatus status, TimeSpan now) => _callbacks.Reported(status, now);
+
+    private void Run()
+    {
+        var batch = new List<MigrationInput>();
+        try
+        {
+            do
+            {
+                _round.Run(batch);
+            }
+            while (_inbox.Take(batch, _round.WakesAt == TimeSpan.MaxValue ? null : _round.WakesAt - Now));
+        }
+        catch (IOException failure)
+        {
+            _callbacks.Fatal(failure.Message);
+        }
+    }
+
+    private void RingIf(bool isRoundDue)
+    {
+        if (isRoundDue)
+        {
+            _inbox.Ring();
+        }
+    }
+}

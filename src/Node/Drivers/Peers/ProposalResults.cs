@@ -1,0 +1,20 @@
+using Trefoil.Hosting.Threads;
+using Trefoil.Sharding;
+
+namespace Trefoil.Node.Drivers.Peers;
+
+/// <summary>Brings the result of a proposal back to the driver that made it.</summary>
+internal static class ProposalResults
+{
+    /// <summary>When the proposal has a result, posts the input that it translates to, if there is one.</summary>
+    public static void Post<T>(Task<CommandResult> proposal, Func<CommandResult, T?> translate, Inbox<T> inbox)
+        where T : class => proposal.ContinueWith(
+            outcome =>
+            {
+                if (outcome.IsCompletedSuccessfully && translate(outcome.Result) is { } input)
+                {
+                    inbox.Post(input);
+                }
+            },
+            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+}
