@@ -60,7 +60,7 @@ internal static class TextFile
 
     /// <summary>The text as UTF-8. Input that needs no conversion is not validated, and line ends stay as they are.</summary>
     /// <param name="stream">A file or a pipe.</param>
-    /// <param name="encoding">For text without a byte order mark; null detects UTF-16 and otherwise takes UTF-8.</param>
+    /// <param name="encoding">For text without a byte order mark; null for UTF-8.</param>
     /// <param name="allowsBinary">Control characters are data.</param>
     public static PeekStream Decode(Stream stream, Encoding? encoding = null, bool allowsBinary = false)
     {
@@ -72,8 +72,6 @@ internal static class TextFile
             encoding = marked;
         }
 
-        // An ASCII command followed by a value in UTF-16 is not UTF-16.
-        encoding ??= allowsBinary && head is [not 0, not 0, ..] ? null : UnmarkedUtf16(head);
         if (!allowsBinary && encoding is not (UnicodeEncoding or UTF32Encoding) && BinaryKind(head) is { } kind)
         {
             throw new IOException($"It is {kind}.");
@@ -83,7 +81,7 @@ internal static class TextFile
             : new PeekStream(Encoding.CreateTranscodingStream(bytes, encoding, Encoding.UTF8));
     }
 
-    /// <summary>A small file with every line end as \n. Invalid UTF-8 is an error, except in a comment after #.</summary>
+    /// <summary>A small file with every line end as \n. Invalid UTF-8 is an error.</summary>
     public static string ReadAllText(string path)
     {
         using var file = Directory.Exists(path) ? throw new IOException("It is a directory.") : File.OpenRead(path);
@@ -100,7 +98,7 @@ internal static class TextFile
         var bytes = all.GetBuffer().AsSpan(0, (int)all.Length);
         foreach (var range in ((ReadOnlySpan<byte>)bytes).SplitAny("\r\n"u8))
         {
-            if (!Utf8.IsValid(BeforeComment(bytes[range])))
+            if (!Utf8.IsValid(bytes[range]))
             {
                 throw new IOException($"Line {LineEnds(bytes[..range.Start]) + 1}: {NotUtf8}. Save it as UTF-8.");
             }
@@ -116,43 +114,6 @@ internal static class TextFile
     public static int LineEnds(ReadOnlySpan<byte> text) =>
         text.Count((byte)'\n') + text.Count((byte)'\r') - text.Count("\r\n"u8);
 
-    /// <summary>A # inside a word or between quotes belongs to a value, such as a password.</summary>
-    private static ReadOnlySpan<byte> BeforeComment(ReadOnlySpan<byte> line)
-    {
-        for (var (at, quote) = (0, '\0'); at < line.Length; at++)
-        {
-            var character = (char)line[at];
-            var beginsWord = at == 0 || line[at - 1] is (byte)' ' or (byte)'\t';
-            switch (quote, character)
-            {
-                case ('\0', '#') when beginsWord:
-                    return line[..at];
-                case ('\0', '"' or '\''):
-                    quote = character;
-                    break;
-                case ('"', '\\'):
-                    at++;
-                    break;
-                case var _ when character == quote:
-                    quote = '\0';
-                    break;
-            }
-        }
-
-        return line;
-    }
-
-    /// <summary>Mostly Latin text has a zero in most high bytes, and in hardly any low one.</summary>
-    private static UnicodeEncoding? UnmarkedUtf16(byte[] head)
-    {
-        var pairs = head.Length / 2;
-        var even = Enumerable.Range(0, pairs).Count(pair => head[2 * pair] == 0);
-        var odd = Enumerable.Range(0, pairs).Count(pair => head[(2 * pair) + 1] == 0);
-        return pairs >= 2 && Math.Max(even, odd) > pairs / 2 && Math.Min(even, odd) <= pairs / 32
-            ? new UnicodeEncoding(bigEndian: even > odd, false, true)
-            : null;
-    }
-
     private static string? BinaryKind(byte[] head)
     {
         var text = Encoding.Latin1.GetString(head);
@@ -166,6 +127,6 @@ internal static class TextFile
             }
         }
 
-        return looksBinary ? "binary data, not text" : null;
+        return looksBinary ? "binary data, or UTF-16 without a byte order mark. Save text as UTF-8" : null;
     }
 }

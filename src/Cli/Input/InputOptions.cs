@@ -32,7 +32,7 @@ internal sealed partial class InputOptions(string native, string precision)
         text => text == native || text == "csv" ? text : null);
 
     private readonly Option<Encoding?> _encoding = ParsedOption.Of(
-        "--encoding", "NAME", "Encoding, such as windows-1252. Default: UTF-8 or UTF-16.",
+        "--encoding", "NAME", "Encoding, such as windows-1252. Default: by the byte order mark, or UTF-8.",
         "an encoding such as utf-8 or windows-1252", TextFile.FindEncoding);
 
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Print the converted lines and store nothing." };

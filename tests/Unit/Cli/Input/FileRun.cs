@@ -45,8 +45,6 @@ internal sealed record FileRun(int Code, string Output, string Error)
             yield return encoding.GetBytes('\ufeff' + text);
         }
 
-        yield return Encoding.Unicode.GetBytes(text);
-        yield return Encoding.BigEndianUnicode.GetBytes(text);
         yield return Encoding.UTF8.GetBytes(text.Replace('\n', '\r'));
         yield return Encoding.UTF8.GetBytes(text.Replace("\n", "\r\n", StringComparison.Ordinal));
         yield return Gzip(Encoding.Unicode.GetBytes('\ufeff' + text));

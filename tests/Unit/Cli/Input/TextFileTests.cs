@@ -22,15 +22,22 @@ public sealed class TextFileTests : IDisposable
     [InlineData("a = 1\r\nb = 'K\u00fcche'", "Line 2: the text is not UTF-8; it may be Windows-1252")]
     [InlineData("b = \"\\\" # K\u00fcche\"", "Line 1: the text is not UTF-8")]
     [InlineData("pass#w\u00f6rt", "Line 1: the text is not UTF-8")]
+    [InlineData("a = 1 # K\u00fcche", "Line 1: the text is not UTF-8")]
+    [InlineData("a\0 \0=\0 \01\0", "UTF-16 without a byte order mark")]
     [InlineData("\u00ff\u00fea\0b", "truncated")]
     public void What_is_not_text_is_named(string latin1, string cause) =>
         Assert.Contains(cause, Assert.Throws<IOException>(() => Read(Encoding.Latin1.GetBytes(latin1))).Message, StringComparison.Ordinal);
 
-    [Theory]
-    [InlineData("REDIS0ne", "REDIS0ne")]
-    [InlineData("a = 1 # K\u00fcche", "a = 1 # K\ufffdche")]
-    public void Text_that_resembles_a_signature_or_has_a_foreign_comment_is_read(string latin1, string text) =>
-        Assert.Equal(text, Read(Encoding.Latin1.GetBytes(latin1)));
+    [Fact]
+    public void Text_that_resembles_a_signature_is_read() => Assert.Equal("REDIS0ne", Read([.. "REDIS0ne"u8]));
+
+    [Fact]
+    public void Text_without_a_mark_is_read_in_the_encoding_that_is_named()
+    {
+        var text = TextFile.Decode(new MemoryStream(Encoding.Unicode.GetBytes("Küche")), TextFile.FindEncoding("utf-16"));
+
+        Assert.Equal("Küche"u8, text.Peek(100));
+    }
 
     [Fact]
     public void A_piped_command_with_a_value_in_utf16_keeps_its_bytes()
