@@ -17,7 +17,6 @@ internal readonly record struct Redirect(bool Ask, int Slot, HostPort Target)
     /// <summary>Reads what <paramref name="asked"/> replied; null if it is no redirect. An empty host in it means the same host.</summary>
     public static Redirect? Parse(RespReply reply, HostPort asked)
     {
-        ArgumentNullException.ThrowIfNull(reply);
         if (!reply.IsError || reply.Text?.Split(' ') is not ["MOVED" or "ASK", var slotText, var target] parts)
         {
             return null;

@@ -34,7 +34,6 @@ internal sealed class SlotMap
     /// <summary>The same; for a direct client such a node gets the <c>ip</c> of its metadata instead.</summary>
     internal static SlotMap? Parse(RespReply reply, HostPort asked, bool isDirect)
     {
-        ArgumentNullException.ThrowIfNull(reply);
         if (reply.Items is not { } ranges)
         {
             return null;

@@ -16,8 +16,6 @@ internal static class ConfigurationCodec
     /// <summary>Four lists, each a count and ascending ids, then the auto-leave flag.</summary>
     public static void Write(ByteWriter writer, Configuration configuration)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(configuration);
         WriteIds(writer, configuration.Incoming);
         WriteIds(writer, configuration.Outgoing);
         WriteIds(writer, configuration.Learners);

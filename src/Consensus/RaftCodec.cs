@@ -33,8 +33,6 @@ internal static partial class RaftCodec
     /// <summary>Appends one message.</summary>
     public static void Write(ByteWriter writer, RaftMessage message)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(message);
         writer.Byte((byte)KindOf(message));
         Varints(writer, message.From, message.To, message.Term);
         switch (message)

@@ -11,7 +11,6 @@ internal sealed partial class RaftNode
     /// configuration. Refused while another is pending, or if the configuration does not allow it.</summary>
     public ProposeResult ProposeConfiguration(ConfigurationChange change)
     {
-        ArgumentNullException.ThrowIfNull(change);
         if (Role != Role.Leader)
         {
             return ProposeResult.NotLeader;

@@ -31,7 +31,6 @@ internal sealed partial class RaftNode
     /// <exception cref="ArgumentOutOfRangeException">It contains what is not applied.</exception>
     public void Compact(Snapshot snapshot, ulong keepEntries)
     {
-        ArgumentNullException.ThrowIfNull(snapshot);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(snapshot.Index, AppliedIndex, nameof(snapshot));
         if (snapshot.Index <= (_snapshot?.Index ?? 0))
         {

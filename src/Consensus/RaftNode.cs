@@ -25,9 +25,6 @@ internal sealed partial class RaftNode
     /// <exception cref="ArgumentException">The restored log has a gap or does not connect to the snapshot.</exception>
     public RaftNode(RaftConfig config, RaftRestore restore, Prng random, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(config);
-        ArgumentNullException.ThrowIfNull(restore);
-        ArgumentNullException.ThrowIfNull(random);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(config.ElectionTimeoutMin, config.ElectionTimeoutMax, nameof(config));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(config.HeartbeatInterval, config.ElectionTimeoutMin, nameof(config));
         (_config, _random, _now) = (config, random, now);
@@ -85,7 +82,6 @@ internal sealed partial class RaftNode
     /// <summary>Takes one message. What is late, duplicate or not for this node is dropped.</summary>
     public void Step(TimeSpan now, RaftMessage message)
     {
-        ArgumentNullException.ThrowIfNull(message);
         _now = now > _now ? now : _now;
         if (message.To != Id || message.From == Id || message.From == 0)
         {

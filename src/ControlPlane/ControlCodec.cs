@@ -20,7 +20,6 @@ internal static class ControlCodec
     /// <summary>Appends the message.</summary>
     public static void Write(ByteWriter writer, ControlMessage message)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         switch (message)
         {
             case ControlMessage.Raft raft:

@@ -62,7 +62,6 @@ internal sealed class ControlNode
     public ControlNode(
         ControlConfig config, ControlRestore restore, NodeEndpoints endpoints, string zone, Prng random, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(restore);
         _local = new(config, restore.Identity, endpoints, zone, random, now);
         _local.RestoreTopology(restore);
         _members = new(_local);

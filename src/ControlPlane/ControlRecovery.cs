@@ -10,7 +10,6 @@ internal static class ControlRecovery
     /// <summary>The newest topology that a directory holds, log included.</summary>
     public static Topology TopologyOf(ControlRestore restore)
     {
-        ArgumentNullException.ThrowIfNull(restore);
         var node = new ControlNode(new ControlConfig { Bootstrap = false }, restore, new NodeEndpoints("127.0.0.1"), "", new Prng(1), TimeSpan.Zero);
         return node.ReplayLog();
     }

@@ -46,14 +46,12 @@ internal sealed class ControlStore : IDisposable
     /// <summary>True when a node has used this directory before.</summary>
     public static bool IsUsed(IDisk disk)
     {
-        ArgumentNullException.ThrowIfNull(disk);
         return disk.Exists(IdentityFile);
     }
 
     /// <summary>The name of the cluster that a directory was created under; null where no node has used it, or its identity cannot be read.</summary>
     public static string? ClusterNameOf(IDisk disk)
     {
-        ArgumentNullException.ThrowIfNull(disk);
         return AtomicFile.Read(disk, IdentityFile) is AtomicFileResult.Found found ? Identity.Decode(found.Content.Span)?.ClusterName : null;
     }
 
@@ -67,7 +65,6 @@ internal sealed class ControlStore : IDisposable
     /// <summary>Also raises the boot epoch to the time, so that an old copy of a directory repeats no request id.</summary>
     internal static ControlOpenResult OpenAt(IDisk disk, string clusterName, Prng random, long unixSeconds)
     {
-        ArgumentNullException.ThrowIfNull(disk);
         Identity identity;
         switch (AtomicFile.Read(disk, IdentityFile))
         {

@@ -44,7 +44,6 @@ internal sealed class RangeController
     /// <summary>The owners of the first ranges, by shard; null while nobody could keep them.</summary>
     public static IReadOnlyList<IReadOnlyList<NodeId>>? First(IReadOnlyList<RangeCandidate> members, RangeSettings settings)
     {
-        ArgumentNullException.ThrowIfNull(settings);
         var living = members.Where(member => member.IsAlive).ToList();
         var controller = new RangeController(MetaRange.None, living, settings);
         return living.Count == 0 ? null : [.. Enumerable.Range(0, settings.Shards).Select(_ => controller.Fill())];
@@ -60,9 +59,6 @@ internal sealed class RangeController
         MetaRange map, IReadOnlyList<RangeCandidate> members, RangeSettings settings,
         Func<RangeDescriptor, NodeId, bool> mayDrop)
     {
-        ArgumentNullException.ThrowIfNull(map);
-        ArgumentNullException.ThrowIfNull(members);
-        ArgumentNullException.ThrowIfNull(settings);
         return new RangeController(map, members, settings).Steps(mayDrop);
     }
 

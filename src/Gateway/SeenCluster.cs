@@ -30,7 +30,6 @@ internal sealed record SeenCluster(Topology Topology, IReadOnlyCollection<NodeId
     /// <remarks>Who thinks half of the members dead, or more, is cut off itself: what was known before is better.</remarks>
     public SeenCluster With(Topology topology, IReadOnlyCollection<NodeId>? dead)
     {
-        ArgumentNullException.ThrowIfNull(topology);
         var believed = dead is not null && dead.Count * 2 < topology.Nodes.Count ? dead : Dead;
         return ReferenceEquals(topology, Topology) && believed.Order().SequenceEqual(Dead.Order()) ? this : new SeenCluster(topology, believed);
     }

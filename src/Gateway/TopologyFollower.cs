@@ -29,12 +29,7 @@ internal sealed class TopologyFollower : IAsyncDisposable
     private long _heard;
 
     /// <summary>Starts following. <paramref name="seeds"/> are the RESP addresses of some nodes.</summary>
-    public TopologyFollower(IReadOnlyList<HostPort> seeds, Func<string> password, TimeProvider time)
-        : this(seeds, new ClusterClientOptions { Password = password }, time)
-    {
-    }
-
-    internal TopologyFollower(IReadOnlyList<HostPort> seeds, ClusterClientOptions options, TimeProvider time)
+    public TopologyFollower(IReadOnlyList<HostPort> seeds, ClusterClientOptions options, TimeProvider time)
     {
         (_seeds, _time) = (seeds, time);
         _nodes = new ClusterClient(seeds, options with { ConnectTimeout = Patience }, time);

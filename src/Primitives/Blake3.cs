@@ -35,7 +35,6 @@ internal static class Blake3
     /// <summary>Derives a key from <paramref name="material"/>; the context is a hard-coded, globally unique text.</summary>
     public static void DeriveKey(string context, ReadOnlySpan<byte> material, Span<byte> output)
     {
-        ArgumentNullException.ThrowIfNull(context);
         using var hasher = Hasher.NewDeriveKey(context);
         hasher.Update(material);
         hasher.Finalize(output);

@@ -65,7 +65,6 @@ internal sealed class ByteWriter(int capacity = 256)
     /// <summary>A varint length, then UTF-8.</summary>
     public void Text(string value)
     {
-        ArgumentNullException.ThrowIfNull(value);
         var count = Encoding.UTF8.GetByteCount(value);
         Varint((ulong)count);
         Encoding.UTF8.GetBytes(value, Reserve(count));

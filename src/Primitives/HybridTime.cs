@@ -21,7 +21,6 @@ internal readonly record struct HybridTime(long PhysicalMs, ushort Counter, Node
     /// <summary>Writes <see cref="Size"/> bytes, whose byte order is the order of the readings.</summary>
     public void Write(ByteWriter writer)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         Span<byte> packed = stackalloc byte[8];
         System.Buffers.Binary.BinaryPrimitives.WriteUInt64BigEndian(packed, Packed);
         writer.Raw(packed);

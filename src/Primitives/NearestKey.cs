@@ -7,8 +7,6 @@ internal static class NearestKey
     /// <remarks>Near means at most a third of the longer one's length, and at least one edit.</remarks>
     public static string? Of(string key, IEnumerable<string> known)
     {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(known);
         string? nearest = null;
         var best = int.MaxValue;
         foreach (var candidate in known)
@@ -35,8 +33,6 @@ internal static class NearestKey
     /// <summary>Edits (insert, delete, replace, swap of neighbours) between two words: optimal string alignment.</summary>
     public static int Distance(string left, string right)
     {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(right);
         var rows = new int[left.Length + 1, right.Length + 1];
         for (var i = 0; i <= left.Length; i++)
         {

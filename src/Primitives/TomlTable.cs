@@ -19,7 +19,6 @@ internal sealed class TomlTable
     /// <remarks>As in TOML 1.1, an inline table may span lines and end with a comma.</remarks>
     public static TomlResult Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         return new TomlParser(text).Run();
     }
 
@@ -42,7 +41,6 @@ internal sealed class TomlTable
     /// <summary>An integer from <paramref name="min"/> to <paramref name="max"/>.</summary>
     public long? Integer(string key, long min, long max, ICollection<TomlError> errors)
     {
-        ArgumentNullException.ThrowIfNull(errors);
         var value = Typed<TomlValue.Integer>(key, "an integer", errors);
         if (value is not null && (value.Value < min || value.Value > max))
         {
@@ -80,7 +78,6 @@ internal sealed class TomlTable
     /// <summary>Adds an error for every key that is not <paramref name="known"/>, naming the nearest one that is.</summary>
     public void RefuseUnknown(IReadOnlyCollection<string> known, ICollection<TomlError> errors)
     {
-        ArgumentNullException.ThrowIfNull(errors);
         foreach (var entry in _entries)
         {
             if (!known.Contains(entry.Key))
@@ -99,7 +96,6 @@ internal sealed class TomlTable
     private T? Typed<T>(string key, string wanted, ICollection<TomlError> errors)
         where T : TomlValue
     {
-        ArgumentNullException.ThrowIfNull(errors);
         var value = this[key];
         if (value is not null and not T)
         {

@@ -9,7 +9,6 @@ internal static class TomlText
     /// <summary>The text as a basic TOML string, quotes included.</summary>
     public static string Quote(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var quoted = new StringBuilder("\"");
         foreach (var c in text)
         {

@@ -55,7 +55,6 @@ internal sealed class EpochHistory
     /// <returns>0 when one of the logs is empty; null when the histories have nothing in common, which says nothing of the logs.</returns>
     public ulong? CommonPrefix(EpochHistory other, ulong myLast, ulong otherLast)
     {
-        ArgumentNullException.ThrowIfNull(other);
         var (mine, theirs) = (_entries.Length - 1, other._entries.Length - 1);
         while (mine >= 0 && theirs >= 0)
         {
@@ -79,7 +78,6 @@ internal sealed class EpochHistory
     /// <summary>Appends the wire form: a count, then cluster, epoch and first LSN of each.</summary>
     public void Write(ByteWriter writer)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         writer.Varint((ulong)_entries.Length);
         foreach (var entry in _entries)
         {
@@ -123,7 +121,6 @@ internal sealed class EpochHistory
     /// <summary>Reads <see cref="ToString"/>'s form; false when malformed.</summary>
     public static bool TryParse(string text, out EpochHistory history)
     {
-        ArgumentNullException.ThrowIfNull(text);
         history = Empty;
         if (text.Length == 0)
         {

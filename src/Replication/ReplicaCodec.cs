@@ -28,8 +28,6 @@ internal static class ReplicaCodec
     /// <summary>Appends the message.</summary>
     public static void Write(ByteWriter writer, ReplicaMessage message)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(message);
         switch (message)
         {
             case ReplicaMessage.Hello m:

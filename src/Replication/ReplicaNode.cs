@@ -42,8 +42,6 @@ internal sealed partial class ReplicaNode
     /// <summary>Starts as a follower of nobody: whatever it was before, the first view says what it is now.</summary>
     public ReplicaNode(NodeId self, ReplicationConfig config, IReplicatedLog log, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(config);
-        ArgumentNullException.ThrowIfNull(log);
         (Self, _config, _log, _now) = (self, config, log, now);
         _lastNumber = ((ulong)config.Incarnation << 32) | config.FirstNumber;
         _own = new OwnCopy(log, config.Ack);
@@ -92,7 +90,6 @@ internal sealed partial class ReplicaNode
     /// <summary>Takes one input. Call <see cref="Tick"/> after each batch of them.</summary>
     public void Handle(TimeSpan now, ReplicaInput input, List<ReplicaEffect> effects)
     {
-        ArgumentNullException.ThrowIfNull(effects);
         _now = Later(now, _now);
         switch (input)
         {
@@ -144,7 +141,6 @@ internal sealed partial class ReplicaNode
     /// <summary>Lets time pass to <paramref name="now"/> and settles everything that the inputs since the last call caused.</summary>
     public void Tick(TimeSpan now, List<ReplicaEffect> effects)
     {
-        ArgumentNullException.ThrowIfNull(effects);
         _now = Later(now, _now);
         var due = _now >= _nextHousekeeping;
         if (due)

@@ -17,15 +17,9 @@ internal sealed class CallProof
     private readonly byte[]?[] _keys; // null stands for no secret
     private readonly Func<byte[]?> _password;
 
-    /// <param name="secret">The cluster's secret; empty for none, then nothing is proven and nothing checked.</param>
-    public CallProof(string secret)
-        : this([secret ?? throw new ArgumentNullException(nameof(secret))], () => null)
-    {
-    }
-
     /// <param name="secrets">The first proves, and each is accepted.</param>
     /// <param name="password">The digest of <c>requirepass</c>, if set. It takes the place of an empty secret.</param>
-    internal CallProof(IReadOnlyList<string> secrets, Func<byte[]?> password)
+    public CallProof(IReadOnlyList<string> secrets, Func<byte[]?> password)
     {
         _keys = [.. secrets.Select(secret => secret.Length == 0 ? null : KeyOf(Encoding.UTF8.GetBytes(secret)))];
         (_password, AcceptsNoSecret) = (password, _keys.Contains(null));

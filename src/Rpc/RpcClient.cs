@@ -43,12 +43,8 @@ internal sealed class RpcClient : IDisposable
 
     /// <param name="proof">Of the cluster's secret.</param>
     /// <param name="time">Deadlines run on it.</param>
-    public RpcClient(CallProof proof, TimeProvider time)
-        : this(proof, time, null)
-    {
-    }
-
-    internal RpcClient(CallProof proof, TimeProvider time, PeerSecurity? security)
+    /// <param name="security">The certificates for TLS; null for none.</param>
+    public RpcClient(CallProof proof, TimeProvider time, PeerSecurity? security)
     {
         (_proof, _time, _tls) = (proof, time, security is { Tls.DialsTls: true } ? security : null);
         _http = new(new TimeoutHandler(new SocketsHttpHandler
@@ -105,7 +101,6 @@ internal sealed class RpcClient : IDisposable
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
-        ArgumentNullException.ThrowIfNull(take);
         ValueTask Take(TResponse message)
         {
             take(message);
@@ -121,9 +116,6 @@ internal sealed class RpcClient : IDisposable
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
-        ArgumentNullException.ThrowIfNull(method);
-        ArgumentNullException.ThrowIfNull(request);
-        ArgumentNullException.ThrowIfNull(take);
         using var deadline = new CancellationTokenSource(within, _time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
         using var message = new RequestBytes(request);

@@ -92,7 +92,6 @@ internal sealed class RpcHandler
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
-        ArgumentNullException.ThrowIfNull(method);
         return new RpcHandler(method.Service, method.Name, method.Right, () => new TRequest().Descriptor.File, () =>
         {
             var requests = new Marshaller<TRequest>(

@@ -65,8 +65,6 @@ internal sealed record ClusterFile
     /// <param name="self">Overrides the file's <c>node_id</c>, so that all nodes may share one file.</param>
     public static ClusterFileResult Load(string path, Func<string, string> readFile, string? self = null)
     {
-        ArgumentNullException.ThrowIfNull(path);
-        ArgumentNullException.ThrowIfNull(readFile);
         return LoadWith(path, readFile, text => Read(text, path, self));
     }
 
@@ -98,8 +96,6 @@ internal sealed record ClusterFile
     /// <param name="self">Overrides the file's <c>node_id</c>, so that all nodes may share one file.</param>
     public static ClusterFileResult Read(string text, string path, string? self = null)
     {
-        ArgumentNullException.ThrowIfNull(text);
-        ArgumentNullException.ThrowIfNull(path);
         return new ClusterFileReader(path, self).Read(text);
     }
 

@@ -28,7 +28,6 @@ internal abstract record CommandResult
     /// <summary>Appends the result.</summary>
     public void Write(ByteWriter writer)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         switch (this)
         {
             case Done done:

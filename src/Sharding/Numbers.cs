@@ -6,7 +6,6 @@ internal static class Numbers
     /// <summary>Ascending numbers with runs joined: <c>3-5, 9</c>. Empty for none.</summary>
     public static string Runs(IEnumerable<int> numbers)
     {
-        ArgumentNullException.ThrowIfNull(numbers);
         var runs = new List<SlotRange>();
         foreach (var number in numbers)
         {

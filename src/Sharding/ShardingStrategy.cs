@@ -18,7 +18,6 @@ internal abstract record ShardingStrategy
     /// <summary>Reads a strategy as settings have it; null for anything else. A cluster file has tables and nanoseconds.</summary>
     public static ShardingStrategy? Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         return text.Split(':') switch
         {
             ["BySeries"] => new BySeries(),

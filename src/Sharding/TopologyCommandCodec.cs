@@ -73,8 +73,6 @@ internal static class TopologyCommandCodec
     /// <summary>Appends the command.</summary>
     public static void Write(ByteWriter writer, TopologyCommand command)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(command);
         switch (command)
         {
             case TopologyCommand.FoundCluster found:
@@ -148,7 +146,6 @@ internal static class TopologyCommandCodec
     /// <summary>Appends a request id.</summary>
     public static void WriteRequest(ByteWriter writer, RequestId request)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         writer.Node(request.Proposer);
         writer.Varint(request.Sequence);
     }

@@ -27,7 +27,6 @@ internal sealed class TopologyMachine
     /// <exception cref="ArgumentOutOfRangeException">The index is not above the last one applied.</exception>
     public CommandResult Apply(ulong index, TopologyCommand command)
     {
-        ArgumentNullException.ThrowIfNull(command);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(index, Topology.Version);
         var result = WindowOf(command.Request.Proposer, index).Find(command.Request.Sequence);
         if (result is null)

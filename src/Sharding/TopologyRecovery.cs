@@ -17,8 +17,6 @@ internal sealed record TopologyRecovery(TopologyMachine Machine, IReadOnlyList<s
     /// </remarks>
     public static TopologyRecovery Of(Topology topology, ClusterId cluster, IReadOnlyCollection<NodeId> kept)
     {
-        ArgumentNullException.ThrowIfNull(topology);
-        ArgumentNullException.ThrowIfNull(kept);
         kept = [.. topology.Nodes.Where(node => kept.Contains(node.MachineId)).Select(node => node.Id)];
         var losses = new List<string>
         {

@@ -131,7 +131,6 @@ internal sealed class Simulation
     /// <summary>Runs one seed to the end. The result includes any oracle violation or exception.</summary>
     public static SimulationResult Run(SimulationOptions options)
     {
-        ArgumentNullException.ThrowIfNull(options);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Nodes, 32, nameof(options));
         return RunAnySize(options);
     }

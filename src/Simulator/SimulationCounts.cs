@@ -42,7 +42,6 @@ internal sealed class SimulationCounts
     /// <summary>Adds another run's counts.</summary>
     public void Add(SimulationCounts other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         foreach (var (name, count) in other._counts)
         {
             Add(name, count);

@@ -20,7 +20,7 @@ internal sealed class VirtualNetwork
     /// <summary>Alpha of the tail's Pareto distribution: a mean, but hardly a variance.</summary>
     private const double TailShape = 1.3;
 
-    private static readonly PacketSeal Seal = new("", "simulation");
+    private static readonly PacketSeal Seal = new([""], "simulation");
 
     private static readonly TimeSpan LongestQueue = TimeSpan.FromSeconds(10);
 

@@ -62,7 +62,6 @@ internal sealed class MemoryDisk : IDisk
     /// <summary>Ends this life of the disk's user: decides what of the pending changes survives, and kills all open files.</summary>
     public void Crash(Prng random, CrashMode mode)
     {
-        ArgumentNullException.ThrowIfNull(random);
         Repair();
         _life++;
         if (mode == CrashMode.KeepAll)

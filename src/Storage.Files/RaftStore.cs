@@ -42,7 +42,6 @@ internal sealed class RaftStore : IDisposable
     /// <summary>With <paramref name="files"/>, neither the snapshot's data nor the entries are loaded.</summary>
     internal static RaftOpenResult Open(IDisk disk, string directory, WalOptions options, SnapshotFolder? files = null)
     {
-        ArgumentNullException.ThrowIfNull(disk);
         disk.CreateDirectory(directory);
         var ballotPath = $"{directory}/{BallotName}";
         var hasBallot = disk.Exists(ballotPath);
@@ -107,7 +106,6 @@ internal sealed class RaftStore : IDisposable
     /// <exception cref="DiskFailure">The disk failed, now or earlier: the process must end.</exception>
     public void Write(RaftWrite write)
     {
-        ArgumentNullException.ThrowIfNull(write);
         ThrowIfFailed();
         try
         {

@@ -13,7 +13,6 @@ internal sealed partial class Wal
     /// <exception cref="DiskFailure">What was written cannot be read, or is damaged.</exception>
     public ulong Read(ulong from, int bytes, Action<ulong, ReadOnlySpan<byte>> visitor)
     {
-        ArgumentNullException.ThrowIfNull(visitor);
         ThrowIfFailed();
         var next = Math.Max(from, FirstLsn);
         foreach (var segment in _segments)

@@ -136,7 +136,6 @@ internal sealed partial class Wal
     /// <summary>The task has run: what it did counts from here on.</summary>
     public void End(WalTask task)
     {
-        ArgumentNullException.ThrowIfNull(task);
         if (!ReferenceEquals(task, _task))
         {
             throw new InvalidOperationException("Not the task that this log waits for.");

@@ -91,7 +91,6 @@ internal sealed partial class Wal : IDisposable
     /// <remarks>If the result is a refusal, what the visitor was given is a prefix of the log and must not be used.</remarks>
     public static WalOpenResult Open(IDisk disk, string directory, WalOptions options, WalVisitor visitor)
     {
-        ArgumentNullException.ThrowIfNull(disk);
         disk.CreateDirectory(directory);
         var replay = new WalReplay(disk, directory, visitor) { MayEndInZeros = options.MayPreallocate };
         if (replay.Run() is { } refusal)

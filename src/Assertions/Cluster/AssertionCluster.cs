@@ -182,8 +182,6 @@ internal sealed class AssertionCluster : IDisposable
     public async Task<ClusterMap> MapAfterAsync(
         ClusterMap old, IReadOnlyList<PeerAnswer?> answers, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(old);
-        ArgumentNullException.ThrowIfNull(answers);
         foreach (var answer in answers)
         {
             if (answer is { IsStaleRoute: true } && RangeNews.Read(answer.Body, old.Topology.ClusterId) is { Count: > 0 } news)

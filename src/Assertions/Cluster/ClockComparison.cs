@@ -27,7 +27,6 @@ internal static class ClockComparison
     /// <summary>Why this node's clock cannot be trusted; null if nothing speaks against it.</summary>
     public static string? ProblemOf(IReadOnlyCollection<ClockReading> peers)
     {
-        ArgumentNullException.ThrowIfNull(peers);
         if (peers.Count < FewestPeers)
         {
             return null;

@@ -32,7 +32,6 @@ internal sealed class ClockWatch : IAsyncDisposable
     /// <param name="judged">Told of each change: what is wrong, or null.</param>
     public ClockWatch(AssertionCluster cluster, Func<HostPort, CancellationToken, Task<ClockReading?>> read, TimeProvider time, Action<string?> judged)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         (_cluster, _read, _time, _judged) = (cluster, read, time, judged);
         _turn = (int)(cluster.Map.Self.Low % ushort.MaxValue);
         _running = Task.Run(RunAsync);

@@ -106,7 +106,6 @@ internal sealed class ClusterMap
     /// <param name="news">All that changed since <see cref="RangesVersion"/>, as that member knows them.</param>
     public ClusterMap With(IReadOnlyList<RangeDescriptor> news)
     {
-        ArgumentNullException.ThrowIfNull(news);
         var ranges = Ranges;
         foreach (var range in news.Where(range => range.Shard < ranges.ShardCount))
         {
@@ -128,7 +127,6 @@ internal sealed class ClusterMap
     /// <summary>Who can answer for a range: living owners that serve it, then those thought dead, which may not be. Ranges begin with different ones.</summary>
     public IReadOnlyList<ClusterPeer> OwnersOf(RangeDescriptor range)
     {
-        ArgumentNullException.ThrowIfNull(range);
         var (living, others) = (new List<ClusterPeer>(range.Owners.Count), new List<ClusterPeer>());
         for (var place = 0; place < range.Owners.Count; place++)
         {

@@ -15,7 +15,6 @@ internal static class KeptRecords
     /// <param name="target">For whom they were kept.</param>
     public static IReadOnlyList<ClusterPeer> Takers(ClusterMap map, NodeId target)
     {
-        ArgumentNullException.ThrowIfNull(map);
         return map.Find(target) is { } peer ? [peer] : [.. map.Peers.Where(each => each.KeepsAssertions)];
     }
 }

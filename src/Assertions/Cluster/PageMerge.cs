@@ -22,7 +22,6 @@ internal static class PageMerge
     /// <returns>The items, and where the next page begins after; null at the end.</returns>
     public static (IReadOnlyList<JsonElement> Items, ClaimKey? Next) Merge(IReadOnlyList<PagePart> parts, int limit)
     {
-        ArgumentNullException.ThrowIfNull(parts);
         var (items, next) = Merge(
             [.. parts.Select(part => (part.Items, part.Through is { } key ? ContestedKeys.NamesOf(key) : null))],
             static _ => [], limit);

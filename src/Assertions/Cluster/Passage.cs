@@ -20,7 +20,6 @@ internal sealed record Passage(ulong RangesVersion, IReadOnlyList<NodeId> Among)
     /// <summary>Reads a header; null if it is malformed.</summary>
     public static Passage? TryRead(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var parts = text.Split(';');
         if (parts.Length > 2 || !ulong.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var version))
         {
@@ -49,14 +48,12 @@ internal sealed record Passage(ulong RangesVersion, IReadOnlyList<NodeId> Among)
     /// <summary>The ranges that a node speaks for.</summary>
     public HashSet<ulong> SpokenFor(NodeId node, MetaRange ranges)
     {
-        ArgumentNullException.ThrowIfNull(ranges);
         return [.. ranges.Ranges.Where(range => Speaker(range) == node).Select(range => range.Id)];
     }
 
     /// <summary>Who speaks for a range; none if nobody of them serves it.</summary>
     public NodeId Speaker(RangeDescriptor range)
     {
-        ArgumentNullException.ThrowIfNull(range);
         foreach (var node in Among)
         {
             if (range.IsServedBy(node))

@@ -79,7 +79,6 @@ internal sealed class PeerHttp : IDisposable
     /// <param name="cancellation">Nobody wants to know any more: it throws.</param>
     public async Task<PeerAnswer?> AskAsync(HostPort peer, PeerRequest request, TimeSpan within, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(request);
         if (within <= TimeSpan.Zero)
         {
             return null;

@@ -45,7 +45,6 @@ internal sealed class RangeSyncer : IAsyncDisposable
     public RangeSyncer(
         AssertionCluster cluster, RangeTrees trees, SyncSides sides, Prng random, TimeProvider time, Action<SyncPair, SyncReport, TimeSpan> compared, Action<Exception> faulted)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         _repair = new ClaimRepair(cluster.Barriers?.Round, random);
         _driver = new(time, faulted) { IsUrgent = () => Round.IsUrgent, Gate = cluster.Barriers?.Gate ?? new() };
         _dropper = new(cluster, _driver);

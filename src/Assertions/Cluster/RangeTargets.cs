@@ -9,7 +9,6 @@ internal static class RangeTargets
     /// <summary>By the map as it is now, with nodes that are there.</summary>
     public static IEnumerable<SyncTarget> Of(ClusterMap map)
     {
-        ArgumentNullException.ThrowIfNull(map);
         var owned = map.Ranges.Ranges.Where(range => range.IsOwnedBy(map.Self)).ToList();
 
         // Watermarks wait for the comparisons with these nodes, so they keep the full rate.

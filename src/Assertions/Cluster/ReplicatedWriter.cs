@@ -24,16 +24,8 @@ internal sealed class ReplicatedWriter
     private readonly Func<ClusterMap>? _newestMap;
     private readonly TimeProvider _time;
 
-    /// <summary><paramref name="send"/> sends records to a member, as hints if it names another member, and yields true
-    /// once they are durable there. <paramref name="time"/> is used for deadlines.</summary>
-    public ReplicatedWriter(
-        AssertionService service, Func<ClusterPeer, NodeId, IReadOnlyList<Record>, Task<bool>> send, TimeProvider time)
-        : this(service, async (copy, _) => await send(copy.To, copy.HintFor, copy.Records) ? 0 : null, newestMap: null, time)
-    {
-    }
-
     /// <summary><paramref name="send"/> yields the argument of <see cref="ClaimWrite.Answered"/>.</summary>
-    internal ReplicatedWriter(
+    public ReplicatedWriter(
         AssertionService service, Func<ClaimCopy, WriteTag?, Task<ulong?>> send, Func<ClusterMap>? newestMap, TimeProvider time) =>
         (_service, _send, _newestMap, _time) = (service, send, newestMap, time);
 
@@ -43,8 +35,6 @@ internal sealed class ReplicatedWriter
     /// <summary>Whether the copies that a level requires can be made now. If not, nothing should be stored.</summary>
     public static bool CanReach(ClusterMap map, AckLevel level, RangeWrite write)
     {
-        ArgumentNullException.ThrowIfNull(map);
-        ArgumentNullException.ThrowIfNull(write);
         if (map.LacksSecondCopy)
         {
             return false;
@@ -63,8 +53,6 @@ internal sealed class ReplicatedWriter
     /// <summary>Stores and replicates until every range has its copies, no more are possible, or time is up.</summary>
     public async Task<WriteOutcome> WriteAsync(ClusterMap map, AckLevel level, IReadOnlyList<RangeWrite> writes, TimeSpan within, CancellationToken aborted)
     {
-        ArgumentNullException.ThrowIfNull(map);
-        ArgumentNullException.ThrowIfNull(writes);
         if (level < AckLevel.Quorum || map.IsAlone)
         {
             return (await WriteOnceAsync(map, level, writes, within, aborted)).Outcome;

@@ -11,8 +11,6 @@ internal static class Speakers
     /// <param name="failed">Nodes that did not answer a moment ago.</param>
     public static IReadOnlyList<NodeId>? Choose(ClusterMap map, ReadOnlySpan<byte> prefix, IReadOnlyCollection<NodeId> failed)
     {
-        ArgumentNullException.ThrowIfNull(map);
-        ArgumentNullException.ThrowIfNull(failed);
         var left = map.Ranges.Overlapping(prefix).ToList();
         var (chosen, living) = (new List<NodeId>(), map.Peers.Where(peer => (map.Readers?.Contains(peer.Id) ?? peer.IsAlive) && !failed.Contains(peer.Id)).Select(peer => peer.Id).ToList());
         if (map.AnswersAlone)

@@ -23,7 +23,6 @@ internal sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnsw
     internal async Task<SyncReport> CompareAsync(
         SetName set, ClusterPeer peer, bool givesOnly, Action<SyncReport> advanced, CancellationToken ended)
     {
-        ArgumentNullException.ThrowIfNull(peer);
         var session = new SyncSession(set, givesOnly)
         {
             CopiesInBulk = CopiesInBulk(),

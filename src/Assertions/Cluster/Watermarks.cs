@@ -15,7 +15,6 @@ internal sealed class Watermarks
     /// <summary>The lowest: 0 while one is not known, <see cref="long.MaxValue"/> if nobody else keeps what this node does. Forgets owners that are none any more.</summary>
     public long Lowest(ClusterMap map)
     {
-        ArgumentNullException.ThrowIfNull(map);
         var (lowest, present) = (long.MaxValue, new Dictionary<SyncPair, long>());
         foreach (var range in map.Ranges.Ranges.Where(range => range.IsOwnedBy(map.Self)))
         {

@@ -18,10 +18,6 @@ internal static partial class AssertionEngine
     public static Invalid? Compare(
         AssertionReader reader, KeySelection selection, LensOptions options, (long FromMs, long ToMs) times, PageRequest wanted, out ChangePage page)
     {
-        ArgumentNullException.ThrowIfNull(reader);
-        ArgumentNullException.ThrowIfNull(selection);
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(wanted);
         var changes = new List<KeyChange>();
         Invalid? refusal = null;
         var dependsOnActs = false;

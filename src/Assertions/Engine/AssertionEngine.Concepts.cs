@@ -19,7 +19,6 @@ internal static partial class AssertionEngine
         AssertionReader reader, Utf8Text path, Utf8Text after, int limit, long nowMs, CancellationToken ended,
         EngineLimits? limits = null)
     {
-        ArgumentNullException.ThrowIfNull(reader);
         limits ??= EngineLimits.Default;
         var (own, hasMoreOwn) = ConceptPath.TryCreate(path, out var concept) is null
             ? Look(reader, KeySelection.Of(concept), limits.Page(limits.KeysOfPlace), nowMs, ended)

@@ -15,10 +15,6 @@ internal static partial class AssertionEngine
     /// <param name="page">The answers.</param>
     public static Invalid? Ask(AssertionReader reader, KeySelection selection, LensOptions options, PageRequest wanted, out LensPage page)
     {
-        ArgumentNullException.ThrowIfNull(reader);
-        ArgumentNullException.ThrowIfNull(selection);
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(wanted);
         var answers = new List<KeyAnswer>();
         Invalid? refusal = null;
         var dependsOnActs = false;

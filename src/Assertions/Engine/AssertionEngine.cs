@@ -15,8 +15,6 @@ internal static partial class AssertionEngine
     /// <summary>The records that a post comes to, added to <paramref name="records"/>: the claim first, then its signature if it has one.</summary>
     public static void Post(PostedAssertion posted, HybridTime at, List<Record> records)
     {
-        ArgumentNullException.ThrowIfNull(posted);
-        ArgumentNullException.ThrowIfNull(records);
         records.Add(new Record.Claim(posted.Id, at, posted.Canonical));
         if (!posted.Signature.IsEmpty)
         {
@@ -27,7 +25,6 @@ internal static partial class AssertionEngine
     /// <summary>What is known of an assertion; or the refusal, if nothing is or its content is gone.</summary>
     public static Invalid? Find(AssertionReader reader, AssertionId id, out ClaimState? state)
     {
-        ArgumentNullException.ThrowIfNull(reader);
         state = reader.State(id);
         return state is not null ? null : Missing(reader, id);
     }
@@ -45,7 +42,6 @@ internal static partial class AssertionEngine
     /// <summary>What was asserted; or the refusal, as of <see cref="Find"/>. What happened to it since is not read.</summary>
     public static Invalid? FindClaim(AssertionReader reader, AssertionId id, out Assertion? claim)
     {
-        ArgumentNullException.ThrowIfNull(reader);
         claim = reader.Claim(id);
         return claim is not null ? null : Missing(reader, id);
     }
@@ -57,8 +53,6 @@ internal static partial class AssertionEngine
     /// <summary>As <see cref="Check(AssertionReader, PostedVote)"/>, with other limits.</summary>
     public static Invalid? Check(AssertionReader reader, PostedVote vote, EngineLimits limits)
     {
-        ArgumentNullException.ThrowIfNull(vote);
-        ArgumentNullException.ThrowIfNull(limits);
         if (FindClaim(reader, vote.Id, out _) is { } invalid)
         {
             return invalid;
@@ -72,14 +66,12 @@ internal static partial class AssertionEngine
     /// <summary>Whether a step of the review can be taken.</summary>
     public static Invalid? Check(AssertionReader reader, PostedStep step)
     {
-        ArgumentNullException.ThrowIfNull(step);
         return FindClaim(reader, step.Id, out _);
     }
 
     /// <summary>Whether a retraction can be taken: by the author. One by anybody else would be kept and never count.</summary>
     public static Invalid? Check(AssertionReader reader, PostedRetraction retraction)
     {
-        ArgumentNullException.ThrowIfNull(retraction);
         return FindClaim(reader, retraction.Id, out var claim) ?? (claim!.Agent == retraction.Agent
             ? null
             : new Invalid(RefusalCodes.NotTheAuthor, "/agent", $"{retraction.Id} was asserted by {Name(claim.Agent)}, not by {Name(retraction.Agent)}"));
@@ -88,50 +80,42 @@ internal static partial class AssertionEngine
     /// <summary>Whether an administrator can retract it: there is content to take back.</summary>
     public static Invalid? CheckRetraction(AssertionReader reader, PostedRemoval removal)
     {
-        ArgumentNullException.ThrowIfNull(removal);
         return FindClaim(reader, removal.Id, out _);
     }
 
     /// <summary>Whether an administrator can redact it: it is known, its content perhaps gone already.</summary>
     public static Invalid? CheckRedaction(AssertionReader reader, PostedRemoval removal)
     {
-        ArgumentNullException.ThrowIfNull(reader);
-        ArgumentNullException.ThrowIfNull(removal);
         return Missing(reader, removal.Id) is { Code: RefusalCodes.UnknownAssertion } unknown ? unknown : null;
     }
 
     /// <summary>The record of a vote that was checked.</summary>
     public static Record RecordOf(PostedVote vote, HybridTime at)
     {
-        ArgumentNullException.ThrowIfNull(vote);
         return new Record.Vote(vote.Id, vote.Agent, vote.ValuePpm, at);
     }
 
     /// <summary>The record of a retraction that was checked.</summary>
     public static Record RecordOf(PostedRetraction retraction, HybridTime at)
     {
-        ArgumentNullException.ThrowIfNull(retraction);
         return new Record.Retraction(retraction.Id, retraction.Agent, at);
     }
 
     /// <summary>The record of an administrator's retraction that was checked.</summary>
     public static Record RetractionOf(PostedRemoval removal, HybridTime at)
     {
-        ArgumentNullException.ThrowIfNull(removal);
         return new Record.Retraction(removal.Id, AgentKey.Administrator, at);
     }
 
     /// <summary>The record of a redaction that was checked.</summary>
     public static Record RedactionOf(PostedRemoval removal, HybridTime at)
     {
-        ArgumentNullException.ThrowIfNull(removal);
         return new Record.Redaction(removal.Id, at);
     }
 
     /// <summary>The record of a step that was checked.</summary>
     public static Record RecordOf(PostedStep step, HybridTime at)
     {
-        ArgumentNullException.ThrowIfNull(step);
         return new Record.LifecycleEvent(step.Id, step.State, at, step.Agent);
     }
 

@@ -29,7 +29,6 @@ internal static class MerkleTree
     /// <summary>Whether a path leads from an id, at an index of so many, to a root (RFC 9162, 2.1.3.2).</summary>
     public static bool Leads(AssertionId id, long index, long count, IReadOnlyList<byte[]> path, ReadOnlySpan<byte> root)
     {
-        ArgumentNullException.ThrowIfNull(path);
         if (index < 0 || index >= count)
         {
             return false;

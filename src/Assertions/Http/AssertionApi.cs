@@ -24,14 +24,9 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
     private volatile RequestRouting? _routing;
     private volatile IReadOnlyList<Route> _routes;
 
-    /// <summary>Creates a node's API. <paramref name="cluster"/> may be called on any thread. <paramref name="failed"/>
-    /// receives the exception that ended a request.</summary>
-    public AssertionApi(Func<ClusterView> cluster, Action<Exception> failed)
-        : this(cluster, ApiLimits.Default, (_, fault) => failed(fault))
-    {
-    }
-
-    internal AssertionApi(Func<ClusterView> cluster, ApiLimits limits, Action<string, Exception> failed)
+    /// <summary>Creates a node's API. <c>cluster</c> may be called on any thread. <c>failed</c> receives a
+    /// request's id and the exception that ended it.</summary>
+    public AssertionApi(Func<ClusterView> cluster, ApiLimits limits, Action<string, Exception> failed)
     {
         (_cluster, _limits, _bodies, _failed) = (cluster, limits, new BodyBudget(limits.BodyMemory), failed);
         _requests = _metrics.Register(Metrics);

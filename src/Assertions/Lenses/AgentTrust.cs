@@ -44,7 +44,6 @@ internal sealed class AgentTrust
     /// <summary>These opinions over others: where both name an agent, these hold.</summary>
     public AgentTrust Over(AgentTrust lower)
     {
-        ArgumentNullException.ThrowIfNull(lower);
         return Of(Named.Concat(lower.Named.Where(trust => Array.BinarySearch(_agents, trust.Agent) < 0)));
     }
 

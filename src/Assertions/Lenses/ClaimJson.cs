@@ -10,28 +10,23 @@ internal static class ClaimJson
     /// <summary>Writes a claim as a lens counts it.</summary>
     public static void Write(Utf8JsonWriter json, LensClaim claim)
     {
-        ArgumentNullException.ThrowIfNull(claim);
         Write(json, claim.State, claim.ConfidencePpm);
     }
 
     /// <summary>Writes a claim with its stated confidence.</summary>
     public static void Write(Utf8JsonWriter json, ClaimState state)
     {
-        ArgumentNullException.ThrowIfNull(state);
         Write(json, state, state.Assertion.ConfidencePpm);
     }
 
     /// <summary>Writes the members of a claim, with its stated confidence, into an object that is open.</summary>
     public static void WriteMembers(Utf8JsonWriter json, ClaimState state)
     {
-        ArgumentNullException.ThrowIfNull(json);
-        ArgumentNullException.ThrowIfNull(state);
         WriteMembers(json, state, state.Assertion.ConfidencePpm);
     }
 
     private static void Write(Utf8JsonWriter json, ClaimState state, uint confidencePpm)
     {
-        ArgumentNullException.ThrowIfNull(json);
         json.WriteStartObject();
         WriteMembers(json, state, confidencePpm);
         json.WriteEndObject();

@@ -19,8 +19,6 @@ internal static class Lens
     /// </param>
     public static LensAnswer Resolve(IReadOnlyList<ClaimState> claims, LensOptions options)
     {
-        ArgumentNullException.ThrowIfNull(claims);
-        ArgumentNullException.ThrowIfNull(options);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(claims.Count, MaxClaims, nameof(claims));
         var (candidates, excluded) = CandidateFilter.Apply(claims, options);
         var groups = ValueGroups.Of(candidates, options.CandidateTrust);

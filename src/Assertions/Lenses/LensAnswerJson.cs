@@ -10,8 +10,6 @@ internal static class LensAnswerJson
     /// <summary>Writes the members of an answer into an object that is open.</summary>
     public static void WriteMembers(Utf8JsonWriter json, LensAnswer answer)
     {
-        ArgumentNullException.ThrowIfNull(json);
-        ArgumentNullException.ThrowIfNull(answer);
         WriteOptions(json, answer.Options);
         json.WritePropertyName("winner");
         if (answer.Winner is { } winner)
@@ -63,7 +61,6 @@ internal static class LensAnswerJson
     /// <summary>Writes an answer as a JSON object.</summary>
     public static void Write(Utf8JsonWriter json, LensAnswer answer)
     {
-        ArgumentNullException.ThrowIfNull(json);
         json.WriteStartObject();
         WriteMembers(json, answer);
         json.WriteEndObject();

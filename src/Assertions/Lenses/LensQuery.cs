@@ -33,7 +33,6 @@ internal sealed class LensQuery
     /// <summary>Reads all parameters; one that no lens has is refused.</summary>
     public static Invalid? TryParse(IEnumerable<KeyValuePair<string, string>> given, out LensOptions? options)
     {
-        ArgumentNullException.ThrowIfNull(given);
         options = null;
         var query = new LensQuery();
         foreach (var (name, value) in given)
@@ -51,8 +50,6 @@ internal sealed class LensQuery
     /// <summary>Reads one parameter.</summary>
     public Invalid? Set(string name, string value)
     {
-        ArgumentNullException.ThrowIfNull(name);
-        ArgumentNullException.ThrowIfNull(value);
         var index = Array.IndexOf(Known, name);
         if (index < 0)
         {

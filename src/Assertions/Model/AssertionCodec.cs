@@ -36,7 +36,6 @@ internal static class AssertionCodec
     /// <summary>Appends the canonical body; an assertion that breaks <see cref="AssertionRules"/> is misuse and throws.</summary>
     public static void Write(ByteWriter writer, Assertion assertion)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         if (AssertionRules.Check(assertion) is { } invalid)
         {
             throw new ArgumentException($"{invalid.Field}: {invalid.Reason}", nameof(assertion));

@@ -13,7 +13,6 @@ internal static partial class AssertionJson
     /// <param name="posted">The assertion, null if it was refused.</param>
     public static Invalid? TryRead(ReadOnlySpan<byte> utf8, ByteWriter scratch, out PostedAssertion? posted)
     {
-        ArgumentNullException.ThrowIfNull(scratch);
         posted = null;
         return JsonBody.Read(utf8, MaxBytes, PostedFields.Read, out PostedFields read) ?? Complete(read, scratch, out posted);
     }

@@ -11,8 +11,6 @@ internal static partial class AssertionJson
     /// <summary>Writes the members of an assertion into an object that is open: id, then the stated fields in canonical order.</summary>
     public static void WriteMembers(Utf8JsonWriter json, AssertionId id, Assertion assertion)
     {
-        ArgumentNullException.ThrowIfNull(json);
-        ArgumentNullException.ThrowIfNull(assertion);
         json.WriteString("id", id.ToString());
         json.WriteString("subject", assertion.Subject.Span);
         json.WriteString("predicate", assertion.Predicate.Span);
@@ -55,7 +53,6 @@ internal static partial class AssertionJson
     /// <summary>The same with its author's signature, unless that is empty.</summary>
     internal static void Write(Utf8JsonWriter json, AssertionId id, Assertion assertion, ReadOnlySpan<byte> signature)
     {
-        ArgumentNullException.ThrowIfNull(json);
         json.WriteStartObject();
         WriteMembers(json, id, assertion);
         if (!signature.IsEmpty)
@@ -69,7 +66,6 @@ internal static partial class AssertionJson
     /// <summary>Writes a value in its first shape: <c>{"type":"Number","value":1}</c>.</summary>
     public static void WriteObject(Utf8JsonWriter json, ClaimObject value)
     {
-        ArgumentNullException.ThrowIfNull(json);
         json.WriteStartObject();
         json.WriteString("type", ClaimObject.NameOf(value.Kind));
         json.WritePropertyName("value");

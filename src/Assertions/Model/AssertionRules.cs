@@ -6,7 +6,6 @@ internal static class AssertionRules
     /// <summary>The first rule that is broken, its field as in JSON; null if all hold.</summary>
     public static Invalid? Check(Assertion assertion)
     {
-        ArgumentNullException.ThrowIfNull(assertion);
         return (assertion.Subject.Span.IsEmpty ? Missing("/subject") : null)
             ?? Name(assertion.Predicate.Span, "/predicate", Assertion.MaxPredicateBytes)
             ?? (assertion.Object.Canonical.IsEmpty ? Missing("/object") : null)

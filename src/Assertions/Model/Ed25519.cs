@@ -9,9 +9,6 @@ internal enum SignatureCheck
 
     /// <summary>Not a signature of this key over this message; also for a key that is no point of the curve.</summary>
     Wrong,
-
-    /// <summary>Never returned; kept for compatibility.</summary>
-    Unavailable,
 }
 
 /// <summary>Ed25519 (RFC 8032), pure, by BouncyCastle: signatures of agents over ids.</summary>
@@ -24,9 +21,6 @@ internal static class Ed25519
     /// <summary>Length of a private key (the seed of RFC 8032), in bytes.</summary>
     public const int SeedSize = 32;
 
-    /// <summary>Never reported; kept for compatibility.</summary>
-    public const string Missing = "this server cannot check signatures";
-
     // The y coordinates of the eight points of small order: 0, 1, p - 1, two of order 8, and 0 and 1 as p and p + 1.
     private static readonly AgentKey[] SmallOrder =
     [
@@ -38,9 +32,6 @@ internal static class Ed25519
         AgentKey.Parse("edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f"),
         AgentKey.Parse("eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f"),
     ];
-
-    /// <summary>Always true; kept for compatibility.</summary>
-    public static bool IsAvailable => true;
 
     /// <summary>Checks an agent's signature over an id.</summary>
     public static SignatureCheck Verify(AgentKey agent, ReadOnlySpan<byte> signature, AssertionId id)

@@ -49,7 +49,6 @@ internal readonly record struct Word256(ulong A, ulong B, ulong C, ulong D) : IC
     /// <summary>Appends <see cref="Size"/> bytes.</summary>
     public void Write(ByteWriter writer)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         Span<byte> bytes = stackalloc byte[Size];
         Write(bytes);
         writer.Raw(bytes);

@@ -15,7 +15,6 @@ internal sealed class ClaimRecords
     /// <summary>Merges a record in; true if anything is different now. Records of several assertions are misuse and throw.</summary>
     public bool Add(Record record)
     {
-        ArgumentNullException.ThrowIfNull(record);
         if (_records.Count > 0 && _records[0].Id != record.Id)
         {
             throw new ArgumentException($"a record of {record.Id} among those of {_records[0].Id}", nameof(record));

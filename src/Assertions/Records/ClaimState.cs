@@ -52,8 +52,6 @@ internal sealed class ClaimState
     /// <summary>The total order of claims: by ingest time, then id.</summary>
     public static int Compare(ClaimState left, ClaimState right)
     {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(right);
         return left.Ingested != right.Ingested ? left.Ingested.CompareTo(right.Ingested) : left.Id.CompareTo(right.Id);
     }
 
@@ -76,7 +74,6 @@ internal sealed class ClaimState
     /// <summary>Folds records of one assertion, in any order and each key once; null while there is no body.</summary>
     public static ClaimState? Of(IReadOnlyList<Record> records)
     {
-        ArgumentNullException.ThrowIfNull(records);
         Record.Claim? claim = null;
         Record.LifecycleEvent? lifecycle = null;
         var redacted = false;

@@ -17,7 +17,6 @@ internal static class RecordCodec
     /// <summary>Key, then state, to the end of the bytes: who stores it knows its length.</summary>
     public static void Write(ByteWriter writer, Record record)
     {
-        ArgumentNullException.ThrowIfNull(record);
         record.Key.Write(writer);
         WriteState(writer, record);
     }
@@ -33,7 +32,6 @@ internal static class RecordCodec
     /// <summary>The state alone, to the end of the bytes.</summary>
     public static void WriteState(ByteWriter writer, Record record)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         switch (record)
         {
             case Record.Claim claim:

@@ -34,7 +34,6 @@ internal readonly record struct RecordKey(AssertionId Id, RecordKind Kind, Agent
     /// <summary>Appends <see cref="Size"/> bytes.</summary>
     public void Write(ByteWriter writer)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         Span<byte> bytes = stackalloc byte[MaxSize];
         writer.Raw(bytes[..Write(bytes)]);
     }

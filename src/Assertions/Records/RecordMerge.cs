@@ -10,8 +10,6 @@ internal static class RecordMerge
     /// <summary>Merges two states; different keys are misuse and throw. Returns <paramref name="left"/> itself if it is not changed.</summary>
     public static Record Merge(Record left, Record right)
     {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(right);
         return (left, right) switch
         {
             _ when left.Key != right.Key => throw new ArgumentException($"records of {left.Key} and {right.Key} do not merge", nameof(right)),
@@ -29,7 +27,6 @@ internal static class RecordMerge
     /// <summary>The claim without its body: what becomes of it where there is a redaction, whichever came first.</summary>
     public static Record.Claim Redacted(Record.Claim claim)
     {
-        ArgumentNullException.ThrowIfNull(claim);
         return claim.Body.IsEmpty ? claim : claim with { Body = default };
     }
 

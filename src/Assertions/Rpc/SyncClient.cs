@@ -31,7 +31,6 @@ internal sealed class SyncClient(RpcClient calls)
         HostPort peer, IReadOnlyList<Record> records, IReadOnlyList<WriteTag> tags, NodeId hintFor, TimeSpan within,
         CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(records);
         var encodedTags = tags.Select(tag => UnsafeByteOperations.UnsafeWrap(tag.Encode()));
         var parts = new List<Task<StoreOutcome>>();
         for (var next = 0; next < records.Count;)
@@ -107,7 +106,6 @@ internal sealed class SyncClient(RpcClient calls)
     /// <param name="cancellation">Nobody wants to know any more: it throws.</param>
     public async Task<ClockReading?> ReadClockAsync(HostPort peer, TimeProvider time, TimeSpan within, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(time);
         var sent = time.GetUtcNow().ToUnixTimeMilliseconds();
         var answer = await calls.CallAsync(peer, SyncMethods.Ping, new PingRequest(), within, cancellation);
         return answer.IsOk && answer.Message.ClockMs > 0 ? ClockReading.Of(sent, (long)answer.Message.ClockMs, time.GetUtcNow().ToUnixTimeMilliseconds()) : null;

@@ -38,7 +38,6 @@ internal sealed class AssertionService : IDisposable
     /// the wall clock. <paramref name="diskFailed"/> is called on a disk failure and must end the process.</remarks>
     public AssertionService(AssertionStore store, NodeId self, Func<HybridTime> clock, TimeProvider time, Action<IOException> diskFailed)
     {
-        ArgumentNullException.ThrowIfNull(clock);
         (_store, _clock, _time, Self, WallClock) = (store, clock, time, self, time);
         _visible = _last = clock();
         store.Rivals.UnknownThrough = (_last with { PhysicalMs = _last.PhysicalMs + SkewMs }).Packed;
@@ -197,7 +196,6 @@ internal sealed class AssertionService : IDisposable
     /// <param name="make">Called at once. Its timestamps follow the order in which the writer gets the records.</param>
     public async Task<(PostResult Result, HybridTime At)> WriteAsync(Action<Func<HybridTime>, List<Record>> make)
     {
-        ArgumentNullException.ThrowIfNull(make);
         Task<PostResult> stored;
         HybridTime at;
         lock (_gate)

@@ -51,7 +51,6 @@ internal sealed class AssertionPump : IDisposable
     /// <param name="fatal">Told of a failing disk; it must end the process.</param>
     public AssertionPump(AssertionStore store, AssertionPumpOptions options, Action<IOException> fatal)
     {
-        ArgumentNullException.ThrowIfNull(options);
         _store = store;
         var maxQueued = new WriteSize(options.MaxWaitingBytes, options.MaxWaitingRecords);
         _writer = new(maxQueued, new WriteSize(long.MaxValue, options.CommitRecords), Commit, fatal) { Committed = Notify };
@@ -80,7 +79,6 @@ internal sealed class AssertionPump : IDisposable
     /// <exception cref="IOException">The disk failed: whether they are stored is unknown.</exception>
     public Task<PostResult> PostAsync(IReadOnlyList<Record> records)
     {
-        ArgumentNullException.ThrowIfNull(records);
         var bytes = 0L;
         for (var i = 0; i < records.Count; i++)
         {

@@ -19,7 +19,6 @@ internal sealed partial class AssertionReader
     /// <param name="ended">Nobody waits for it any more: it throws.</param>
     public void VisitClaims(AssertionId? after, Func<ReadOnlySpan<byte>, bool>? isWanted, Func<AssertionId, bool> take, CancellationToken ended)
     {
-        ArgumentNullException.ThrowIfNull(take);
         using var cursor = _snapshot.Scan(after is { } last ? StoreKeys.Id(_key, last) : [StoreKeys.Ids], [StoreKeys.Ids + 1]);
         while (cursor.MoveNext())
         {

@@ -39,9 +39,6 @@ internal sealed partial class AssertionReader
     /// <returns>Where to go on; null if there is nothing more.</returns>
     public ClaimKey? Visit(KeySelection selection, ClaimKey? after, PageLimits limits, Func<KeyCandidates, bool> take, CancellationToken ended = default)
     {
-        ArgumentNullException.ThrowIfNull(selection);
-        ArgumentNullException.ThrowIfNull(limits);
-        ArgumentNullException.ThrowIfNull(take);
         var visit = new KeyVisit(selection.Predicate, limits, take);
         var path = selection.Path.Span;
         if (selection.IncludesSelf)

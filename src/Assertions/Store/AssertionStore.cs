@@ -78,8 +78,6 @@ internal sealed class AssertionStore : IDisposable
     /// sorted store as recovered from disk. On success, the new instance owns both.</summary>
     public static StoreOpenResult Open(IDisk disk, string directory, IOrderedStore ordered, AssertionStoreOptions options)
     {
-        ArgumentNullException.ThrowIfNull(ordered);
-        ArgumentNullException.ThrowIfNull(options);
         var staged = new StagedRecords(ordered, new RangeTrees(ordered, options.LeastSavedRecords));
         if (staged.Load() is var format and not StoreCounts.Format)
         {
@@ -133,7 +131,6 @@ internal sealed class AssertionStore : IDisposable
     /// not change afterwards.</summary>
     public RecordOutcome Stage(Record record)
     {
-        ArgumentNullException.ThrowIfNull(record);
         ThrowIfFailed();
         if (record is Record.Claim { Body.IsEmpty: false } claim)
         {

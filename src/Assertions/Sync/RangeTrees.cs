@@ -61,7 +61,6 @@ internal sealed class RangeTrees
     /// <remarks>Of all ranges, as a node may have records of one that others own: copies it keeps for them, or what stayed when the range went. A tree without records costs nothing.</remarks>
     public void Follow(MetaRange map)
     {
-        ArgumentNullException.ThrowIfNull(map);
         lock (_gate)
         {
             if (ReferenceEquals(map, _map))

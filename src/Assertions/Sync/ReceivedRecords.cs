@@ -22,7 +22,6 @@ internal sealed record ReceivedRecords(IReadOnlyList<Record> Records, IReadOnlyL
     /// <summary>The same, with another check of each record.</summary>
     internal static ReceivedRecords Read(IReadOnlyList<ReadOnlyMemory<byte>> received, Func<Record, Invalid?> check)
     {
-        ArgumentNullException.ThrowIfNull(received);
         return Read(received, Enumerable.Range(0, received.Count), check);
     }
 

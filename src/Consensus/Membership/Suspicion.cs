@@ -8,7 +8,6 @@ internal static class SuspicionTimeout
     /// <summary>The least a suspicion lasts with <paramref name="members"/> live members: α · max(1, log10 n) intervals.</summary>
     public static TimeSpan Min(SwimConfig config, int members)
     {
-        ArgumentNullException.ThrowIfNull(config);
         return config.ProbeInterval * (config.SuspicionMultiplier * Math.Max(1.0, Math.Log10(Math.Max(1, members))));
     }
 
@@ -18,7 +17,6 @@ internal static class SuspicionTimeout
     /// </summary>
     public static int ExpectedConfirmations(SwimConfig config, int members)
     {
-        ArgumentNullException.ThrowIfNull(config);
         var expected = Math.Max(0, config.SuspicionMultiplier - 2);
         return members - 2 < expected ? 0 : expected;
     }

@@ -57,7 +57,6 @@ internal sealed partial class Swim
     /// </summary>
     public void Join(IReadOnlyList<HostPort> seeds)
     {
-        ArgumentNullException.ThrowIfNull(seeds);
         foreach (var seed in seeds)
         {
             if (_seeds.Count < SwimLimits.MaxSeeds && seed != _self.Address && !_seeds.Contains(seed))

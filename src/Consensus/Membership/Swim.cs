@@ -39,8 +39,6 @@ internal sealed partial class Swim
     /// <param name="random">Owned by this object from here on.</param>
     public Swim(SwimConfig config, NodeId self, HostPort address, string clusterName, ClusterId clusterId, uint bootEpoch, Prng random)
     {
-        ArgumentNullException.ThrowIfNull(config);
-        ArgumentNullException.ThrowIfNull(random);
         ArgumentException.ThrowIfNullOrEmpty(clusterName);
         if (self.IsNone)
         {
@@ -125,7 +123,6 @@ internal sealed partial class Swim
     /// <summary>Advances time to <paramref name="now"/> and appends everything that is to be done to <paramref name="effects"/>.</summary>
     public void Tick(TimeSpan now, List<SwimEffect> effects)
     {
-        ArgumentNullException.ThrowIfNull(effects);
         Advance(now);
         if (!_started)
         {

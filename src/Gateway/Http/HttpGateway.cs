@@ -62,9 +62,6 @@ internal sealed class HttpGateway : IAsyncDisposable, IHttpApi
     public static async Task<HttpGateway> StartAsync(
         IPEndPoint endpoint, Func<SeenCluster> cluster, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(random);
-        ArgumentNullException.ThrowIfNull(time);
         var gateway = new HttpGateway(cluster, options, moreMetrics, log, time, random);
 
         // Nothing blocks, so requests run on the reading thread. Each thread switch is 10% of a gateway's overhead.

@@ -109,7 +109,6 @@ internal sealed class KeyProxy : IAsyncDisposable
         IPEndPoint endpoint, GatewayConfig config, TopologyFollower? topology, ILogger log, TimeProvider time,
         Prng random, out string failure)
     {
-        ArgumentNullException.ThrowIfNull(endpoint);
         var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {

@@ -56,11 +56,6 @@ internal sealed class SwimDriver : IDisposable
     /// <summary>Starts the threads. The driver owns <paramref name="core"/> and <paramref name="sockets"/> from here on.</summary>
     public static SwimDriver Start(Swim core, SwimSockets sockets, SwimDriverConfig config, Action<SwimEvent> onEvent, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(core);
-        ArgumentNullException.ThrowIfNull(sockets);
-        ArgumentNullException.ThrowIfNull(config);
-        ArgumentNullException.ThrowIfNull(onEvent);
-        ArgumentNullException.ThrowIfNull(time);
         var driver = new SwimDriver(core, sockets, config, onEvent, time);
         driver._owner.StartAs(WorkPriority.Critical);
         driver._receiver.StartAs(WorkPriority.Critical);

@@ -40,7 +40,6 @@ internal sealed class SwimSockets : IDisposable
     /// <summary>Binds both. Port 0 takes one that is free for both (for tests).</summary>
     public static SwimBinding Bind(IPAddress address, int port)
     {
-        ArgumentNullException.ThrowIfNull(address);
         const int AttemptsAtAnyPort = 16;
         SwimBinding result = new SwimBinding.Refused("");
         for (var attempt = 0; attempt < (port == 0 ? AttemptsAtAnyPort : 1); attempt++)

@@ -56,7 +56,6 @@ internal sealed class FrameTransport : IDisposable
     /// <summary>Binds the port; null, and the reason, if that fails.</summary>
     public static FrameTransport? Bind(string clusterName, PeerSecurity security, IPEndPoint bind, out string? problem)
     {
-        ArgumentNullException.ThrowIfNull(bind);
         var listener = new Socket(bind.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
@@ -86,7 +85,6 @@ internal sealed class FrameTransport : IDisposable
     /// <summary>Begins a frame. Append the payload, and pass the writer to <see cref="Send"/>.</summary>
     public ByteWriter Begin(PeerEnvelope envelope)
     {
-        ArgumentNullException.ThrowIfNull(envelope);
         var writer = Interlocked.Exchange(ref _spare, null) ?? new ByteWriter(512);
         writer.Clear();
         writer.UInt32(0);

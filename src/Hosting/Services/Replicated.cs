@@ -21,14 +21,12 @@ internal sealed class Replicated<TMachine>(RaftService raft, HostedMachine hoste
 
     public Task<TResult> ReadAsync<TResult>(Func<TMachine, TResult> read, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(read);
         var request = new Request<TResult> { Read = () => read((TMachine)hosted.Machine!) };
         return AskAsync(request, new MachineInput.Read(request), cancellationToken);
     }
 
     public async Task WaitAsync(Func<TMachine, bool> condition, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(condition);
         while (true)
         {
             var watch = hosted.Watches.Add(() => condition((TMachine)hosted.Machine!));

@@ -72,10 +72,6 @@ internal sealed class KeyStorage : IDisposable
     /// <exception cref="IOException">The disk failed.</exception>
     public static KeyStorageResult Open(IDisk disk, KeyStorageOptions options, Keyspace keys, Prng random, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(keys);
-        ArgumentNullException.ThrowIfNull(random);
-        ArgumentNullException.ThrowIfNull(time);
         var started = time.GetTimestamp();
         keys.Clock.Advance(time.GetUtcNow().ToUnixTimeMilliseconds());
         using var workers = new ReplayWorkers(options.Background is not null);

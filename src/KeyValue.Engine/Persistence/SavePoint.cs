@@ -11,7 +11,6 @@ internal readonly record struct SavePoint(int Seconds, long Changes)
     /// <summary>Parses any number of <c>seconds changes</c> pairs; null if the text is invalid.</summary>
     public static IReadOnlyList<SavePoint>? Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (words.Length % 2 != 0)
         {

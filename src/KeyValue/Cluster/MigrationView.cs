@@ -15,7 +15,6 @@ internal sealed class MigrationView(TimeProvider time)
     /// <summary>One thread, in the order of the rounds: where the core stands at <paramref name="now"/> on its own clock.</summary>
     public void Publish(MigrationStatus status, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(status);
         var before = _published;
         var (shown, ended) = (status, before.Ended);
         if (before.Status.Migrations.Count > 0)

@@ -30,18 +30,12 @@ internal sealed class ServingGate
     private volatile bool _mayRun;
     private volatile int _term = 1;
 
-    /// <summary>Creates a closed gate without a lease.</summary>
-    public ServingGate()
-        : this(BootTicks)
-    {
-    }
-
-    /// <summary>Creates a closed gate that uses the given clock instead of <see cref="BootTicks"/>.</summary>
+    /// <summary>Creates a closed gate without a lease. Its clock is <see cref="BootTicks"/> by default.</summary>
     /// <remarks>The simulator runs the continuations of <see cref="Changed"/> inline, to stay on one thread.</remarks>
-    internal ServingGate(
-        Func<long> clock, TaskCreationOptions completions = TaskCreationOptions.RunContinuationsAsynchronously)
+    public ServingGate(
+        Func<long>? clock = null, TaskCreationOptions completions = TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        _clock = clock;
+        _clock = clock ?? BootTicks;
         _completions = completions;
         _changed = NewSource();
     }

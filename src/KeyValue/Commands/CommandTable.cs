@@ -38,7 +38,6 @@ internal sealed class CommandTable
     /// <summary>Builds a table of the bound rows. A name that has no row or is bound twice is a bug.</summary>
     public static CommandTable Build(IEnumerable<CommandBinding> bindings)
     {
-        ArgumentNullException.ThrowIfNull(bindings);
         var handlers = bindings.ToDictionary(binding => binding.Name, binding => binding.Handler, StringComparer.Ordinal);
         var rows = Array.ConvertAll(CommandRows.All, row => row.Copy());
         var unknown = handlers.Keys.Except(rows.Select(row => row.Name)).ToList();
@@ -83,7 +82,6 @@ internal sealed class CommandTable
     /// <summary>The subcommand <paramref name="name"/> of a container, or null.</summary>
     public static CommandSpec? Find(CommandSpec container, ReadOnlySpan<byte> name)
     {
-        ArgumentNullException.ThrowIfNull(container);
         return container.SubcommandIndex?.Find(name);
     }
 

@@ -26,14 +26,10 @@ internal sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
     /// <summary>Wraps the store of <paramref name="server"/>, which needs a <see cref="KeyStorage"/>.</summary>
     /// <param name="server">Opened with <see cref="KeyStorageOptions.Follows"/>; its gate never opened yet.</param>
     /// <param name="post">Passes an input to the core, from any thread.</param>
-    public KeyReplica(KeyValueServer server, Action<ReplicaInput> post)
-        : this(server, post, OnThread)
+    /// <param name="run">Runs a named job; null gives each a thread.</param>
+    public KeyReplica(KeyValueServer server, Action<ReplicaInput> post, Action<string, Action>? run = null)
     {
-    }
-
-    internal KeyReplica(KeyValueServer server, Action<ReplicaInput> post, Action<string, Action> run)
-    {
-        ArgumentNullException.ThrowIfNull(server);
+        run ??= OnThread;
         var storage = server.Storage ?? throw new ArgumentException("Without a storage there is no log.", nameof(server));
         (_server, _keys, _log) = (server, server.Store, storage.Log);
         _log.BacklogLimit = server.Member.BacklogBytes;

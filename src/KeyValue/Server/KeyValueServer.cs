@@ -38,7 +38,6 @@ internal sealed class KeyValueServer : IDisposable
         Keyspace store, IClusterSource cluster, TimeProvider time, ServerSettings settings, Prng random,
         KeyStorage? storage = null)
     {
-        ArgumentNullException.ThrowIfNull(random);
         var member = Member = new(store, cluster, time, settings)
         {
             Storage = storage,

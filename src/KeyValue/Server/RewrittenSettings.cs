@@ -31,8 +31,6 @@ internal sealed class RewrittenSettings(IDisk disk)
     /// <summary>Applies the file before any client and enables CONFIG REWRITE. Returns its error, or null.</summary>
     public static string? Attach(KeyValueServer server, IDisk disk)
     {
-        ArgumentNullException.ThrowIfNull(server);
-        ArgumentNullException.ThrowIfNull(disk);
         server.Rewritten = new RewrittenSettings(disk);
         if (!disk.Exists(Path))
         {

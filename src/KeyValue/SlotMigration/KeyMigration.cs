@@ -38,7 +38,6 @@ internal sealed class KeyMigration : IMigratingSlots, IDisposable
     /// <summary>Wraps the store of <paramref name="server"/>, which needs a <see cref="KeyStorage"/>.</summary>
     public KeyMigration(KeyValueServer server)
     {
-        ArgumentNullException.ThrowIfNull(server);
         var storage = server.Storage ?? throw new ArgumentException("Without a storage there is no log.", nameof(server));
         (_server, _keys, _log) = (server, server.Store, storage.Log);
         _import = new SlotImport(server.Member, server.Memory);
@@ -77,7 +76,6 @@ internal sealed class KeyMigration : IMigratingSlots, IDisposable
     /// <inheritdoc/>
     public ulong CopySlot(int slot, ByteWriter target)
     {
-        ArgumentNullException.ThrowIfNull(target);
         using var export = new SlotExport(_keys.Table(slot), _copy, _slice, _log.BacklogLimit);
         while (export.Write(target))
         {
@@ -118,8 +116,6 @@ internal sealed class KeyMigration : IMigratingSlots, IDisposable
     /// <inheritdoc/>
     public bool Read(ref ulong nextLsn, IReadOnlyList<SlotRange> ranges, Func<int, ulong> copiedTo, int maxBytes, ByteWriter target)
     {
-        ArgumentNullException.ThrowIfNull(copiedTo);
-        ArgumentNullException.ThrowIfNull(target);
         var export = _exports.Values.FirstOrDefault(export => ranges.Contains(export.Slot));
         for (var (start, last) = (target.Length, LastLsn); nextLsn <= last && target.Length - start < maxBytes;)
         {

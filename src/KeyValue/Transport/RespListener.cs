@@ -41,8 +41,6 @@ internal sealed class RespListener : IAsyncDisposable
     public static async Task<RespListener> StartAsync(
         KeyValueServer server, IPEndPoint endpoint, CancellationToken cancellation, RespTransport transport = RespTransport.Auto)
     {
-        ArgumentNullException.ThrowIfNull(server);
-        ArgumentNullException.ThrowIfNull(endpoint);
         ArgumentOutOfRangeException.ThrowIfLessThan(server.Settings.IoThreads, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(server.Settings.IoThreads, CommandThreads.Max);
         if (transport == RespTransport.Kestrel || (transport == RespTransport.Auto && !OperatingSystem.IsLinux()))

@@ -40,8 +40,6 @@ internal static class ConfigLoader
         out IReadOnlyList<string> problems,
         IReadOnlyList<ConfigKey> keys)
     {
-        ArgumentNullException.ThrowIfNull(environment);
-        ArgumentNullException.ThrowIfNull(flags);
         var found = new List<string>();
         RedisConf? redis = null;
         if (path is not null && TextOf(path, found) is { } content)

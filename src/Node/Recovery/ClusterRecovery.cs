@@ -21,7 +21,6 @@ internal static class ClusterRecovery
     /// <returns>The report, or null and the reason if nothing was changed.</returns>
     public static (RecoveryReport? Report, string Problem) Lead(string directory, IReadOnlyList<string> kept)
     {
-        ArgumentNullException.ThrowIfNull(kept);
         return In(directory, (store, restore, random) =>
         {
             var topology = ControlRecovery.TopologyOf(restore);

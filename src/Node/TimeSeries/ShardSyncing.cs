@@ -49,7 +49,7 @@ internal sealed class ShardSyncing(
         peers.Advise(service.Queries, answers, isOrdered: () => driver.IsOrdered);
         _askSchema = (peer, step, ended) =>
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request) : peers.AskAsync(peer, step.Request, ended);
-        var syncer = new SchemaSyncer(map, answers, peers, Tell, NewPrng(), node.Time, Tell, isWoken: true);
+        var syncer = new SchemaSyncer(map, answers, peers, Tell, NewPrng(), node.Time, Tell);
         stops.Push(syncer.DisposeAsync);
         WakeOnNewMap(syncer.Wake);
         return syncer;
@@ -76,7 +76,7 @@ internal sealed class ShardSyncing(
                 PullSchema = PullSchemaAsync,
                 Promote = PromoteAsync,
             },
-            NewPrng(), node.Time, after, Tell, isWoken: true);
+            NewPrng(), node.Time, after, Tell);
         stops.Push(syncer.DisposeAsync);
         WakeOnNewMap(syncer.Wake);
         node.Calls.Add(new ShardCalls(answers.AnswerAsync, syncer.Asked, placement) { Self = map().Self }.Handlers);

@@ -51,9 +51,6 @@ internal sealed class HintStore : IDisposable
     /// <summary>Opens or creates the hints in a directory.</summary>
     public static HintOpenResult Open(IDisk disk, string directory, HintLimits limits, Prng random)
     {
-        ArgumentNullException.ThrowIfNull(disk);
-        ArgumentNullException.ThrowIfNull(limits);
-        ArgumentNullException.ThrowIfNull(random);
         disk.CreateDirectory(directory);
         var store = new HintStore(disk, directory, limits, random);
         var found = AtomicFile.Read(disk, store.Index);
@@ -134,7 +131,6 @@ internal sealed class HintStore : IDisposable
     /// <summary>The member has them on its disk: they are not needed any more.</summary>
     public void Delivered(HintBatch batch)
     {
-        ArgumentNullException.ThrowIfNull(batch);
         if (_queues.TryGetValue(batch.Target, out var queue))
         {
             queue.Delivered(batch);
@@ -144,7 +140,6 @@ internal sealed class HintStore : IDisposable
     /// <summary>It did not take them, or perhaps: they will be sent again after a pause.</summary>
     public void Failed(HintBatch batch, long nowMs)
     {
-        ArgumentNullException.ThrowIfNull(batch);
         if (_queues.TryGetValue(batch.Target, out var queue))
         {
             queue.Failed(nowMs, _random);

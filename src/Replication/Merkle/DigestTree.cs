@@ -47,7 +47,6 @@ internal sealed class DigestTree
     /// <summary>Adds all items of a set that has none of this one's; also what was taken out of the other before it was added to it.</summary>
     public void Unite(DigestTree other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         (Root, Count) = (Root + other.Root, Count + other.Count);
         for (var at = 0; at < other._pages?.Length; at++)
         {

@@ -21,7 +21,6 @@ internal static class SyncLimits
     /// <summary>What records take in a message.</summary>
     public static int SizeOf(IReadOnlyList<ReadOnlyMemory<byte>> records)
     {
-        ArgumentNullException.ThrowIfNull(records);
         var bytes = 0;
         for (var i = 0; i < records.Count; i++)
         {

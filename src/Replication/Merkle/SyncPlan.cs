@@ -52,7 +52,6 @@ internal sealed class SyncPlan(Prng random, TimeSpan? interval = null)
     /// <summary>Takes in what is to be compared: with nodes that are there. What is new begins at once.</summary>
     public void Update(IEnumerable<SyncTarget> targets, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(targets);
         var wanted = new HashSet<SyncPair>(); // asked, never walked
         _gossiped = 0;
         foreach (var target in targets)

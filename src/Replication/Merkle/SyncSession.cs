@@ -76,7 +76,6 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
     /// <summary>Takes the answer to what <see cref="Next"/> said.</summary>
     public void Handle(SyncAnswer answer)
     {
-        ArgumentNullException.ThrowIfNull(answer);
         var asked = _asked ?? throw new InvalidOperationException("Nothing was asked.");
         _asked = null;
         Report = asked.Side == SyncSide.Remote ? Report with { BytesReceived = Report.BytesReceived + answer.Bytes } : Report;

@@ -16,8 +16,6 @@ internal static class MigrationCodec
     /// <summary>Appends the message.</summary>
     public static void Write(ByteWriter writer, MigrationMessage message)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(message);
         switch (message)
         {
             case MigrationMessage.Ack m:

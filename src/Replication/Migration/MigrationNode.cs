@@ -34,8 +34,6 @@ internal sealed partial class MigrationNode
     /// <summary>Starts with no migrations, and stays idle until it serves an epoch in the topology.</summary>
     public MigrationNode(NodeId self, MigrationConfig config, IMigratingSlots slots, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(config);
-        ArgumentNullException.ThrowIfNull(slots);
         (Self, _config, _slots, _now) = (self, config, slots, now);
         _bucket = new TokenBucket(config.Burst, now);
         _duty = new DutyCycle(now);
@@ -70,7 +68,6 @@ internal sealed partial class MigrationNode
     /// <summary>Takes one input. Call <see cref="Tick"/> after each batch of them.</summary>
     public void Handle(TimeSpan now, MigrationInput input, List<MigrationEffect> effects)
     {
-        ArgumentNullException.ThrowIfNull(effects);
         Advance(now);
         switch (input)
         {
@@ -101,7 +98,6 @@ internal sealed partial class MigrationNode
     /// <summary>Advances time and does bounded work. <see cref="Deadline"/> shows whether more is left.</summary>
     public void Tick(TimeSpan now, List<MigrationEffect> effects)
     {
-        ArgumentNullException.ThrowIfNull(effects);
         Advance(now);
         _resting = 0;
         if (!IsActive || _exports.Count + _imports.Count + _cleanings.Count == 0)

@@ -31,8 +31,6 @@ internal sealed class QuorumWrite
     /// <param name="within">Time until <see cref="Deadline"/>.</param>
     public QuorumWrite(NodeId self, IReadOnlyList<NodeId> owners, IReadOnlyList<NodeId> joining, Consistency level, TimeSpan now, TimeSpan within)
     {
-        ArgumentNullException.ThrowIfNull(owners);
-        ArgumentNullException.ThrowIfNull(joining);
         (_self, _owners, _joining, _began, Deadline) = (self, owners, joining, now, now + within);
         _count = new QuorumCount(Consistencies.CopiesOf(level, owners.Count), hintsCount: level == Consistency.Any);
         _acks = new List<WriteAck>(owners.Count);
@@ -50,7 +48,6 @@ internal sealed class QuorumWrite
     /// <summary>Sends it to everybody.</summary>
     public void Begin(List<WriteEffect> effects)
     {
-        ArgumentNullException.ThrowIfNull(effects);
         _underWay = _owners.Count;
         foreach (var owner in _owners)
         {
@@ -66,7 +63,6 @@ internal sealed class QuorumWrite
     /// <summary>A node has it on its disk (no error), or has not, or perhaps. Each answers once.</summary>
     public void Answered(TimeSpan now, NodeId node, ReplicationError? error, List<WriteEffect> effects)
     {
-        ArgumentNullException.ThrowIfNull(effects);
         var isHinted = error is { IsTransient: true } && node != _self;
         if (isHinted)
         {

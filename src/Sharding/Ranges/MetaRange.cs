@@ -113,7 +113,6 @@ internal sealed class MetaRange : IEquatable<MetaRange>
     /// <exception cref="ArgumentException">The maps have different numbers of shards: they are not of one cluster.</exception>
     public MetaRange Merge(MetaRange other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         if (ReferenceEquals(this, other) || other.ShardCount == 0)
         {
             return this;
@@ -137,7 +136,6 @@ internal sealed class MetaRange : IEquatable<MetaRange>
     /// <exception cref="ArgumentException">The map has no such shard.</exception>
     public MetaRange Merge(RangeDescriptor news)
     {
-        ArgumentNullException.ThrowIfNull(news);
         if ((uint)news.Shard >= (uint)_shards.Length)
         {
             throw new ArgumentException($"There is no shard {news.Shard} of {_shards.Length}", nameof(news));

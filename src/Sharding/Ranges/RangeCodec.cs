@@ -9,8 +9,6 @@ internal static class RangeCodec
     /// <summary>Appends one descriptor.</summary>
     public static void Write(ByteWriter writer, RangeDescriptor range)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(range);
         writer.Varint((ulong)range.Shard);
         WriteStart(writer, range);
         writer.Bytes(range.End.Span);

@@ -43,7 +43,6 @@ internal sealed record RangeSettings(
     /// <summary>What holds in this cluster: settings that nobody made have their defaults.</summary>
     public static RangeSettings Of(Topology topology, RangeKind kind = RangeKind.Assertions)
     {
-        ArgumentNullException.ThrowIfNull(topology);
         int[] values = [.. (kind == RangeKind.Assertions ? OfAssertions : OfTimeSeries).Select(setting => setting.In(topology))];
         var (split, merge, coolDown) = kind == RangeKind.Assertions ? (values[4], values[5], values[6]) : (long.MaxValue, 0, 0);
         return new RangeSettings(
@@ -71,7 +70,6 @@ internal sealed record RangeSetting(string Key, int Min, int Max, int Default, s
     /// <summary>The value that holds in a cluster.</summary>
     public int In(Topology topology)
     {
-        ArgumentNullException.ThrowIfNull(topology);
         return topology.SettingOf(Key) is { } text && Parse(text) is { } value ? value : Default;
     }
 

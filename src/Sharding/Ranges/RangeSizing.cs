@@ -26,10 +26,6 @@ internal sealed class RangeSizing(NodeId self)
     public IReadOnlyList<Func<RequestId, TopologyCommand>> Decide(
         TimeSpan now, Topology topology, Func<NodeId, bool> isAlive, Func<RangeDescriptor, long> sizeOf, Func<RangeDescriptor, ReadOnlyMemory<byte>> middleOf)
     {
-        ArgumentNullException.ThrowIfNull(topology);
-        ArgumentNullException.ThrowIfNull(isAlive);
-        ArgumentNullException.ThrowIfNull(sizeOf);
-        ArgumentNullException.ThrowIfNull(middleOf);
         var settings = RangeSettings.Of(topology);
         var changes = new List<Func<RequestId, TopologyCommand>>();
         var small = new SortedDictionary<ulong, (ulong Left, ulong Right, TimeSpan Since)>();

@@ -15,14 +15,12 @@ internal static class PointSettings
     /// <summary>The mode that holds in a cluster.</summary>
     public static ReplicationMode ModeOf(Topology topology)
     {
-        ArgumentNullException.ThrowIfNull(topology);
         return ShardRules.Parse(topology.SettingOf(ModeKey)) ?? ReplicationMode.Quorum;
     }
 
     /// <summary>The strategy with which a cluster defines its shards.</summary>
     public static ShardingStrategy StrategyOf(Topology topology)
     {
-        ArgumentNullException.ThrowIfNull(topology);
         return ShardingStrategy.Parse(topology.SettingOf(StrategyKey) ?? DefaultStrategy) ?? new ShardingStrategy.BySeries();
     }
 

@@ -16,8 +16,6 @@ internal sealed class ShardRouter
     /// <param name="shards">One for each number, ascending.</param>
     public ShardRouter(NodeId self, ShardPlacement placement, ReplicationMode mode, IEnumerable<ShardNode> nodes, IEnumerable<Shard> shards)
     {
-        ArgumentNullException.ThrowIfNull(placement);
-        ArgumentNullException.ThrowIfNull(nodes);
         (Self, Placement, Mode, _shards) = (self, placement, mode, [.. shards]);
         foreach (var node in nodes)
         {
@@ -77,7 +75,6 @@ internal sealed class ShardRouter
     /// <summary>The map that a cluster file describes.</summary>
     public static ShardRouter Of(ClusterFile file)
     {
-        ArgumentNullException.ThrowIfNull(file);
         var replicas = new List<NodeId>[file.ShardCount];
         var primaries = new ClusterFileNode[file.ShardCount];
         for (var shard = 0; shard < replicas.Length; shard++)
@@ -108,7 +105,6 @@ internal sealed class ShardRouter
     /// <remarks>All of it is committed, health too (<see cref="NodeRecord.IsAway"/>): nodes that show one version have one map.</remarks>
     public static ShardRouter? Of(Topology topology, NodeId self)
     {
-        ArgumentNullException.ThrowIfNull(topology);
         var (states, endpointsOf) = (ShardStates.Of(topology), topology.Endpoints());
         return topology.Placement is not { } placement ? null : new ShardRouter(
             self,

@@ -17,7 +17,6 @@ internal static partial class JepsenLog
     /// <summary>Reads a log; stops at the first line that it cannot read.</summary>
     public static JepsenLogResult Read(IEnumerable<string> lines)
     {
-        ArgumentNullException.ThrowIfNull(lines);
         var open = new SortedDictionary<int, RegisterOperation>();
         var history = new List<RegisterOperation>();
         var number = 0;

@@ -10,8 +10,6 @@ internal static class RegisterChecker
     /// <summary>Checks one register.</summary>
     public static Verdict Check(IReadOnlyList<RegisterOperation> history, CheckLimits limits)
     {
-        ArgumentNullException.ThrowIfNull(history);
-        ArgumentNullException.ThrowIfNull(limits);
         var relevant = RegisterModel.Relevant(history);
         return relevant.Count > limits.MostOperations
             ? new Verdict.Undecided($"{relevant.Count} operations, and {limits.MostOperations} are the most")
@@ -22,7 +20,6 @@ internal static class RegisterChecker
     /// <returns>The keys that are not shown to be linearizable, in order, each with its verdict.</returns>
     public static IReadOnlyList<(string Key, Verdict Verdict)> CheckKeys(IEnumerable<(string Key, RegisterOperation Operation)> history, CheckLimits limits)
     {
-        ArgumentNullException.ThrowIfNull(history);
         var registers = new SortedDictionary<string, List<RegisterOperation>>(StringComparer.Ordinal);
         foreach (var (key, operation) in history)
         {

@@ -45,8 +45,6 @@ internal sealed class ScenarioReader
     /// scenario, also in errors.</summary>
     public static ScenarioResult Read(string text, string name)
     {
-        ArgumentNullException.ThrowIfNull(text);
-        ArgumentNullException.ThrowIfNull(name);
         return TomlTable.Parse(text) switch
         {
             TomlResult.Parsed parsed => new ScenarioReader().Build(parsed.Root, name),

@@ -26,7 +26,6 @@ internal sealed class MemoryOrderedStore : IOrderedStore
     /// <inheritdoc/>
     public void Write(OrderedBatch batch)
     {
-        ArgumentNullException.ThrowIfNull(batch);
         lock (_writing)
         {
             var now = _now;
@@ -96,7 +95,6 @@ internal sealed class MemoryOrderedStore : IOrderedStore
 
         public override bool TryGet(ReadOnlySpan<byte> key, ByteWriter value)
         {
-            ArgumentNullException.ThrowIfNull(value);
             if (OrderedTree.Find(root, key) is not { } node)
             {
                 return false;

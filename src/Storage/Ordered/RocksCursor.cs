@@ -178,7 +178,6 @@ internal sealed class RocksSnapshot : OrderedSnapshot
 
     public override bool TryGet(ReadOnlySpan<byte> key, ByteWriter value)
     {
-        ArgumentNullException.ThrowIfNull(value);
         return _store.Get(_snapshot.Options, key, value);
     }
 

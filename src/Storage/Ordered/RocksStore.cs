@@ -87,7 +87,6 @@ internal sealed unsafe class RocksStore : IOrderedStore
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, ByteWriter value)
     {
-        ArgumentNullException.ThrowIfNull(value);
         return Get(_handle.Read, key, value);
     }
 
@@ -104,7 +103,6 @@ internal sealed unsafe class RocksStore : IOrderedStore
     /// <inheritdoc/>
     public void Write(OrderedBatch batch)
     {
-        ArgumentNullException.ThrowIfNull(batch);
         batch.ThrowUnlessAfter(_appliedLsn);
         nint error;
         var representation = batch.Representation;

@@ -25,7 +25,6 @@ internal sealed class SchemaAnswers(TimeSeriesService service, Action<HybridTime
     /// <summary>Replies once the reported state is durable.</summary>
     public async Task<SyncAnswer> AnswerAsync(SyncRequest request)
     {
-        ArgumentNullException.ThrowIfNull(request);
         return request switch
         {
             { Problem: { } problem } => new SyncAnswer.Refused(problem),

@@ -30,7 +30,6 @@ internal sealed class SchemaComparisons(Prng random)
     /// <summary>Takes in who there is.</summary>
     public void Follow(ShardRouter map, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(map);
         if (map != _map)
         {
             _map = map;
@@ -45,7 +44,6 @@ internal sealed class SchemaComparisons(Prng random)
     /// <summary>A comparison is over, or was broken off.</summary>
     public void End(SchemaComparison comparison, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(comparison);
         _looked.Add(comparison.Peer.Id);
         _plan.End(PairOf(comparison.Peer), comparison.Session.Report.Failure is null, now);
     }

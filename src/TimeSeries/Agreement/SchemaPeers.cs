@@ -146,7 +146,6 @@ internal sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Act
     /// <param name="ended">Nobody wants to know any more: it throws.</param>
     public async Task<SyncAnswer> AskAsync(ShardNode peer, SyncRequest request, CancellationToken ended)
     {
-        ArgumentNullException.ThrowIfNull(peer);
         switch (request)
         {
             case SyncRequest.GetSubtree question:

@@ -23,23 +23,17 @@ internal sealed class SchemaSyncer : IAsyncDisposable
     /// <param name="compared">Told of each comparison that is over.</param>
     /// <param name="random">Spreads comparisons.</param>
     /// <param name="time">The clock.</param>
-    public SchemaSyncer(Func<ShardRouter> router, SchemaAnswers here, SchemaPeers peers, Action<SchemaComparison> compared, Prng random, TimeProvider time)
-        : this(router, here, peers, compared, random, time, _ => { }, isWoken: false)
-    {
-    }
-
-    /// <summary>Also reports unexpected exceptions; the work that threw is retried either way.</summary>
-    /// <remarks>If <c>isWoken</c>, the map is not polled: the owner calls <see cref="Wake"/>.</remarks>
-    internal SchemaSyncer(
+    /// <param name="faulted">Told of unexpected exceptions. The work that threw is retried.</param>
+    /// <remarks>The owner calls <see cref="Wake"/> when the map changes.</remarks>
+    public SchemaSyncer(
         Func<ShardRouter> router, SchemaAnswers here, SchemaPeers peers, Action<SchemaComparison> compared, Prng random,
-        TimeProvider time, Action<Exception> faulted, bool isWoken)
+        TimeProvider time, Action<Exception> faulted)
     {
-        ArgumentNullException.ThrowIfNull(time);
         (_here, _peers, _compared, _comparisons, _time) = (here, peers, compared, new SchemaComparisons(random), time);
         _driver = new AntiEntropyDriver(time, faulted);
         _driver.Start(
             Update, now => _comparisons.Begin(now) is { } due ? () => CompareAsync(due) : null,
-            isWoken ? _comparisons.NextUrgent : null);
+            _comparisons.NextUrgent);
 
         void Update(TimeSpan now)
         {

@@ -42,7 +42,6 @@ internal sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, Time
     /// <param name="ended">Nobody waits for it any more: it throws.</param>
     public async Task<bool> DeliverAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, CancellationToken ended)
     {
-        ArgumentNullException.ThrowIfNull(hints);
         var writes = PointHintRoutes.ToSend(hints, store);
         var answers = writes.Length == 0 ? [] : await CallAsync(PeerOf(target), writes).WaitAsync(ended);
         var isSettled = answers.All(answer => answer.IsSettled);

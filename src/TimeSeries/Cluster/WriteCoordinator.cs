@@ -34,7 +34,6 @@ internal sealed class WriteCoordinator
     public WriteCoordinator(
         TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, PointPeers peers, Func<NodeId, ReadOnlyMemory<byte>, Task<bool>> keep, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(peers);
         (_service, _router, _clock) = (service, router, clock);
         _paths = new WritePaths(StoreAsync, peers.SendAsync, keep, time) { Barriers = service.Barriers };
         _admission = new Admission(service, peers);
@@ -61,7 +60,6 @@ internal sealed class WriteCoordinator
     /// <see cref="PendingWrite.Released"/>.</summary>
     public PendingWrite Write(string database, string policy, PointBatch batch, Consistency? level, TimeSpan within)
     {
-        ArgumentNullException.ThrowIfNull(batch);
         return Write(new(database, policy, batch, level, within));
     }
 

@@ -27,7 +27,6 @@ internal sealed class Gatherer : IDisposable
     /// node has the writes it missed, other owners are preferred.</summary>
     public Gatherer(TimeSeriesStore store, QueryLimits limits, Func<ShardRouter> router, Func<bool> hasCaughtUp, RpcClient calls, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(limits);
         (_time, Running) = (time, new RunningQueries(time) { Node = NodeAmongOthers });
         var answers = new PartAnswers(store, limits, hasCaughtUp) { Running = Running };
         (_router, _hasCaughtUp, _unreachable) = (router, hasCaughtUp, new UnreachableNodes(time));

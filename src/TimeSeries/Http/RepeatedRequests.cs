@@ -15,8 +15,6 @@ internal static class RepeatedRequests
     /// <param name="bound">The request's <c>params</c>: a JSON object; empty without them.</param>
     public static bool OnlyReads(string text, string bound)
     {
-        ArgumentNullException.ThrowIfNull(text);
-        ArgumentNullException.ThrowIfNull(bound);
         return !QueryParameters.TryReadBound(bound, out var parameters) || ParsedQuery.Parse(text, parameters) is not ParsedQuery.Parsed parsed || parsed.Statements.All(Reads);
     }
 

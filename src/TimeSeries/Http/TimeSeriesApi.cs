@@ -39,12 +39,7 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
     private volatile TaskCompletionSource? _held;
 
     /// <summary>Creates the API. <paramref name="failed"/> receives any exception that ends a request.</summary>
-    public TimeSeriesApi(Action<Exception> failed)
-        : this((_, fault) => failed(fault))
-    {
-    }
-
-    internal TimeSeriesApi(Action<string, Exception> failed) =>
+    public TimeSeriesApi(Action<string, Exception> failed) =>
         (_failed, _requests) = (failed, _metrics.Register(Metrics));
 
     internal MetricRegistry Metrics { get; } = new();
@@ -337,8 +332,6 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <paramref name="status"/> and resend it on a 5xx.</summary>
     public static Task RefuseAsync(HttpContext context, int status, string error)
     {
-        ArgumentNullException.ThrowIfNull(context);
-        ArgumentNullException.ThrowIfNull(error);
         context.Response.Headers["X-Influxdb-Version"] = Version;
         return RefuseAsync(context, new Refusal(status, error));
     }

@@ -190,7 +190,6 @@ internal abstract record Expression
     /// <summary>The same with each part replaced by what <paramref name="replace"/> gives for it; null means: look inside.</summary>
     public Expression Rewrite(Func<Expression, Expression?> replace)
     {
-        ArgumentNullException.ThrowIfNull(replace);
         return replace(this) ?? this switch
         {
             Call call => call with { Arguments = [.. call.Arguments.Select(argument => argument.Rewrite(replace))] },

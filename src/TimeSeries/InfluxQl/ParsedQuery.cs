@@ -18,7 +18,6 @@ internal abstract record ParsedQuery
     /// <param name="parameters">What stands for <c>$name</c>: strings, doubles, longs, booleans; null if there are none.</param>
     public static ParsedQuery Parse(string text, IReadOnlyDictionary<string, object>? parameters = null)
     {
-        ArgumentNullException.ThrowIfNull(text);
         return text.Length > Parser.MaxLength
             ? new Failed($"the query is longer than {Parser.MaxLength} characters")
             : new Parser(text, parameters).Run();

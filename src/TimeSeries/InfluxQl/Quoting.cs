@@ -6,7 +6,6 @@ internal static class Quoting
     /// <summary>In double quotes where a bare word would mean something else.</summary>
     public static string Name(string name)
     {
-        ArgumentNullException.ThrowIfNull(name);
         return Lexer.NeedsQuotes(name) ? Quoted(name) : name;
     }
 
@@ -16,7 +15,6 @@ internal static class Quoting
     /// <summary>In single quotes.</summary>
     public static string Text(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         return $"'{Escape(text, '\'')}'";
     }
 

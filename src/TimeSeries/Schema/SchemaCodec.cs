@@ -12,8 +12,6 @@ internal static class SchemaCodec
     /// <summary>Appends a record.</summary>
     public static void Write(ByteWriter writer, SchemaRecord record)
     {
-        ArgumentNullException.ThrowIfNull(writer);
-        ArgumentNullException.ThrowIfNull(record);
         writer.Byte((byte)SchemaKey.Of(record).Kind);
         record.At.Write(writer);
         writer.Text(record.Database);

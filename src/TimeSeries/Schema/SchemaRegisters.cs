@@ -65,7 +65,6 @@ internal sealed class SchemaRegisters
     /// <summary>Takes a record in, if it counts.</summary>
     public SchemaMerge Merge(SchemaRecord record)
     {
-        ArgumentNullException.ThrowIfNull(record);
         var key = SchemaKey.Of(record);
         var known = Find(key);
         if (known == record || (record.IsDrop && IsForgotten(record.At)))

@@ -58,8 +58,6 @@ internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<
     public async IAsyncEnumerable<QueryResult> RunAsync(
         IReadOnlyList<Statement> statements, QueryRequest request, [EnumeratorCancellation] CancellationToken cancel = default)
     {
-        ArgumentNullException.ThrowIfNull(statements);
-        ArgumentNullException.ThrowIfNull(request);
         using var running = Running.Add(request, limits.Timeout, cancel);
         var failed = false;
         for (var id = 0; id < statements.Count; id++)

@@ -34,16 +34,13 @@ internal sealed class TimeSeriesService : IDisposable
     /// <param name="diskFailed">Called on a disk failure; must end the process.</param>
     /// <param name="cluster">Reads the other nodes' points; null if this store has them all.</param>
     /// <param name="peers">The nodes that must agree on databases, policies, types and deletions; null if none.</param>
+    /// <param name="pump">The limits of group commit; null for the defaults.</param>
     public TimeSeriesService(
-        TimeSeriesStore store, Func<HybridTime> clock, TimeProvider time, QueryLimits limits, Action<IOException> diskFailed, Gatherer? cluster = null, SchemaPeers? peers = null)
-        : this(store, clock, time, limits, diskFailed, cluster, peers, new TimeSeriesPumpOptions())
-    {
-    }
-
-    internal TimeSeriesService(
         TimeSeriesStore store, Func<HybridTime> clock, TimeProvider time, QueryLimits limits,
-        Action<IOException> diskFailed, Gatherer? cluster, SchemaPeers? peers, TimeSeriesPumpOptions pump)
+        Action<IOException> diskFailed, Gatherer? cluster = null, SchemaPeers? peers = null,
+        TimeSeriesPumpOptions? pump = null)
     {
+        pump ??= new();
         (Store, _time, _peers) = (store, time, peers);
         Pump = new TimeSeriesPump(store, pump, clock, diskFailed);
         Queries = new QueryEngine(store, ChangeAsync, limits, time, cluster) { Sink = WriteAsync };

@@ -38,7 +38,6 @@ internal sealed class SeriesSelector
     /// <summary>Reads a <see cref="Text"/>; null if it is none.</summary>
     public static SeriesSelector? TryParse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var parser = new Parser($"DELETE {text}", parameters: null) { AllowsDotNetPatterns = true };
         return text.Length == 0 ? All
             : parser.Run() is ParsedQuery.Parsed { Statements: [Statement.Delete delete] }

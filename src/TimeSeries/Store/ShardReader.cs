@@ -74,7 +74,6 @@ internal sealed class ShardReader : IDisposable
     /// <param name="maxBytes">The page ends with the point that brings it here.</param>
     public ShardPage Read(IReadOnlyList<long> series, long fromNs, long toNs, long firstFromNs, int maxBytes)
     {
-        ArgumentNullException.ThrowIfNull(series);
         var (points, wanted) = (new VersionedRows(), series.ToHashSet());
         var byKey = ByPlace(fromNs, toNs).Where(each => wanted.Contains(each.Key))
             .ToLookup(each => each.Key, each => each.Series);

@@ -40,14 +40,12 @@ internal sealed class StoreReader : IDisposable
     /// <summary>The measurements of a policy that have series, by name.</summary>
     public IReadOnlyList<Measurement> Measurements(Policy policy)
     {
-        ArgumentNullException.ThrowIfNull(policy);
         return [.. policy.Measurements.Where(HasSeries).OrderBy(measurement => measurement.Name, StringComparer.Ordinal)];
     }
 
     /// <summary>The measurement of this name; null if there is none.</summary>
     public Measurement? Find(Policy policy, string measurement)
     {
-        ArgumentNullException.ThrowIfNull(policy);
         return policy.Find(measurement) is { } found && HasSeries(found) ? found : null;
     }
 
@@ -55,14 +53,12 @@ internal sealed class StoreReader : IDisposable
     /// <remarks>One whose points lie in several shards comes once for each, one after the other.</remarks>
     public IReadOnlyList<Series> Select(Measurement measurement, TagPredicate? where = null)
     {
-        ArgumentNullException.ThrowIfNull(measurement);
         return Finder.Select(measurement, where, TimeBounds.All, loaded: null, CancellationToken.None);
     }
 
     /// <summary>The keys of the tags that series of a measurement have, in order.</summary>
     public IReadOnlyList<string> TagKeys(Measurement measurement)
     {
-        ArgumentNullException.ThrowIfNull(measurement);
         var keys = new HashSet<string>();
         foreach (var key in measurement.Index.Keys)
         {
@@ -84,7 +80,6 @@ internal sealed class StoreReader : IDisposable
 
     internal IReadOnlyList<string> TagValues(Measurement measurement, string key, CancellationToken stop)
     {
-        ArgumentNullException.ThrowIfNull(measurement);
         var values = measurement.Index.SortedValues(key);
         var found = new List<string>(values.Length);
         foreach (var value in values)
@@ -113,8 +108,6 @@ internal sealed class StoreReader : IDisposable
     /// <param name="descending">The latest block first.</param>
     public ColumnCursor Open(Series series, Field field, long fromNs, long toNs, bool descending = false)
     {
-        ArgumentNullException.ThrowIfNull(series);
-        ArgumentNullException.ThrowIfNull(field);
         fromNs = Math.Max(fromNs, series.Measurement.Policy.CutoffNs);
         var column = new MemtableColumn(field, _space.Rent(), fromNs, toNs);
         Add(_generations.Flushing, series, column);

@@ -57,7 +57,6 @@ internal sealed class TimeSeriesPump : IDisposable
     /// <param name="fatal">Told of a failing disk; it must end the process.</param>
     public TimeSeriesPump(TimeSeriesStore store, TimeSeriesPumpOptions options, Func<HybridTime> clock, Action<IOException> fatal)
     {
-        ArgumentNullException.ThrowIfNull(options);
         (_store, _clock, _wallMs) = (store, clock, options.WallMs);
         _store.SeriesAdded = new SeriesPromotion().Count;
         _writer = new(new WriteSize(options.MaxWaitingBytes), new WriteSize(options.CommitBytes), Commit, fatal)
@@ -89,7 +88,6 @@ internal sealed class TimeSeriesPump : IDisposable
     /// <exception cref="IOException">The disk failed: whether they are stored is unknown.</exception>
     public Task<WriteResult> WriteAsync(string database, string policy, PointBatch batch)
     {
-        ArgumentNullException.ThrowIfNull(batch);
         var post = new Post<WriteResult>(
             PointBatch.QueuedSize(batch.Bytes.Length),
             at => _store.Stage(database, policy, batch, CoolSeries(database, policy, [batch], at)));
@@ -104,7 +102,6 @@ internal sealed class TimeSeriesPump : IDisposable
     /// <exception cref="IOException">The disk failed: whether they are stored is unknown.</exception>
     public Task<WriteResult> MergeAsync(string database, string policy, PointBatch batch, ulong version)
     {
-        ArgumentNullException.ThrowIfNull(batch);
         var post = new Post<WriteResult>(
             PointBatch.QueuedSize(batch.Bytes.Length), _ => _store.Merge(database, policy, batch, version));
         return Room.TryCopy() ? _writer.PostAsync(post, Full, Closed) : Task.FromResult(NoRoom);

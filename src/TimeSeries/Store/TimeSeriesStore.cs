@@ -172,8 +172,6 @@ internal sealed class TimeSeriesStore : IDisposable
     /// opened ordered store. On success the store owns both.</summary>
     public static StoreOpenResult Open(IDisk disk, string directory, IOrderedStore ordered, TimeSeriesOptions options)
     {
-        ArgumentNullException.ThrowIfNull(ordered);
-        ArgumentNullException.ThrowIfNull(options);
         return new StoreOpener(ordered, options).Open(disk, directory);
     }
 
@@ -185,7 +183,6 @@ internal sealed class TimeSeriesStore : IDisposable
 
     private WriteResult Stage(string database, string policy, PointBatch batch, HybridTime at, bool hasLimits)
     {
-        ArgumentNullException.ThrowIfNull(batch);
         ThrowIfFailed();
         if (Find(database, policy, out var missing) is not { } target)
         {
@@ -256,7 +253,6 @@ internal sealed class TimeSeriesStore : IDisposable
     /// <summary>Applies a change and stages it for the WAL.</summary>
     public ChangeResult Stage(StoreChange change, HybridTime at)
     {
-        ArgumentNullException.ThrowIfNull(change);
         ThrowIfFailed();
         if (Agreed is not null || change is StoreChange.CreateQuery or StoreChange.DropQuery)
         {
@@ -322,7 +318,6 @@ internal sealed class TimeSeriesStore : IDisposable
     /// of times. <paramref name="at"/> is the current time.</summary>
     public SchemaAnswer Agree(IReadOnlyList<SchemaRecord> records, HybridTime at)
     {
-        ArgumentNullException.ThrowIfNull(records);
         ThrowIfFailed();
         return _agreed.MergeFromPeer(records, at);
     }
@@ -434,7 +429,6 @@ internal sealed class TimeSeriesStore : IDisposable
     /// <paramref name="at"/>.</summary>
     public void EndSeal(SealTask task, HybridTime at)
     {
-        ArgumentNullException.ThrowIfNull(task);
         ThrowIfFailed();
         if (_generations.Flushing != task.Memtable)
         {

@@ -62,14 +62,8 @@ internal sealed class ShardComparisons
     private SortedDictionary<NodeId, SharedShards> _shared = [];
     private ShardRouter? _map;
 
-    /// <param name="random">Spreads comparisons over time.</param>
-    public ShardComparisons(Prng random)
-        : this(random, barriers: null, isUp: static _ => false)
-    {
-    }
-
-    internal ShardComparisons(Prng random, BarrierRound? barriers, Func<NodeId, bool> isUp) =>
-        Round = new(Rules, barriers ?? new(new Prng(0)), random) { IsUp = isUp };
+    public ShardComparisons(Prng random, BarrierRound? barriers = null, Func<NodeId, bool>? isUp = null) =>
+        Round = new(Rules, barriers ?? new(new Prng(0)), random) { IsUp = isUp ?? (_ => false) };
 
     /// <summary>This node has what was written while it was away, as far as the others that are there have it.</summary>
     public bool HasCaughtUp => Round.HasCaughtUp;
@@ -85,7 +79,6 @@ internal sealed class ShardComparisons
     /// <summary>Takes in who keeps what.</summary>
     public void Follow(ShardRouter map, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(map);
         if (map != _map)
         {
             Change(map, now);
@@ -126,7 +119,6 @@ internal sealed class ShardComparisons
     /// <summary>A comparison is over, or was broken off. Outcomes come again with later ones until the map, or what is here, has changed.</summary>
     public IReadOnlyList<ShardOutcome> End(ShardComparison comparison, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(comparison);
         var drops = Finish(comparison, now);
         return comparison.Pair.Set == Giving
             ? drops

@@ -62,7 +62,6 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
     /// <summary>Takes the answer to what <see cref="Next"/> said.</summary>
     public void Handle(ShardAnswer answer)
     {
-        ArgumentNullException.ThrowIfNull(answer);
         var asked = _asked ?? throw new InvalidOperationException("Nothing was asked.");
         _asked = null;
         var fits = (asked.Request, answer) switch

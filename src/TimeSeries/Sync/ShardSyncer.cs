@@ -63,24 +63,18 @@ internal sealed class ShardSyncer : IAsyncDisposable
     /// <param name="random">Spreads comparisons.</param>
     /// <param name="time">The clock.</param>
     /// <param name="after">Nothing is compared before it completes.</param>
-    public ShardSyncer(SyncSurroundings surroundings, Prng random, TimeProvider time, Task after)
-        : this(surroundings, random, time, after, _ => { }, isWoken: false)
+    /// <param name="faulted">Told of unexpected exceptions. The work that threw is retried.</param>
+    /// <remarks>The owner calls <see cref="Wake"/> when the map changes.</remarks>
+    public ShardSyncer(
+        SyncSurroundings surroundings, Prng random, TimeProvider time, Task after, Action<Exception> faulted)
     {
-    }
-
-    /// <summary>Also reports unexpected exceptions; the work that threw is retried either way.</summary>
-    /// <remarks>If <c>isWoken</c>, the map is not polled: the owner calls <see cref="Wake"/>.</remarks>
-    internal ShardSyncer(
-        SyncSurroundings surroundings, Prng random, TimeProvider time, Task after, Action<Exception> faulted, bool isWoken)
-    {
-        ArgumentNullException.ThrowIfNull(time);
         _surroundings = surroundings;
         _comparisons =
             new(random, surroundings.Barriers?.Round, surroundings.IsUp) { UsesGroups = surroundings.UsesGroups };
         _progress = Round.Refill.Progress();
         _driver = new(time, faulted) { IsUrgent = () => Round.IsUrgent, Gate = surroundings.Barriers?.Gate ?? new() };
         surroundings.Barriers?.RepairNeeded = _driver.Wake;
-        _driver.Start(Update, Next, isWoken ? Round.NextUrgent : null, after);
+        _driver.Start(Update, Next, Round.NextUrgent, after);
     }
 
     /// <summary>This node has what was written while it was away; false for seconds after a start or a pause: other owners know more until then.</summary>

@@ -12,7 +12,6 @@ internal sealed record SharedShards(ShardNode Peer, IReadOnlySet<int> Takes, IRe
     /// <summary>By node; those that keep nothing are left out.</summary>
     public static SortedDictionary<NodeId, SharedShards> Of(ShardRouter map)
     {
-        ArgumentNullException.ThrowIfNull(map);
         var shared = new SortedDictionary<NodeId, SharedShards>();
         foreach (var peer in map.Nodes.Where(peer => peer.Id != map.Self))
         {

@@ -85,7 +85,6 @@ internal sealed class LineWriter
     /// <inheritdoc cref="Float"/>
     public LineWriter Text(string name, string value)
     {
-        ArgumentNullException.ThrowIfNull(value);
         Field(name);
         _bytes.Byte((byte)'"');
         Escaped(value, "\"\\");

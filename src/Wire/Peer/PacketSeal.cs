@@ -26,15 +26,8 @@ internal sealed class PacketSeal
     private readonly byte[]? _key;
     private readonly byte[]?[] _accepted;
 
-    /// <param name="secret">The cluster's secret; empty for none.</param>
-    /// <param name="purpose">What is sealed, for example "swim packet": part of the key.</param>
-    public PacketSeal(string secret, string purpose)
-        : this([secret ?? throw new ArgumentNullException(nameof(secret))], purpose)
-    {
-    }
-
     /// <summary>The first secret seals, and each opens. An empty one stands for the checksum.</summary>
-    internal PacketSeal(IReadOnlyList<string> secrets, string purpose)
+    public PacketSeal(IReadOnlyList<string> secrets, string purpose)
     {
         _accepted = [.. secrets.Select(secret => secret.Length == 0 ? null
             : HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes("trefoil " + purpose)))];

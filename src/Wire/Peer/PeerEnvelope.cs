@@ -31,7 +31,6 @@ internal sealed record PeerEnvelope(string ClusterName, ClusterId Cluster, NodeI
     /// <summary>Writes the body's head; the payload follows.</summary>
     public void Write(ByteWriter writer)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         writer.Byte(Recipient.IsNone ? Version : VersionWithRecipient);
         writer.Text(ClusterName);
         writer.Cluster(Cluster);

@@ -12,7 +12,6 @@ internal static class DumpPayload
     /// <remarks>It gets the lowest version that has its type.</remarks>
     public static void Seal(RdbWriter writer)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         var isValue = writer.Length > 0 && writer.Written[0] != RdbOpcode.Function;
         writer.UInt16((ushort)(isValue ? RdbVersion.OfType(writer.Written[0]) : RdbVersion.Plain));
         writer.UInt64(Crc64.Of(writer.Written));

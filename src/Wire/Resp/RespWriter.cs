@@ -116,7 +116,6 @@ internal sealed class RespWriter : IDisposable
     /// <summary>A bulk of UTF-8 text.</summary>
     public void Bulk(string value)
     {
-        ArgumentNullException.ThrowIfNull(value);
         var count = Encoding.UTF8.GetByteCount(value);
         var span = Reserve(count + RespFormat.MaxHeader + 2);
         var at = RespFormat.Header(span, (byte)'$', count);
@@ -195,7 +194,6 @@ internal sealed class RespWriter : IDisposable
     /// <summary>Text with a format of three letters (<c>txt</c>, <c>mkd</c>); in RESP2 a bulk.</summary>
     public void Verbatim(string format, ReadOnlySpan<byte> text)
     {
-        ArgumentNullException.ThrowIfNull(format);
         if (!Resp3)
         {
             Bulk(text);
@@ -254,7 +252,6 @@ internal sealed class RespWriter : IDisposable
 
     private void Line(byte type, string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var count = Encoding.UTF8.GetByteCount(text);
         var span = Reserve(count + 3);
         span[0] = type;

@@ -171,7 +171,7 @@ public sealed class UnknownFormatTests : IDisposable
         var writer = new ByteWriter();
         new PeerEnvelope(config.ClusterName, ClusterId.None, new NodeId(1, 2), new HostPort(config.Bind, 1))
             .Write(writer);
-        var body = new PacketSeal("", "peer frame").Seal([version, .. writer.Written[1..], kind]);
+        var body = new PacketSeal([""], "peer frame").Seal([version, .. writer.Written[1..], kind]);
         byte[] frame = [0, 0, 0, 0, .. body];
         BinaryPrimitives.WriteInt32LittleEndian(frame, body.Length);
 
@@ -189,7 +189,7 @@ public sealed class UnknownFormatTests : IDisposable
         await using var host = await _nodes.StartAsync(config);
         using var peer = new UdpClient(config.Bind, config.SwimPort);
 
-        peer.Send(new PacketSeal("", "swim packet").Seal([(byte)'T', 0, 2, 2, 2]));
+        peer.Send(new PacketSeal([""], "swim packet").Seal([(byte)'T', 0, 2, 2, 2]));
 
         await LoggedAsync("SWIM version 2");
     }

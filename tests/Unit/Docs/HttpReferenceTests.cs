@@ -78,8 +78,8 @@ public sealed class HttpReferenceTests
     [Fact]
     public void The_metrics_page_is_current()
     {
-        using var claims = new AssertionApi(() => null!, _ => { });
-        using var points = new TimeSeriesApi(_ => { });
+        using var claims = new AssertionApi(() => null!, ApiLimits.Default, (_, _) => { });
+        using var points = new TimeSeriesApi((_, _) => { });
         using var gateway = new MetricRegistry();
         using var node = new MetricRegistry();
         NodeMetrics.Register(node, node: null!);

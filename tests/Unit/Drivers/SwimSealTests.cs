@@ -17,7 +17,7 @@ public sealed class SwimSealTests : IDisposable
     [InlineData("accept", "")]
     [InlineData("accept", "s")]
     public void Until_TLS_is_dialled_the_bytes_are_those_of_the_first_secret(string kind, string secret) => Assert.Equal(
-        new PacketSeal(secret, "test").Seal("ping"u8), Seal(_certificates.Node(kind, secret, "next")).Seal("ping"u8));
+        new PacketSeal([secret], "test").Seal("ping"u8), Seal(_certificates.Node(kind, secret, "next")).Seal("ping"u8));
 
     [Theory]
     [InlineData("none", "accept", true)]

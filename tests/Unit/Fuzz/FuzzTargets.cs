@@ -238,7 +238,7 @@ internal static class FuzzTargets
         _ = (Topology.TryDecode(input, out _), TopologyCommandCodec.TryDecode(input, out _));
 
     private static void Envelope(byte[] input) =>
-        _ = (PeerEnvelope.Read(input, out _), new PacketSeal("", "fuzz").TryOpen(input, out _));
+        _ = (PeerEnvelope.Read(input, out _), new PacketSeal([""], "fuzz").TryOpen(input, out _));
 
     private static PacketCipher Cipher() => new(["new", "old"], "fuzz", new byte[PacketCipher.SessionBytes]);
 

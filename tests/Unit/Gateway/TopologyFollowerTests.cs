@@ -23,7 +23,7 @@ public sealed class TopologyFollowerTests
         NodeRecord[] nodes = [Record(1, staying.Address), Record(2, leaving.Address)];
         all = Topology.Fixed(nodes, [[SlotRange.All], []], cluster, "c");
         alone = Topology.OneNode(nodes[1], other, "c");
-        await using var follower = new TopologyFollower([leaving.Address], () => "", TimeProvider.System);
+        await using var follower = new TopologyFollower([leaving.Address], new(), TimeProvider.System);
         await Eventually.True("the cluster is known", () => follower.Seen.Topology.Nodes.Count == 2, TimeSpan.FromSeconds(20));
 
         hasLeft = true;
@@ -40,7 +40,7 @@ public sealed class TopologyFollowerTests
         var lines = new[] { "", "fail?", "noaddr" };
         await using var node = new ScriptedNode(command => command[0] == "CLUSTER" ? Text(Lines()) : Bulk(all));
         all = Topology.Fixed([.. Enumerable.Range(1, 3).Select(id => Record((ulong)id, node.Address))], [[SlotRange.All], [], []], new ClusterId(1, 1), "c");
-        await using var follower = new TopologyFollower([node.Address], () => "", TimeProvider.System);
+        await using var follower = new TopologyFollower([node.Address], new(), TimeProvider.System);
 
         lines[1] = "fail";
         await Eventually.True("a death is known", () => follower.Seen.Dead.Count > 0, TimeSpan.FromSeconds(20));

@@ -47,7 +47,7 @@ public sealed class StaticNodeTests : IDisposable
         Assert.True(host is not null, failure?.Message);
         await using var ending = host;
         Assert.Equal(resp, host.Cluster.Topology.Find(host.Cluster.Self)!.Endpoints.RespPort);
-        using var calls = new RpcClient(new CallProof(""), TimeProvider.System);
+        using var calls = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null);
         var clock = await new SyncClient(calls).ReadClockAsync(
             new HostPort("127.0.0.1", rpc), TimeProvider.System, TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
         Assert.NotNull(clock);

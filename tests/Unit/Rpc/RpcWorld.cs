@@ -33,9 +33,9 @@ internal sealed class RpcWorld : IAsyncDisposable
     {
         var (listener, faults) = (Loopback.Listen(), new List<Exception>());
         var server = await RpcServer.StartAsync(
-            (IPEndPoint)listener.LocalEndpoint, new CallProof(secret), time ?? TimeProvider.System, faults.Add, CancellationToken.None);
+            (IPEndPoint)listener.LocalEndpoint, new CallProof([secret], () => null), time ?? TimeProvider.System, faults.Add, CancellationToken.None);
         server.Add(handlers);
-        return new RpcWorld(listener, server, new RpcClient(new CallProof(clientSecret), TimeProvider.System)) { Faults = faults };
+        return new RpcWorld(listener, server, new RpcClient(new CallProof([clientSecret], () => null), TimeProvider.System, null)) { Faults = faults };
     }
 
     public async ValueTask DisposeAsync()

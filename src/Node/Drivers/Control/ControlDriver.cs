@@ -64,8 +64,6 @@ internal sealed class ControlDriver : IDisposable
     public ControlDriver(
         ControlNode node, ControlStore store, PeerTransport transport, HostPort self, ControlCallbacks callbacks, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(callbacks);
-        ArgumentNullException.ThrowIfNull(time);
         _node = node;
         _store = store;
         _transport = transport;
@@ -103,7 +101,6 @@ internal sealed class ControlDriver : IDisposable
     /// <remarks>Who awaits it goes on at the thread of answers, as <see cref="AnswerThread"/> says.</remarks>
     public Task<CommandResult> Ask(Func<ulong, ControlInput> build, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(build);
         ulong token;
         var answer = new TaskCompletionSource<CommandResult>();
         lock (_lock)

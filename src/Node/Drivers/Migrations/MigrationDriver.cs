@@ -43,8 +43,6 @@ internal sealed class MigrationDriver : IDisposable, IMigrationPort
         Func<NodeId, TimeSpan, MigrationNode> create, PeerTransport transport, string clusterName, HostPort self,
         Topology topology, NodeId selfId, MigrationCallbacks callbacks, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(create);
-        ArgumentNullException.ThrowIfNull(time);
         _transport = transport;
         _clusterName = clusterName;
         _self = self;
@@ -69,14 +67,12 @@ internal sealed class MigrationDriver : IDisposable, IMigrationPort
     /// </summary>
     public void Follow(Topology topology, NodeId self)
     {
-        ArgumentNullException.ThrowIfNull(topology);
         RingIf(_round.Follow(topology, self));
     }
 
     /// <summary>Where replication stands: from its thread, after each of its rounds.</summary>
     public void Report(ReplicaStatus status)
     {
-        ArgumentNullException.ThrowIfNull(status);
         RingIf(_round.Report(status.MigratingEpoch, status.HeldLsn));
     }
 

@@ -49,8 +49,6 @@ internal sealed class ReplicaDriver : IDisposable, IReplicaPort
     public ReplicaDriver(
         ReplicaNode node, PeerTransport transport, string clusterName, HostPort self, Topology first, ReplicaCallbacks callbacks, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(node);
-        ArgumentNullException.ThrowIfNull(time);
         _transport = transport;
         _clusterName = clusterName;
         _self = self;

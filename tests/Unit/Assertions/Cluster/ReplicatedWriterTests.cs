@@ -55,15 +55,15 @@ public sealed class ReplicatedWriterTests : IDisposable
         var answers = map.Peers.ToDictionary(peer => peer.Id, _ => new TaskCompletionSource<bool>());
         var hinted = new TaskCompletionSource<NodeId>();
         var clock = new FakeClock();
-        var writer = new ReplicatedWriter(_service, (peer, hintFor, _) =>
+        var writer = new ReplicatedWriter(_service, async (copy, _) =>
         {
-            if (peer.Id == Member(3))
+            if (copy.To.Id == Member(3))
             {
-                hinted.SetResult(hintFor);
+                hinted.SetResult(copy.HintFor);
             }
 
-            return answers[peer.Id].Task;
-        }, clock);
+            return await answers[copy.To.Id].Task ? 0 : null;
+        }, newestMap: null, clock);
 
         var writing = writer.WriteAsync(map, AckLevel.Quorum, [write], Long, TestContext.Current.CancellationToken);
         await Eventually.True("the write waits", () => clock.HasTimerIn(TimeSpan.FromSeconds(1.5)), Long);
@@ -159,9 +159,9 @@ public sealed class ReplicatedWriterTests : IDisposable
     private static RangeWrite Write(RangeCluster cluster, string subject) => new(
         cluster.Map.Find(System.Text.Encoding.UTF8.GetBytes(subject)), (clock, records) => records.Add(Claim(subject, "p", "1", clock().PhysicalMs)));
 
-    private ReplicatedWriter Writer(Func<NodeId, Task<bool>> take) => new(_service, (peer, _, records) =>
+    private ReplicatedWriter Writer(Func<NodeId, Task<bool>> take) => new(_service, async (copy, _) =>
     {
-        _sent.Add((peer.Id, records.Count));
-        return take(peer.Id);
-    }, TimeProvider.System);
+        _sent.Add((copy.To.Id, copy.Records.Count));
+        return await take(copy.To.Id) ? 0 : null;
+    }, newestMap: null, TimeProvider.System);
 }

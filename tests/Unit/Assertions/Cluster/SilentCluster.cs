@@ -19,7 +19,7 @@ internal sealed class SilentCluster : IDisposable
         AssertionService service, Func<ClusterMap> look, TimeProvider? time = null,
         Func<Func<RequestId, TopologyCommand>, CancellationToken, ValueTask<CommandResult>>? propose = null)
     {
-        _calls = new RpcClient(new CallProof(""), time ?? TimeProvider.System);
+        _calls = new RpcClient(new CallProof([""], () => null), time ?? TimeProvider.System, null);
         propose ??= (_, _) => throw new InvalidOperationException("nothing is agreed on here");
         var access = new ClusterAccess(_ => look(), propose, new SyncClient(_calls));
         View = new AssertionCluster(service, access, time ?? TimeProvider.System);

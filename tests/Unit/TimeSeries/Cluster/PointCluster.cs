@@ -186,7 +186,7 @@ internal sealed class PointCluster : IAsyncDisposable
 
         public TimeSeriesService Service { get; }
 
-        public RpcClient Calls { get; } = new(new CallProof(""), TimeProvider.System);
+        public RpcClient Calls { get; } = new(new CallProof([""], () => null), TimeProvider.System, null);
 
         public SchemaAnswers Agreed { get; }
 
@@ -218,11 +218,12 @@ internal sealed class PointCluster : IAsyncDisposable
             })]);
         }
 
-        public SchemaSyncer Compare() => new(_router, Agreed, _peers, _ => { }, new Prng((ulong)Number), TimeProvider.System);
+        public SchemaSyncer Compare() =>
+            new(_router, Agreed, _peers, _ => { }, new Prng((ulong)Number), TimeProvider.System, _ => { });
 
         public void Join() => Replication = PointReplication.Start(
             Service, _router, Read, new NodeConfig(), NullLogger.Instance,
-            new MemoryDisk(), new Prng(1), TimeProvider.System, error => throw error, () => new(new CallProof(""), TimeProvider.System),
+            new MemoryDisk(), new Prng(1), TimeProvider.System, error => throw error, () => new(new CallProof([""], () => null), TimeProvider.System, null),
             _ => false, out _)!;
 
         public void Observe(HybridTime at) => Interlocked.Exchange(ref _ticks, Math.Max(_ticks, at.PhysicalMs));

@@ -50,7 +50,7 @@ internal sealed class ServedStore : IAsyncDisposable
     public static async Task<ServedStore> StartingAsync()
     {
         var faults = new ConcurrentQueue<Exception>();
-        var api = new TimeSeriesApi(faults.Enqueue);
+        var api = new TimeSeriesApi((_, fault) => faults.Enqueue(fault));
         var port = Loopback.FreePort();
         return new ServedStore(api, await TimeSeriesListener.StartAsync(api, new IPEndPoint(IPAddress.Loopback, port), CancellationToken.None), port, faults);
     }

@@ -105,7 +105,7 @@ internal sealed class PointsNode : IAsyncDisposable
             },
             (outcome, _) => outcome is ShardOutcome.LetGo(var shard, var digest) ? Service.Pump.LetGoAsync(shard, digest) : Task.CompletedTask, (_, _) => { },
             () => Service.Store.Rules),
-        new Prng((ulong)Number), TimeProvider.System, Task.CompletedTask);
+        new Prng((ulong)Number), TimeProvider.System, Task.CompletedTask, _ => { });
 
     public async ValueTask DisposeAsync()
     {

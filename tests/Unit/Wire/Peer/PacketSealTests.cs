@@ -13,9 +13,9 @@ public sealed class PacketSealTests
     [InlineData("s3cret")]
     public void What_is_sealed_opens_with_the_same_secret(string secret)
     {
-        var seal = new PacketSeal(secret, "test");
+        var seal = new PacketSeal([secret], "test");
 
-        Assert.True(new PacketSeal(secret, "test").TryOpen(seal.Seal(Payload), out var opened));
+        Assert.True(new PacketSeal([secret], "test").TryOpen(seal.Seal(Payload), out var opened));
         Assert.Equal(Payload, opened.ToArray());
         Assert.True(seal.TryOpen(seal.Seal([]), out opened));
         Assert.True(opened.IsEmpty);
@@ -28,14 +28,14 @@ public sealed class PacketSealTests
     [InlineData("s3cret", "test", "", "test")]
     [InlineData("", "test", "s3cret", "test")]
     public void Another_secret_another_purpose_or_half_a_secret_opens_nothing(string secret, string purpose, string otherSecret, string otherPurpose) =>
-        Assert.False(new PacketSeal(otherSecret, otherPurpose).TryOpen(new PacketSeal(secret, purpose).Seal(Payload), out _));
+        Assert.False(new PacketSeal([otherSecret], otherPurpose).TryOpen(new PacketSeal([secret], purpose).Seal(Payload), out _));
 
     [Theory]
     [InlineData("")]
     [InlineData("s3cret")]
     public void Every_flipped_bit_and_every_cut_breaks_the_seal(string secret)
     {
-        var seal = new PacketSeal(secret, "test");
+        var seal = new PacketSeal([secret], "test");
         var whole = seal.Seal(Payload);
         for (var bit = 0; bit < whole.Length * 8; bit++)
         {
