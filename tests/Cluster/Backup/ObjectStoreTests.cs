@@ -1,6 +1,7 @@
 using System.Net;
 using Amazon.S3;
 using Trefoil.Backup;
+using Trefoil.Backup.Repository;
 using Trefoil.Backup.Stores;
 using Trefoil.Cluster.Harness;
 using Xunit;
@@ -157,9 +158,12 @@ public sealed class ObjectStoreTests : IDisposable
         await repository.JsonAsync("create", source);
         Assert.Equal(RelayMode.Open, server.Relay.Mode);
 
-        // One chunk gets a cold storage class, and another is cut short.
+        // One chunk of data gets a cold storage class, and another is cut short. That of the settings is always new.
         using var admin = server.Admin();
-        var chunks = await NamesAsync(repository.Store, "chunks/");
+        var name = Assert.Single(await NamesAsync(repository.Store, Layout.Backups));
+        var models = Manifest.Decode((await repository.Store.ReadAsync(name, Token))!, name).Models;
+        var chunks = models.Where(model => model.Name != "cluster").SelectMany(model => model.Chunks())
+            .Distinct().Select(Layout.Chunk).ToList();
         await admin.PutObjectAsync(
             new()
             {
@@ -170,7 +174,7 @@ public sealed class ObjectStoreTests : IDisposable
             },
             Token);
         await repository.Store.ReplaceAsync(chunks[1], new byte[1], Token);
-        Assert.Equal(2, (await repository.JsonAsync("create", source)).GetProperty("uploaded_chunks").GetInt32());
+        Assert.Equal(3, (await repository.JsonAsync("create", source)).GetProperty("uploaded_chunks").GetInt32());
 
         await admin.PutBucketVersioningAsync(
             new() { BucketName = S3Server.Bucket, VersioningConfig = new() { Status = VersionStatus.Enabled } }, Token);
