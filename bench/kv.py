@@ -43,8 +43,6 @@ SECTIONS = {
     "replicated": ("two replicas, synced every second", kv_cluster.replicated),
     "paths": ("three nodes, direct and relayed", kv_paths.paths),
     "confirm": ("three nodes, with and without confirmed reads", kv_paths.confirm),
-    "receipts": ("three nodes, with and without receipts", kv_paths.receipts),
-    "sharing": ("relayed clients, with and without a shared connection", kv_paths.sharing),
     "bulk": ("large work with two replicas", kv_bulk.bulk),
     "quorum": ("20 million keys into three nodes", kv_cluster.quorum),
     "idle": ("three nodes", kv_cluster.idle),

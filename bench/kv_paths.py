@@ -21,9 +21,7 @@ from sizing import Figures, cluster, wait
 LOADS = ((1, 1), (1, CLIENTS), (16, CLIENTS))  # The depth of the pipeline, and the number of clients.
 LONE_SET_BAR = 0.6  # Trefoil waits for a replica, and Valkey does not.
 WAIT_BAR = 1.1
-RECEIPTS_BAR = 0.93
 RELAY_BAR = 1.3
-SHARING_BARS = {1: 0.97, CLIENTS: 1.25}  # By the number of clients.
 CONFIRMED_BARS = {(1, CLIENTS): 0.8, (16, CLIENTS): 1.0}  # Of Valkey's rate, by the load.
 CONFIRMED_RELAY_BAR = 0.9  # Of the rate without confirmation.
 RUN_SECONDS = 1.0
@@ -134,46 +132,5 @@ def confirm(options: Namespace, programs: Programs) -> Result:
                 bar = CONFIRMED_BARS.get((case.pipeline, case.clients), 0) if is_direct else CONFIRMED_RELAY_BAR
                 ratio = rates["trefoil"] / rates[peer]
                 result.rows.append(Row(what, rates, ratio, f">= {bar} x {peer}", ratio >= bar))
-                result.runs[what] = runs
-    return result
-
-
-def receipts(options: Namespace, _programs: Programs) -> Result:
-    """Two default clusters take turns. The one at feature level 3 writes no receipts."""
-    result = Result()
-    cases = [Case("SET", *load) for load in LOADS]
-    with ExitStack() as stack:
-        routes: dict[str, list[Server]] = {"relay": [], "primary": []}
-        for level in ("4", "3"):
-            add_cluster(routes, stack, options, f"level {level}", "--feature-level", level)
-        for route, servers in routes.items():
-            measured = compare(servers, cases, 64, options.rounds or ROUNDS, options.scale, RUN_SECONDS)
-            for case, runs in measured.items():
-                what = f"{route}: SET -c {case.clients} -P {case.pipeline}, 1000/s"
-                rates = medians(runs, "rps", 1000)
-                ratio = rates["level 4"] / rates["level 3"]
-                result.rows.append(Row(what, rates, ratio, f">= {RECEIPTS_BAR} x level 3", ratio >= RECEIPTS_BAR))
-                result.runs[what] = runs
-    return result
-
-
-def sharing(options: Namespace, _programs: Programs) -> Result:
-    """Two clusters take turns. At feature level 4, each relayed client has its own connection to the primary."""
-    result = Result()
-    cases = [Case(test, 1, clients) for test in ("SET", "GET") for clients in SHARING_BARS]
-    with ExitStack() as stack:
-        routes: dict[str, list[Server]] = {"relay": [], "gateway": []}
-        for name, level in (("trefoil", "5"), ("level 4", "4")):
-            flags = ("--save", "", "--replication-ack", "received", "--feature-level", level)
-            nodes = stack.enter_context(cluster(options.program, *flags))
-            primary = as_server(nodes, name)
-            relay = next(node.ports["resp"] for node in nodes if node.ports["resp"] != primary.port)
-            routes["relay"].append(replace(primary, port=relay))
-            routes["gateway"].append(stack.enter_context(behind_gateway(options.program, primary)))
-        for route, servers in routes.items():
-            measured = compare(servers, cases, 64, options.rounds or ROUNDS, options.scale, RUN_SECONDS)
-            for case, runs in measured.items():
-                what = f"{route}: {case.test} -c {case.clients}"
-                result.rows += judge(what, runs, SHARING_BARS[case.clients])
                 result.runs[what] = runs
     return result

@@ -149,9 +149,7 @@ internal sealed class ClusterLifecycle(
         forgetCluster();
         members.ForgetHealth();
         local.Note(_reset is null ? ControlEvent.Expelled : ControlEvent.Reset, why);
-        Found(isRemoved && !hard && local.Config.FoundingLevel >= FeatureLevel.NodeLifecycle
-            ? [new TopologyCommand.SetSetting(default, Departures.RemovedKey, "true")]
-            : []);
+        Found(isRemoved && !hard ? [new TopologyCommand.SetSetting(default, Departures.RemovedKey, "true")] : []);
         if (_reset is { } reset)
         {
             _reset = null;

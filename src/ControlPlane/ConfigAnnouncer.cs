@@ -17,6 +17,16 @@ internal sealed class ConfigAnnouncer(
     /// <summary>See <see cref="ControlInput.CanHost"/>.</summary>
     public IReadOnlyList<int> MemberPorts { get; set => (field, _hosting) = (value, null); } = [];
 
+    /// <summary>The leader raises the cluster of an older release to the level at which nodes serve.</summary>
+    public void ProposeOldestLevel()
+    {
+        if (group.IsLeader && !proposals.Has<TopologyCommand.SetSetting>(set => set.Key == FeatureLevel.Key))
+        {
+            var level = FeatureLevel.Text(FeatureLevel.Oldest);
+            proposals.Propose(new TopologyCommand.SetSetting(local.NextRequest(), FeatureLevel.Key, level));
+        }
+    }
+
     /// <summary>The leader proposes each setting once: what an operator changes later stays.</summary>
     public void ProposeSettings()
     {

@@ -290,8 +290,23 @@ internal sealed class ControlNode
         _deltas.Tick();
         _elections.ReplaceSilentPrimaries();
         _shards.All.ForEach(static member => member.RepeatReport());
-        _announcer.ProposeSettings();
         _announcer.ProposeEndpoints(IsOffered);
+        if (Topology.AwaitsRaise())
+        {
+            _announcer.ProposeOldestLevel();
+        }
+        else
+        {
+            Plan();
+        }
+
+        _log.Compact();
+        _publisher.Tick();
+    }
+
+    private void Plan()
+    {
+        _announcer.ProposeSettings();
         _announcer.ProposeMembers(IsOffered);
         if (_local.Now >= _plansFrom)
         {
@@ -300,9 +315,6 @@ internal sealed class ControlNode
             _keys.MigrateReplicas();
             Array.ForEach(_ranges, ranges => ranges.Tick(IsOffered));
         }
-
-        _log.Compact();
-        _publisher.Tick();
     }
 
     private void DrainRaft()

@@ -108,11 +108,21 @@ internal sealed class Meetings(
 
         // An unusable answer is ignored, and the offer is sent again.
         var machine = new TopologyMachine();
-        if (machine.TryRestore(accepted.Snapshot) && machine.Topology.Find(local.Id) is not null)
+        if (!machine.TryRestore(accepted.Snapshot) || machine.Topology.Find(local.Id) is null)
         {
-            lifecycle.Join(accepted, machine);
-            Array.ForEach([.. _meetings], Advance);
+            return;
         }
+
+        if (machine.Topology.AwaitsRaise())
+        {
+            var level = FeatureLevel.Of(machine.Topology);
+            var error = $"ERR The cluster at {sent.Target} is at feature level {level}. {FeatureLevel.Remedy}";
+            WithTargetOf(sent).ForEach(meeting => Fail(meeting, error));
+            return;
+        }
+
+        lifecycle.Join(accepted, machine);
+        Array.ForEach([.. _meetings], Advance);
     }
 
     public void TakeDeclined(PeerIdentity from, ControlMessage.Declined declined)

@@ -44,9 +44,7 @@ internal sealed class OwnerFence(RangeKind kind, LocalMember local, MemberDirect
     public bool MayDrop(RangeDescriptor range, NodeId leaving)
     {
         var topology = local.Topology;
-        var isFenced =
-            local.Config.FencedKinds.Contains(kind) && FeatureLevel.Of(topology) >= FeatureLevel.ReadBarriers;
-        if (!isFenced || !range.IsServedBy(leaving))
+        if (!local.Config.FencedKinds.Contains(kind) || !range.IsServedBy(leaving))
         {
             return true;
         }

@@ -20,7 +20,7 @@ internal sealed class TopologyPublisher(LocalMember local)
         var topology = local.Topology;
         var hasSameOwners =
             IsSame(topology.Ranges, _published?.Ranges) && IsSame(topology.TimeSeries, _published?.TimeSeries);
-        var hasNewOwners = !hasSameOwners && !local.IsLone && FeatureLevel.Of(topology) >= FeatureLevel.ReadBarriers;
+        var hasNewOwners = !hasSameOwners && !local.IsLone;
         var hasNewRole = ClusterRole.Of(topology).Generation != ClusterRole.Of(_published ?? Topology.Empty).Generation;
         var hasNewMark =
             topology.SettingOf(PortableSettings.RestoreKey) != _published?.SettingOf(PortableSettings.RestoreKey);

@@ -105,7 +105,7 @@ internal sealed class Follower(NodeId id, TimeSpan now, ReplicationConfig config
     /// <summary>The oldest record that it may need, also after a power failure; 0 if nobody knows.</summary>
     public ulong OldestNeeded => this switch
     {
-        { Transfer.Ready: true } => Transfer.CoveredLsn + 1,
+        { Transfer: not null } => Transfer.CoveredLsn + 1,
         { RewindsTo: { } shared } => shared + 1,
         { State: FollowerState.Online } => Durable > 0 ? Durable + 1 : Next.Lsn,
         { State: FollowerState.Unknown } => 0,

@@ -36,8 +36,7 @@ internal interface IReplicatedLog
     /// </summary>
     ulong ConsistentLsn { get; }
 
-    /// <summary>Null for a log that ships only from memory, and only replaces a diverged log whole.</summary>
-    internal IRecoverableLog? Recovery => null;
+    IRecoverableLog Recovery { get; }
 
     /// <summary>The epochs of this log.</summary>
     EpochHistory History { get; }
@@ -95,9 +94,6 @@ internal interface IReplicatedLog
     /// </summary>
     /// <returns>True when it is durable, or never is, since nothing is written to a disk.</returns>
     bool MakeDurable();
-
-    /// <summary>Starts a snapshot; answered by <see cref="ReplicaInput.SnapshotMade"/>. Until it is dropped, keep the records behind it if you can.</summary>
-    void MakeSnapshot(ulong transfer);
 
     /// <summary>Appends up to <paramref name="maxBytes"/> of a finished snapshot to <paramref name="target"/>.</summary>
     /// <returns>Bytes given; fewer than asked for only at the end, or when the snapshot cannot be read any more (0).</returns>

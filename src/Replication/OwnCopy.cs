@@ -13,11 +13,7 @@ internal sealed class OwnCopy(IReplicatedLog log, AckKind ack)
     /// <summary>The cluster's setting.</summary>
     public AckKind Ack { get; set; } = ack;
 
-    /// <summary>The cluster's feature level allows the mark.</summary>
-    public bool KeepsMark { get; set; }
-
-    /// <summary>Never below that level: the mark may be from another cluster, and older nodes cannot read the report.</summary>
-    public bool IsIncomplete => KeepsMark && log.Mark == AckMark.Incomplete;
+    public bool IsIncomplete => log.Mark == AckMark.Incomplete;
 
     /// <summary>False while only synced records count.</summary>
     public bool CountsUnsynced => _countsUnsynced;
@@ -39,18 +35,16 @@ internal sealed class OwnCopy(IReplicatedLog log, AckKind ack)
         var wantsUnsynced = Ack == AckKind.Received && !(leads && log.SyncsBeforeReplies);
         _countedTo = _countsUnsynced ? log.LastLsn : Math.Min(_countedTo, log.LastLsn);
         _countsUnsynced &= wantsUnsynced;
-        if (KeepsMark)
+
+        // A member of a replica set has at least the record of an epoch, unless its files were removed.
+        var epoch = log.History.LastEpoch(cluster);
+        var isIncomplete = IsIncomplete ? !HasCaughtUp(follow, epoch) : epoch == 0 && view?.ReplicaSet.Count > 1;
+        var mark = isIncomplete && !leads ? AckMark.Incomplete
+            : wantsUnsynced || (log.DurableLsn < _countedTo && !log.MakeDurable()) ? AckMark.Unsynced
+            : AckMark.Synced;
+        if (mark != log.Mark)
         {
-            // A member of a replica set has at least the record of an epoch, unless its files were removed.
-            var epoch = log.History.LastEpoch(cluster);
-            var isIncomplete = IsIncomplete ? !HasCaughtUp(follow, epoch) : epoch == 0 && view?.ReplicaSet.Count > 1;
-            var mark = isIncomplete && !leads ? AckMark.Incomplete
-                : wantsUnsynced || (log.DurableLsn < _countedTo && !log.MakeDurable()) ? AckMark.Unsynced
-                : AckMark.Synced;
-            if (mark != log.Mark)
-            {
-                log.Mark = mark;
-            }
+            log.Mark = mark;
         }
 
         _countsUnsynced = wantsUnsynced;

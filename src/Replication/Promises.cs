@@ -10,7 +10,7 @@ internal sealed class Promises(NodeId self, TimeSpan start)
 {
     private readonly List<long> _ends = [];
 
-    /// <summary>False below <see cref="FeatureLevel.Promises"/>: the lease alone keeps reads fresh.</summary>
+    /// <summary>Without them, the lease alone keeps reads fresh.</summary>
     public bool AreOn { get; set; }
 
     /// <summary>The end of this member's last promise. An earlier process may have given one just before.</summary>

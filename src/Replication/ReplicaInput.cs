@@ -26,14 +26,6 @@ internal abstract record ReplicaInput
     /// <summary>The log grew, or more of it became durable: look at it in the next Tick.</summary>
     public sealed record Appended : ReplicaInput;
 
-    /// <summary>The answer to <see cref="IReplicatedLog.MakeSnapshot"/>.</summary>
-    /// <param name="Transfer">Which one.</param>
-    /// <param name="Ok">It can be read.</param>
-    /// <param name="CoveredLsn">It contains every record up to here; shipping goes on behind it.</param>
-    /// <param name="ConsistentLsn">And some up to here.</param>
-    /// <param name="Length">Bytes.</param>
-    public sealed record SnapshotMade(ulong Transfer, bool Ok, ulong CoveredLsn, ulong ConsistentLsn, long Length) : ReplicaInput;
-
     /// <summary>The answer to <see cref="IReplicatedLog.Install"/>; if not ok, log and state are what they were, or
     /// both empty if they were on no disk.</summary>
     public sealed record Installed(ulong Transfer, bool Ok) : ReplicaInput;
@@ -66,25 +58,7 @@ internal abstract record ReplicaInput
     /// <summary>A setting changed.</summary>
     public sealed record Settings(AckKind Ack) : ReplicaInput
     {
-        /// <summary>The cluster's feature level lets members record that they acknowledge unsynced records.</summary>
-        internal bool KeepsMark { get; init; } = true;
-
-        /// <summary>The cluster's feature level has promises.</summary>
-        internal bool HasPromises { get; init; } = true;
-
-        /// <summary>The cluster's feature level has rewinds and streamed snapshots.</summary>
-        internal bool HasRecovery { get; init; } = true;
-
-        /// <summary>The cluster's feature level has the <see cref="CommitMark"/>.</summary>
-        internal bool MarksCommits { get; init; } = true;
-
         internal static Settings Of(Topology topology) =>
-            new(topology.SettingOf(PortableSettings.AckKey) == "durable" ? AckKind.Durable : AckKind.Received)
-            {
-                KeepsMark = FeatureLevel.Of(topology) >= FeatureLevel.Witnesses,
-                HasPromises = FeatureLevel.Of(topology) >= FeatureLevel.Promises,
-                HasRecovery = FeatureLevel.Of(topology) >= FeatureLevel.KeyRecovery,
-                MarksCommits = FeatureLevel.Of(topology) >= FeatureLevel.SelfRepair,
-            };
+            new(topology.SettingOf(PortableSettings.AckKey) == "durable" ? AckKind.Durable : AckKind.Received);
     }
 }

@@ -91,7 +91,7 @@ internal sealed partial class ReplicaNode
                 if (TakeRecords(follow, records, effects))
                 {
                     // New records are acknowledged when they count, which may take a sync. Old ones open the window.
-                    var isCatchingUp = _hasRecovery && follow.IsBehind;
+                    var isCatchingUp = follow.IsBehind;
                     follow.AckDue |= _own.CountsUnsynced || follow.NextLsn == next || isCatchingUp;
                     follow.Taken = (
                         follow.Taken.Records + (long)(follow.NextLsn - next), follow.Taken.Bytes + records.Bytes.Length);
@@ -325,7 +325,7 @@ internal sealed partial class ReplicaNode
     /// <summary>One of the two may have forgotten what was said. A snapshot goes on if the primary has not.</summary>
     private void Relink(Following follow)
     {
-        if (_hasRecovery && follow.Receiving is not null)
+        if (follow.Receiving is not null)
         {
             (follow.Linked, follow.HelloAt) = (false, _now);
         }
@@ -369,7 +369,7 @@ internal sealed partial class ReplicaNode
             effects.Add(new ReplicaEffect.Send(
                 follow.Primary, new ReplicaMessage.SnapshotAck(follow.Epoch, follow.Session, receiving.Transfer, receiving.Offset)
                 {
-                    Stamp = _hasRecovery ? follow.Stamp : 0,
+                    Stamp = follow.Stamp,
                 }));
             return;
         }

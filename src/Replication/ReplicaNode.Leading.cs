@@ -146,10 +146,6 @@ internal sealed partial class ReplicaNode
             follower.HasReturned |= follower.Session != 0 && follower.Session >> 32 != hello.Session >> 32;
             follower.Session = hello.Session;
             follower.RoundTrip = TimeSpan.MaxValue;
-            if (follower.Transfer is { Ready: true } had && follower.PartsAcked == had.Length && hello.LastLsn < had.CoveredLsn)
-            {
-                had.IsSuspect = true;
-            }
 
             follower.Transfer = null;
             follower.Probing = false;
@@ -158,7 +154,7 @@ internal sealed partial class ReplicaNode
             follower.Rewind(follower.Next);
             (follower.Received, follower.Durable, follower.Consistent) = (hello.LastLsn, 0, hello.ConsistentLsn);
             var takesRecords = !hello.WantsSnapshot && shared is { } end && Reaches(Math.Min(end, hello.LastLsn) + 1);
-            var mayRewind = takesRecords && _hasRecovery && shared > 0 && shared >= hello.ConsistentLsn;
+            var mayRewind = takesRecords && shared > 0 && shared >= hello.ConsistentLsn;
             follower.RewindsTo = mayRewind && shared < position ? shared : null;
             follower.State = takesRecords && shared == position ? FollowerState.Online
                 : follower.RewindsTo is null ? FollowerState.WaitSnapshot
@@ -294,7 +290,7 @@ internal sealed partial class ReplicaNode
             SendHeartbeat(lead, follower, effects);
 
             // Sending again what only waits in a queue would make the queue longer, and so on.
-            var mayBeQueued = _hasRecovery && _promises.AreOn && !follower.IsOvertaken;
+            var mayBeQueued = _promises.AreOn && !follower.IsOvertaken;
             if (mayBeQueued || _now - follower.ProgressAt < _config.RewindAfter)
             {
                 continue;
@@ -333,7 +329,7 @@ internal sealed partial class ReplicaNode
         }
 
         var messages = follower.Probing ? 1 : _config.WindowMessages;
-        var isPaced = _hasRecovery && !IsInSomeSet(lead, follower.Id) && _now - follower.CaughtUpAt > _config.CaughtUpWithin;
+        var isPaced = !IsInSomeSet(lead, follower.Id) && _now - follower.CaughtUpAt > _config.CaughtUpWithin;
         var (windowBytes, messageBytes) = isPaced
             ? (follower.Window.Bytes, follower.Window.MessageBytes)
             : (_config.WindowBytes, _config.MaxMessageBytes);
@@ -341,7 +337,7 @@ internal sealed partial class ReplicaNode
         {
             if (_shipped.From != follower.Sent || _shipped.To == _shipped.From)
             {
-                if (_log.Recovery?.Prepare(follower.Sent.Lsn) == false)
+                if (!_log.Recovery.Prepare(follower.Sent.Lsn))
                 {
                     return;
                 }
@@ -419,7 +415,7 @@ internal sealed partial class ReplicaNode
 
     /// <summary>The log still gives what follows the record before <paramref name="lsn"/>.</summary>
     private bool Reaches(ulong lsn) =>
-        (lsn >= _log.FirstLsn || lsn >= _log.Recovery?.FirstStoredLsn) && lsn <= _log.LastLsn + 1;
+        (lsn >= _log.FirstLsn || lsn >= _log.Recovery.FirstStoredLsn) && lsn <= _log.LastLsn + 1;
 
     private ReplicaMessage.Heartbeat HeartbeatFor(Leadership lead, Follower follower) =>
         new(lead.Epoch, follower.Session, _log.LastLsn, AckedOf(lead)) { Stamp = _promises.Stamp(_now) };

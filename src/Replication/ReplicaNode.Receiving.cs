@@ -16,7 +16,7 @@ internal sealed partial class ReplicaNode
 
         CommitReceived();
         var hasDiverged = lsn > 0 && lsn < _log.LastLsn && _log.History.LastEpoch(_cluster) != follow.Epoch;
-        if (!hasDiverged || _log.Recovery is not { } recovery)
+        if (!hasDiverged)
         {
             Refuse($"a log that ends at {_log.LastLsn} cannot have diverged after {lsn}", effects);
             return;
@@ -26,17 +26,16 @@ internal sealed partial class ReplicaNode
         NoteDivergence(follow, lsn + 1, _log.LastLsn);
         _knownAcked = Math.Min(_knownAcked, lsn);
         follow.NextLsn = lsn + 1;
-        recovery.Rewind(_installing.Value.Local, lsn);
+        _log.Recovery.Rewind(_installing.Value.Local, lsn);
     }
 
     /// <summary>Has the records from <paramref name="first"/> to <paramref name="last"/> set aside; 0 is unknown.</summary>
     private void NoteDivergence(Following follow, ulong first, ulong last)
     {
-        if (_log.Recovery is { CommitMark: var mark } recovery)
-        {
-            var hasDiverged = _marksCommits && first > 0 && first <= last && !mark.IsForeignTo(_cluster, _view!.Id);
-            recovery.Tail = hasDiverged ? new(first - 1, follow.Epoch, Math.Max(mark.Lsn, _knownAcked) >= first) : null;
-        }
+        var mark = _log.Recovery.CommitMark;
+        var hasDiverged = first > 0 && first <= last && !mark.IsForeignTo(_cluster, _view!.Id);
+        _log.Recovery.Tail =
+            hasDiverged ? new(first - 1, follow.Epoch, Math.Max(mark.Lsn, _knownAcked) >= first) : null;
     }
 
     private void TakePart(Following follow, ReplicaMessage.SnapshotPart part, List<ReplicaEffect> effects)
@@ -75,7 +74,7 @@ internal sealed partial class ReplicaNode
             return; // Here already, or after something that was lost: the answer says where to go on.
         }
 
-        if (_log.Recovery?.RefusalOf(receiving.Length, receiving.Offset) is { } refusal)
+        if (_log.Recovery.RefusalOf(receiving.Length, receiving.Offset) is { } refusal)
         {
             Note(ReplicaEvent.InstallFailed, refusal, effects);
             _log.Commit(); // This deletes what has arrived.
@@ -102,7 +101,7 @@ internal sealed partial class ReplicaNode
         }
 
         _installing = null;
-        var problem = _log.Recovery?.Problem ?? "the snapshot could not be read";
+        var problem = _log.Recovery.Problem ?? "the snapshot could not be read";
         var (what, detail) = (installed.Ok, install.IsRewind) switch
         {
             (true, true) => (ReplicaEvent.Rewound, $"the WAL, from record {install.OpenedAt} to {_log.LastLsn}"),

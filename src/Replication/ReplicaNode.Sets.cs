@@ -67,7 +67,7 @@ internal sealed partial class ReplicaNode
     {
         var endsPause = _now - lead.AckedAt >= _config.Housekeeping * 2;
         lead.AckedAt = _now;
-        if (!endsPause || !_marksCommits)
+        if (!endsPause)
         {
             return;
         }

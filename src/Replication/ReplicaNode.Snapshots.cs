@@ -7,7 +7,7 @@ internal sealed partial class ReplicaNode
     {
         foreach (var transfer in lead.Transfers)
         {
-            if (transfer.Ready && !Reaches(transfer.CoveredLsn + 1))
+            if (!Reaches(transfer.CoveredLsn + 1))
             {
                 Note(ReplicaEvent.SnapshotRestarted, $"the log no longer has the records after the snapshot's {transfer.CoveredLsn}", effects);
                 Release(lead, transfer);
@@ -16,8 +16,7 @@ internal sealed partial class ReplicaNode
 
         foreach (var follower in lead.Followers)
         {
-            var patience = follower.Transfer is { IsStream: true } ? _config.StreamTimeout : _config.TransferTimeout;
-            if (follower.Transfer is not null && _now - follower.LastHeard > patience)
+            if (follower.Transfer is not null && _now - follower.LastHeard > _config.StreamTimeout)
             {
                 (follower.Transfer, follower.State, follower.Session) = (null, FollowerState.Unknown, 0);
             }
@@ -25,8 +24,7 @@ internal sealed partial class ReplicaNode
             if (follower.State == FollowerState.WaitSnapshot && follower.Transfer is null && !IsInSomeSet(lead, follower.Id)
                 && _now >= lead.SnapshotAfter && follower.RefusedAt is null && _now - follower.LastHeard <= _config.LinkTimeout)
             {
-                follower.Transfer = _hasRecovery ? BeginStream(lead, effects) : TransferFor(lead, effects);
-                StartSending(follower);
+                BeginStream(lead, follower, effects);
             }
         }
 
@@ -40,65 +38,19 @@ internal sealed partial class ReplicaNode
         }
     }
 
-    private SnapshotTransfer BeginStream(Leadership lead, List<ReplicaEffect> effects)
+    private void BeginStream(Leadership lead, Follower follower, List<ReplicaEffect> effects)
     {
-        var transfer = new SnapshotTransfer(NextNumber()) { IsStream = true, Ready = true };
-        transfer.CoveredLsn = _log.Recovery!.BeginStream(transfer.Id);
+        var id = NextNumber();
+        var transfer = new SnapshotTransfer(id, _log.Recovery.BeginStream(id));
         lead.Transfers.Add(transfer);
         Note(ReplicaEvent.Snapshot, $"sending all keys to a replica, as of WAL record {transfer.CoveredLsn}", effects);
-        return transfer;
+        _syncs = _syncs with { Full = _syncs.Full + 1 };
+        (follower.Transfer, follower.State) = (transfer, FollowerState.SendSnapshot);
+        follower.SendPartsFrom(0);
+        (follower.Probing, follower.ProgressAt) = (false, _now);
     }
 
-    /// <summary>Below the feature level of streams: a file that is being made or can still be followed by records, or a new one.</summary>
-    private SnapshotTransfer TransferFor(Leadership lead, List<ReplicaEffect> effects)
-    {
-        if (lead.Transfers.Find(known => known is { IsSuspect: false, IsStream: false } && (!known.Ready || Reaches(known.CoveredLsn + 1))) is { } shared)
-        {
-            return shared;
-        }
-
-        var transfer = new SnapshotTransfer(NextNumber());
-        lead.Transfers.Add(transfer);
-        Note(ReplicaEvent.Snapshot, $"sending all keys to a replica, as of WAL record {_log.LastLsn}", effects);
-        _log.MakeSnapshot(transfer.Id);
-        return transfer;
-    }
-
-    private void TakeSnapshot(ReplicaInput.SnapshotMade made, List<ReplicaEffect> effects)
-    {
-        if (_lead is not { } lead || lead.Transfers.Find(known => known.Id == made.Transfer) is not { } transfer)
-        {
-            return; // Dropped meanwhile.
-        }
-
-        if (!made.Ok || made.Length <= 0)
-        {
-            Note(ReplicaEvent.Snapshot, $"transfer {transfer.Id & uint.MaxValue} failed here", effects);
-            lead.SnapshotAfter = _now + _config.SnapshotRetry;
-            Release(lead, transfer);
-            return;
-        }
-
-        (transfer.Ready, transfer.CoveredLsn, transfer.Length) = (true, made.CoveredLsn, made.Length);
-        transfer.Available = made.Length;
-        foreach (var follower in lead.Followers.Where(follower => follower.Transfer == transfer))
-        {
-            StartSending(follower);
-        }
-    }
-
-    private void StartSending(Follower follower)
-    {
-        if (follower.Transfer is { Ready: true })
-        {
-            follower.State = FollowerState.SendSnapshot;
-            _syncs = _syncs with { Full = _syncs.Full + 1 };
-            follower.SendPartsFrom(0);
-            (follower.Probing, follower.ProgressAt) = (false, _now);
-        }
-    }
-
-    /// <summary>Takes a snapshot away from its followers; they wait for another.</summary>
+    /// <summary>Takes a snapshot away from its follower, which waits for another.</summary>
     private static void Release(Leadership lead, SnapshotTransfer transfer)
     {
         foreach (var follower in lead.Followers.Where(follower => follower.Transfer == transfer))
@@ -114,16 +66,13 @@ internal sealed partial class ReplicaNode
             return;
         }
 
-        if (transfer.IsStream && !TryAdvance(transfer, follower.PartsAcked))
+        if (!TryAdvance(transfer, follower.PartsAcked))
         {
             GiveUp(lead, follower, transfer, effects);
             return;
         }
 
-        var (windowBytes, messageBytes) = transfer.IsStream
-            ? (follower.Window.Bytes, follower.Window.MessageBytes)
-            : (_config.WindowBytes, _config.MaxMessageBytes);
-        windowBytes = follower.Probing ? 1 : windowBytes;
+        var (windowBytes, messageBytes) = (follower.Probing ? 1 : follower.Window.Bytes, follower.Window.MessageBytes);
         while (follower.PartsSent < transfer.Available && follower.PartsSent - follower.PartsAcked < windowBytes)
         {
             var start = _writer.Length;
@@ -150,7 +99,7 @@ internal sealed partial class ReplicaNode
 
     private bool TryAdvance(SnapshotTransfer stream, long acknowledged)
     {
-        if (_log.Recovery!.Advance(stream.Id, acknowledged) is not { } extent)
+        if (_log.Recovery.Advance(stream.Id, acknowledged) is not { } extent)
         {
             return false;
         }

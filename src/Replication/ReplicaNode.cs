@@ -34,8 +34,6 @@ internal sealed partial class ReplicaNode
     private ulong _dropped;
     private long _malformed;
     private SyncCounts _syncs;
-    private bool _hasRecovery;
-    private bool _marksCommits;
     private (ulong Lsn, TimeSpan NextAt) _urgentMark;
     private ulong _knownAcked; // this log's records up to here were acknowledged, in whichever epoch
 
@@ -107,9 +105,6 @@ internal sealed partial class ReplicaNode
             case ReplicaInput.Peer peer:
                 HandlePeer(peer.From, peer.Message, effects);
                 break;
-            case ReplicaInput.SnapshotMade made:
-                TakeSnapshot(made, effects);
-                break;
             case ReplicaInput.Installed installed:
                 FinishInstall(installed, effects);
                 break;
@@ -129,10 +124,8 @@ internal sealed partial class ReplicaNode
                 Confirm(lead, effects);
                 break;
             case ReplicaInput.Settings settings:
-                (_own.Ack, _own.KeepsMark) = (settings.Ack, settings.KeepsMark);
-                _promises.AreOn = settings.HasPromises && _config.UsesPromises;
-                _hasRecovery = settings.HasRecovery && _log.Recovery is not null;
-                _marksCommits = settings.MarksCommits;
+                _own.Ack = settings.Ack;
+                _promises.AreOn = _config.UsesPromises;
                 SettleOwnCopy();
                 break;
         }
@@ -181,9 +174,9 @@ internal sealed partial class ReplicaNode
         _urgentMark = isUrgent ? (_knownAcked, _now + _config.Housekeeping) : _urgentMark;
         if (due || isUrgent)
         {
-            var isMarked = _marksCommits && _view is { Members.Count: > 1 };
+            var isMarked = _view is { Members.Count: > 1 };
             var commit = isMarked ? CommitMark.Of(_cluster, _view!.Id, _knownAcked) : default;
-            _log.Recovery?.Keep(Needs() with { Commit = commit, IsCommitUrgent = isUrgent });
+            _log.Recovery.Keep(Needs() with { Commit = commit, IsCommitUrgent = isUrgent });
         }
     }
 

@@ -13,7 +13,7 @@ internal sealed record ReplicationConfig
     public TimeSpan Housekeeping { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Without an acknowledgement for this long the primary sends again from the last one; more than a round trip.</summary>
-    /// <remarks>From feature level 4 it also waits until a later heartbeat has been answered.</remarks>
+    /// <remarks>It also waits until a later heartbeat has been answered.</remarks>
     public TimeSpan RewindAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>A hello without an answer is said again after this long.</summary>
@@ -58,9 +58,6 @@ internal sealed record ReplicationConfig
     /// <summary>A snapshot that failed, on either side, is tried again after this long.</summary>
     public TimeSpan SnapshotRetry { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>A follower that was silent for this long during a transfer loses its claim to the snapshot.</summary>
-    public TimeSpan TransferTimeout { get; init; } = TimeSpan.FromSeconds(10);
-
     /// <summary>Most bytes of records, or of a snapshot, in one message.</summary>
     public int MaxMessageBytes { get; init; } = 256 << 10;
 
@@ -82,7 +79,7 @@ internal sealed record ReplicationConfig
     /// <summary>So much of a round trip lets one more batch overlap. Zero turns <see cref="Batching"/> off.</summary>
     internal TimeSpan RoundTripPerBatch { get; init; }
 
-    /// <summary>As <see cref="TransferTimeout"/>, for a streamed snapshot, which goes on where its link broke.</summary>
+    /// <summary>A follower that is silent for this long loses its snapshot, which otherwise goes on where its link broke.</summary>
     internal TimeSpan StreamTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>The delay that a snapshot may add to a link, while the shard has enough copies to serve clients.</summary>

@@ -1,24 +1,17 @@
 namespace Trefoil.Replication;
 
-/// <summary>A snapshot that a primary makes or sends; several followers may share it.</summary>
-internal sealed class SnapshotTransfer(ulong id)
+/// <summary>A snapshot that a primary makes while it sends it to one follower.</summary>
+/// <param name="id">Its number in the log's calls and in messages.</param>
+/// <param name="coveredLsn">It has every record up to this one.</param>
+internal sealed class SnapshotTransfer(ulong id, ulong coveredLsn)
 {
     public ulong Id => id;
 
-    /// <summary>It can be read.</summary>
-    public bool Ready { get; set; }
+    public ulong CoveredLsn => coveredLsn;
 
-    /// <summary>A follower had all of it and could not use it: nobody else begins with it.</summary>
-    public bool IsSuspect { get; set; }
-
-    public ulong CoveredLsn { get; set; }
-
-    /// <summary>An estimate, until all of a stream is <see cref="Available"/>.</summary>
+    /// <summary>An estimate, until all of it is <see cref="Available"/>.</summary>
     public long Length { get; set; }
 
     /// <summary>Bytes that can be read.</summary>
     public long Available { get; set; }
-
-    /// <summary>It is made while it is sent, for one follower.</summary>
-    public bool IsStream { get; init; }
 }

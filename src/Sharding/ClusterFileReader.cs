@@ -37,7 +37,7 @@ internal sealed class ClusterFileReader(string path, string? self)
 
         var shardCount = (int)(root.Integer("shard_count", 1, ClusterFile.MaxShards, _errors) ?? 16);
         var factor = (int)(root.Integer("replication_factor", 1, int.MaxValue, _errors) ?? 1);
-        var level = (int?)root.Integer(FeatureLevel.Key, FeatureLevel.First, FeatureLevel.Newest, _errors);
+        var level = (int?)root.Integer(FeatureLevel.Key, FeatureLevel.Oldest, FeatureLevel.Newest, _errors);
         var (mode, strategy) = (Mode(root), Strategy(root));
         var nodes = new ClusterFileNodes(name, _errors, _badNames).Read(root);
         var shards = new ClusterFileShards(shardCount, _errors);

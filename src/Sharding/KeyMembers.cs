@@ -72,7 +72,6 @@ internal static class KeyMembers
     /// <summary>Whether <see cref="ZoneSurvivalKey"/> is on, and the staying machines name a zone for each copy.</summary>
     public static bool MustSurviveZones(this Topology topology) =>
         topology.PlacesByMachine() && topology.SettingOf(ZoneSurvivalKey) == "yes"
-        && FeatureLevel.Of(topology) >= FeatureLevel.ZoneSurvival
         && topology.Machines.Where(machine => machine.Zone.Length > 0 && !topology.IsDraining(machine.Id))
             .DistinctBy(machine => machine.Zone).Count() >= PlacementSettings.Copies;
 
@@ -103,7 +102,7 @@ internal static class KeyMembers
     /// <returns>0 if there is nothing to rebuild, or too few machines are left, as a cut-off node finds.</returns>
     public static int MembersToRebuild(this Topology topology, Func<NodeId, bool> isGone)
     {
-        if (topology.SettingOf(ShardsKey) != Auto || FeatureLevel.Of(topology) < FeatureLevel.SpareMembers)
+        if (topology.SettingOf(ShardsKey) != Auto)
         {
             return 0;
         }

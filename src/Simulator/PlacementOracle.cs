@@ -63,7 +63,6 @@ internal static class PlacementOracle
     /// <summary>This outranks equal numbers of copies.</summary>
     private static bool MustSurviveZones(Topology topology) =>
         topology.PlacesByMachine() && topology.SettingOf(KeyMembers.ZoneSurvivalKey) == "yes"
-        && FeatureLevel.Of(topology) >= FeatureLevel.ZoneSurvival
         && topology.Machines.Select(node => node.Zone).Where(zone => zone.Length > 0).Distinct().Count() >= 3;
 
     private static int ZonesOf(Topology topology, ShardRecord shard) =>

@@ -127,8 +127,7 @@ internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
         Round.End(job, new(report.IsComplete, copied) { Refused = report.RefusedHere > 0 ? [set.Id] : [] }, now);
     }
 
-    private static bool Drops(ClusterMap map) =>
-        FeatureLevel.Of(map.Topology) >= FeatureLevel.ClaimCosts && !map.Topology.IsLeaving(map.Self);
+    private static bool Drops(ClusterMap map) => !map.Topology.IsLeaving(map.Self);
 
     private bool IsWithAnOwner(StrayRange stray) => stray.Root is { } root && _handoffs.IsWithAnOwner(stray.Range, root);
 

@@ -9,9 +9,6 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="there">Asks a peer's <c>rpc_port</c>; one that is away refuses.</param>
 internal sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnswer>> here, Func<HostPort, SyncRequest, CancellationToken, Task<SyncAnswer>> there)
 {
-    /// <inheritdoc cref="SyncSession.CopiesInBulk"/>
-    internal Func<bool> CopiesInBulk { get; init; } = static () => false;
-
     internal SyncTurns Turns => turns;
 
     /// <summary>Makes a set of records equal on both, as far as that goes; or only gives the peer what it lacks.</summary>
@@ -25,7 +22,7 @@ internal sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnsw
     {
         var session = new SyncSession(set, givesOnly)
         {
-            CopiesInBulk = CopiesInBulk(),
+            CopiesInBulk = true,
             Addressee = givesOnly ? peer.Id : NodeId.None,
         };
         using var turn = givesOnly ? null : turns.Begin(new SyncPair(set.Id, peer.Id));

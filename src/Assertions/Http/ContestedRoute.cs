@@ -32,7 +32,6 @@ internal sealed class ContestedRoute(AssertionService service)
         var invalid = QueryRoutes.Select(exchange, required: false, out var selection)
             ?? Parameters.Number(exchange, "limit", 1, QueryRoutes.MaxLimit, QueryRoutes.DefaultLimit, out limit)
             ?? Parameters.Flag(exchange, "latent", out withLatent)
-            ?? service.IndexProblem
             ?? QueryCursor.TryReadPlace(exchange.Parameter("cursor"), fingerprint, out after);
 
         // Half of the time is left for other nodes, and for the answer.

@@ -183,9 +183,9 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         return (claims, subjects);
     }
 
-    private Invalid? Problem() => service.ChangeProblem("erase") ?? (service.Purger is null
+    private Invalid? Problem() => service.Purger is null
         ? new(ProblemCodes.NotOnOneNode, "", "only a Trefoil node can purge its files")
-        : null);
+        : null;
 
     private Invalid? Select(Exchange exchange, out KeySelection selection)
     {

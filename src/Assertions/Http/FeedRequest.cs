@@ -36,7 +36,6 @@ internal sealed record FeedRequest(List<FeedPosition> From, Utf8Text Prefix, lon
             ?? Parameters.Number(exchange, "limit", 1, long.MaxValue, long.MaxValue, out limit)
             ?? Parameters.Flag(exchange, "follow", out follows)
             ?? Parameters.Flag(exchange, "strict", out isStrict)
-            ?? (isStrict ? service.ParameterProblem("strict") : null)
             ?? QueryRoutes.Under(prefix, default, out _);
         request = new([], prefix, limit)
         {

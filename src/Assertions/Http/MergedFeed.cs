@@ -128,11 +128,6 @@ internal sealed class MergedFeed(
             return new(ProblemCodes.Starting, "", reason);
         }
 
-        if (!isAlone && service.GatherProblem is { } problem)
-        {
-            return _map.OwnsAll ? new(ProblemCodes.NotCaughtUp, "", "this node is catching up: retry") : problem;
-        }
-
         if (FeedShare.Plan(_map, _parts, isAlone, _failed) is not { } parts)
         {
             return OwnerCalls.Unreachable("an owner of some of the ranges");

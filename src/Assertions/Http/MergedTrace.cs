@@ -7,7 +7,7 @@ using Trefoil.Assertions.Service;
 namespace Trefoil.Assertions.Http;
 
 /// <summary>A trace whose claims are in any ranges: asks one owner of each, once for each generation of parents.</summary>
-internal sealed class MergedTrace(AssertionCluster cluster, AssertionService service)
+internal sealed class MergedTrace(AssertionCluster cluster)
 {
     public const string Pattern = Path + "{id}";
 
@@ -18,7 +18,7 @@ internal sealed class MergedTrace(AssertionCluster cluster, AssertionService ser
     public async Task AnswerAsync(Exchange exchange, Route route)
     {
         AssertionId id = default;
-        if ((ProvenanceRoutes.DepthOf(exchange, out var depth) ?? exchange.Id(out id) ?? service.GatherProblem) is { } invalid)
+        if ((ProvenanceRoutes.DepthOf(exchange, out var depth) ?? exchange.Id(out id)) is { } invalid)
         {
             await exchange.RefuseAsync(invalid);
             return;

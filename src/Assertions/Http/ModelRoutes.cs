@@ -71,9 +71,8 @@ internal sealed class ModelRoutes(AssertionService service, AssertionCluster clu
 
     public async Task LearnAsync(Exchange exchange)
     {
-        var badFlag = Parameters.Flag(exchange, "normalize", out var normalizes);
-        var lowLevel = normalizes ? service.ChangeProblem("learning with normalize") : service.ModelProblem;
-        if ((PrefixOf(exchange, out var prefix) ?? badFlag ?? lowLevel) is { } invalid)
+        var badFlag = Parameters.Flag(exchange, "normalize", out _);
+        if ((PrefixOf(exchange, out var prefix) ?? badFlag) is { } invalid)
         {
             await exchange.RefuseAsync(invalid);
             return;
@@ -139,12 +138,11 @@ internal sealed class ModelRoutes(AssertionService service, AssertionCluster clu
         Exchange exchange, PrefixScan scan, CancellationToken ended)
     {
         Parameters.Flag(exchange, "normalize", out var normalizes);
-        var learnsRules = service.Level() >= FeatureLevel.ChangingClaims;
         var fit = new ReliabilityFit();
         var tooMany = CannotLearn($"the prefix has more than {ReliabilityFit.MaxClaims} claims: learn longer prefixes");
         var refusal = await _writer.PrepareAsync(exchange.TimeLeft, ended) ?? await scan.RunAsync(() =>
         {
-            fit = new ReliabilityFit { Normalizes = normalizes, LearnsRules = learnsRules };
+            fit = new ReliabilityFit { Normalizes = normalizes };
             return claims => claims.All(fit.Add) ? null : tooMany;
         }, ended);
         if (refusal is not null)

@@ -74,8 +74,7 @@ internal sealed class OwnerCalls(AssertionCluster cluster)
     /// <summary>The header that identifies the client and marks its request as already counted here.</summary>
     public static KeyValuePair<string, string> Forwarding(Exchange exchange) => new(
         RequestIdentity.ForwardedHeader,
-        exchange.Identity.Forwarding(
-            isCounted: true, vouches: FeatureLevel.Of(exchange.Map.Topology) >= FeatureLevel.Vouchers));
+        exchange.Identity.Forwarding(isCounted: true, vouches: true));
 
     /// <summary>
     /// The header that makes another node pass its <see cref="SessionBarrier"/>, if the request needs that.

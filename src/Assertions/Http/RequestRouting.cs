@@ -15,7 +15,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
     private readonly MergedReads _merged = new(cluster);
     private readonly MergedConcepts _concepts = new(cluster);
     private readonly ClaimSearch _search = new(cluster, service);
-    private readonly MergedTrace _trace = new(cluster, service);
+    private readonly MergedTrace _trace = new(cluster);
     private readonly SessionBarrier _barrier = new(cluster);
     private readonly QuorumReads _quorum = new(cluster);
 
@@ -165,7 +165,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         }
 
         // The token names one node, which holds only some of the session's writes.
-        exchange.BarrierToken = exchange.Map.IsSpread && service.GatherProblem is null ? token : null;
+        exchange.BarrierToken = exchange.Map.IsSpread ? token : null;
         if (exchange.BarrierToken is not null && route.Method == "GET")
         {
             return null;

@@ -67,12 +67,11 @@ internal sealed class ModelWriter(AssertionService service, AssertionCluster clu
     {
         var members = Members();
         var alive = 1 + members.Count(peer => peer.IsAlive);
-        return service.ModelProblem ?? (
-            cluster.ClockProblem is { } clock ? new Invalid(ProblemCodes.ClockOff, "", clock)
+        return cluster.ClockProblem is { } clock ? new Invalid(ProblemCodes.ClockOff, "", clock)
             : alive < Majority(members) ? new Invalid(
                 ProblemCodes.TooFewCopies, "", $"a model needs {Majority(members)} of the {members.Count + 1} nodes, "
                 + $"but only {alive} can be reached: nothing was stored")
-            : null);
+            : null;
     }
 
     /// <summary>Returns the nodes that have the model, this one first.</summary>

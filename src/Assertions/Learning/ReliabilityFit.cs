@@ -23,9 +23,6 @@ internal sealed class ReliabilityFit
     /// <inheritdoc cref="ReliabilityModel.Normalizes"/>
     public bool Normalizes { get; init; }
 
-    /// <summary>False while the cluster's feature level has no <see cref="ReliabilityModel.Rules"/>.</summary>
-    public bool LearnsRules { get; init; } = true;
-
     public static ReliabilityModel Of(IEnumerable<ClaimState> claims)
     {
         var fit = new ReliabilityFit();
@@ -81,7 +78,7 @@ internal sealed class ReliabilityFit
             var rows = LatestOfEachAgent();
             cancel.ThrowIfCancellationRequested();
             var agents = KeepBusiestAgents(rows);
-            var questions = new Questions(rows, agents.Length, LearnsRules);
+            var questions = new Questions(rows, agents.Length);
             var numbers = new NumberFit(agents.Length);
             numbers.Run(rows, questions.OfNumbers, cancel);
             var labels = new LabelFit(questions, numbers.Hits);

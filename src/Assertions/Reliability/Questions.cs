@@ -16,8 +16,7 @@ internal sealed class Questions
 
     /// <param name="rows">Sorted by question. Within an open question they are sorted by value afterwards.</param>
     /// <param name="agents">The number of agents in the model.</param>
-    /// <param name="learnsRules">Whether the model may have <see cref="Rules"/>.</param>
-    public Questions(Span<Observation> rows, int agents, bool learnsRules)
+    public Questions(Span<Observation> rows, int agents)
     {
         var predicates = Runs(rows, .., (a, b) => a.Predicate == b.Predicate);
         foreach (var predicate in predicates.OrderByDescending(run => run.End.Value - run.Start.Value))
@@ -32,7 +31,7 @@ internal sealed class Questions
                 continue;
             }
 
-            Add(rows, questions, learnsRules && Rules.Count < ReliabilityModel.MaxTables);
+            Add(rows, questions, Rules.Count < ReliabilityModel.MaxTables);
         }
 
         var room = ReliabilityModel.MaxMatrixBytes;

@@ -64,11 +64,6 @@ internal sealed class AssertionService : IDisposable
     /// <summary>Whether the disk is hung, in which case reading the clock would block.</summary>
     internal Func<bool> DiskHangs { get; init; } = static () => false;
 
-    /// <summary>Why the cluster cannot have models; null if it can.</summary>
-    internal Invalid? ModelProblem => Level() >= FeatureLevel.Models ? null : new(
-        ProblemCodes.FeatureLevel, "",
-        $"models need feature level {FeatureLevel.Models}: run 'trefoil cluster upgrade'");
-
     internal ContestedIndexer Indexer { get; }
 
     internal ArrivalTimes ArrivalTimes { get; } = new();
@@ -85,21 +80,7 @@ internal sealed class AssertionService : IDisposable
     /// <summary>Null unless a node hosts this service.</summary>
     internal BarrierDriver? Barriers { get; set; }
 
-    /// <summary>Why the cluster cannot list contested subjects; null if it can.</summary>
-    internal Invalid? IndexProblem => Level() >= FeatureLevel.ContestedIndex ? null : new(
-        ProblemCodes.FeatureLevel, "",
-        $"listing contested subjects needs feature level {FeatureLevel.ContestedIndex}: run 'trefoil cluster upgrade'");
-
-    /// <summary>Why a feed or trace cannot be gathered from several nodes; null if it can.</summary>
-    internal Invalid? GatherProblem => Level() >= FeatureLevel.WholeAnswers ? null : new(
-        ProblemCodes.FeatureLevel, "",
-        $"this node holds only some ranges, and asking the others needs feature level {FeatureLevel.WholeAnswers}: "
-        + "run 'trefoil cluster upgrade'");
-
-    /// <summary>The models in effect. One that this node brought into a lower-level cluster is ignored.</summary>
-    internal ModelCatalog Models => _store.Models is { All.Count: > 0 } models && ModelProblem is null
-        ? models
-        : ModelCatalog.Empty;
+    internal ModelCatalog Models => _store.Models;
 
     public long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -245,8 +226,7 @@ internal sealed class AssertionService : IDisposable
     }
 
     /// <summary>Keeps the index of contested subjects current. It must have ended before the disposal.</summary>
-    internal Task IndexAsync(CancellationToken stop) =>
-        Indexer.RunAsync(() => Arrived, () => IndexProblem is null, stop);
+    internal Task IndexAsync(CancellationToken stop) => Indexer.RunAsync(() => Arrived, stop);
 
     /// <summary>Commits pending writes and closes the store.</summary>
     public void Dispose()
@@ -260,32 +240,13 @@ internal sealed class AssertionService : IDisposable
     /// <summary>The refusal of a record from a peer or a backup; null if it may be stored.</summary>
     /// <remarks>Verifying a signature costs far more than finding it, and an archive or a hint may repeat many.</remarks>
     internal Invalid? CheckReceived(Record record) =>
-        record is Record.Signature && IsStored(record) ? null : RecordRules.Check(record) ?? CheckLevel(record);
-
-    /// <summary>Why a feature of <see cref="FeatureLevel.ChangingClaims"/> cannot be used; null if it can.</summary>
-    internal Invalid? ChangeProblem(string feature) => Level() >= FeatureLevel.ChangingClaims ? null : new(
-        ProblemCodes.FeatureLevel, "",
-        $"{feature} needs feature level {FeatureLevel.ChangingClaims}: run 'trefoil cluster upgrade'");
-
-    /// <summary>Why a parameter of <see cref="FeatureLevel.ClaimCosts"/> cannot be used; null if it can.</summary>
-    internal Invalid? ParameterProblem(string name) => Level() >= FeatureLevel.ClaimCosts ? null : new(
-        ProblemCodes.FeatureLevel, $"?{name}",
-        $"{name} needs feature level {FeatureLevel.ClaimCosts}: run 'trefoil cluster upgrade'");
+        record is Record.Signature && IsStored(record) ? null : RecordRules.Check(record);
 
     /// <summary>The refusal of a client's claim; null if it may be stored.</summary>
     internal Invalid? Check(PostedAssertion posted) => Signatures.Check(posted) ?? CheckUpdate(posted.Assertion);
 
     internal Invalid? CheckUpdate(Assertion claim) =>
-        claim.SetAtMicros is null ? null : ChangeProblem("set") ?? SignaturePolicy.CheckUpdate(claim, NowMs);
-
-    /// <summary>The refusal of a record that a store of this cluster must not hold yet.</summary>
-    private Invalid? CheckLevel(Record record) => record switch
-    {
-        Record.Claim claim when AssertionCodec.IsUpdate(claim.Body.Span) => ChangeProblem("set"),
-        Record.Learned model when ReliabilityModel.IsExtended(model.Body.Span) => ChangeProblem("this model"),
-        Record.Learned => ModelProblem,
-        _ => null,
-    };
+        claim.SetAtMicros is null ? null : SignaturePolicy.CheckUpdate(claim, NowMs);
 
     private bool IsStored(Record record)
     {

@@ -30,9 +30,8 @@ internal sealed class ContestedIndexer(AssertionStore store, TimeProvider time) 
 
     /// <summary>Keeps the index current until it is cancelled.</summary>
     /// <param name="arrived">Gives a task that completes at the next commit.</param>
-    /// <param name="isAllowed">Whether the cluster's feature level has the index.</param>
     /// <param name="stop">Ends it.</param>
-    public async Task RunAsync(Func<Task> arrived, Func<bool> isAllowed, CancellationToken stop)
+    public async Task RunAsync(Func<Task> arrived, CancellationToken stop)
     {
         while (true)
         {
@@ -40,7 +39,7 @@ internal sealed class ContestedIndexer(AssertionStore store, TimeProvider time) 
             var next = arrived();
             var (wanted, seen, seenAt) = (store.LastArrival, store.LastArrival, time.GetTimestamp());
             var nowMs = store.Contested.NowMs();
-            while (isAllowed() && !store.Contested.Reflects(wanted, nowMs))
+            while (!store.Contested.Reflects(wanted, nowMs))
             {
                 var began = time.GetTimestamp();
                 await StepAsync(stop);

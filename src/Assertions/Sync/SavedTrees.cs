@@ -30,9 +30,6 @@ internal sealed class SavedTrees(IOrderedStore store, long leastRecords)
     private ulong _lsn;
     private uint _entries;
 
-    /// <summary>The feature level allows a checkpoint.</summary>
-    public Func<bool> IsAllowed { get; set; } = static () => false;
-
     /// <summary>The saved map and its trees by range; null if they are not of the store as it is.</summary>
     public (MetaRange Map, Dictionary<ulong, RangeTree> Trees)? Load()
     {
@@ -87,7 +84,7 @@ internal sealed class SavedTrees(IOrderedStore store, long leastRecords)
         }
 
         Void();
-        var isWorthIt = lsn >= (ulong)leastRecords && trees.Count > 0 && IsAllowed();
+        var isWorthIt = lsn >= (ulong)leastRecords && trees.Count > 0;
         if (isWorthIt && trees.Values.All(tree => tree.State == TreeState.Complete))
         {
             _trees = [.. IdsOf(map).Select(id => trees[id])];

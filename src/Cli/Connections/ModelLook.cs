@@ -18,9 +18,7 @@ internal static class ModelLook
         if (!view.Best.Info.ContainsKey("raft_leader"))
         {
             var reported = await Task.WhenAll(view.Members.Select(async member =>
-                member.Report?.MaxLevel >= FeatureLevel.KeyRecovery
-                    ? member.With(await PeerFieldsAsync(calls, member, cancellation))
-                    : member));
+                member.Report is null ? member : member.With(await PeerFieldsAsync(calls, member, cancellation))));
             return (view with { Members = reported }, null);
         }
 

@@ -47,8 +47,7 @@ internal static class SetShardsVerb
         var wanted = ShardStates.Of(topology).With(shards, state);
         if (!session.DryRun)
         {
-            var value = FeatureLevel.Of(topology) < FeatureLevel.ShardStateChanges ? $"{wanted}"
-                : $"{ShardStates.Change}{state}:{list.Replace(" ", "", StringComparison.Ordinal)}";
+            var value = $"{ShardStates.Change}{state}:{list.Replace(" ", "", StringComparison.Ordinal)}";
             var setting = ShardStates.Key.Replace('_', '-');
             failure = await session.TellAsync(session.Seed, cancellation, "CONFIG", "SET", setting, value)
                 ?? await Watch.UntilAsync(session, Lag, cancellation);

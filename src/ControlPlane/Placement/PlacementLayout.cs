@@ -132,11 +132,10 @@ internal sealed class PlacementLayout
 
     /// <summary>
     /// With one shard per machine, members left over from other settings stay empty, unless a machine cannot hold its
-    /// share. Older leaders use them to spread over zones, so this waits for the feature level.
+    /// share.
     /// </summary>
     private bool NeedsEqualCopies() =>
         IsByMachine && Topology.FixedShards() is null && !Topology.MustSurviveZones()
-        && FeatureLevel.Of(Topology) >= FeatureLevel.ZoneSurvival
         && Topology.Machines.All(machine => IsUp(machine.Id)) && !Topology.LackingMembers().Any();
 
     private bool Stays(NodeRecord node) => !Topology.IsDraining(node.Id) && !Topology.IsStandby(node.Id);

@@ -52,7 +52,7 @@ internal sealed class KeyProxy : IAsyncDisposable
         (options, _gate) = (options with { Dialer = config.Tls?.Dialer }, TlsGate.ForResp(config.Tls));
         Logins = new(config, options, time) { Revoked = CloseSessionsOf };
         Primary = new(this);
-        _dialers = new(config.Tls?.Dialer, () => Primary.SharesLinks, time);
+        _dialers = new(config.Tls?.Dialer, time);
         topology?.Changed += FollowPrimary;
         _accepting = AcceptAsync();
         _tending = TendAsync(time);

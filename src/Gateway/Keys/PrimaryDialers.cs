@@ -12,11 +12,11 @@ internal sealed class PrimaryDialers : IDisposable
     private readonly MuxDialer[] _dialers = new MuxDialer[CommandThreads.DefaultFor(Environment.ProcessorCount)];
     private uint _turn;
 
-    public PrimaryDialers(TlsDialer? tls, Func<bool> mayShare, TimeProvider time)
+    public PrimaryDialers(TlsDialer? tls, TimeProvider time)
     {
         for (var i = 0; i < _dialers.Length; i++)
         {
-            _dialers[i] = new(DialOwn, mayShare, time);
+            _dialers[i] = new(DialOwn, time);
         }
 
         IRelaySocket? DialOwn(HostPort _) =>

@@ -32,16 +32,6 @@ internal sealed class PrimaryFollower : IPrimaryView
 
     public string Obstacle => "a failover has not finished, or the gateway cannot reach the cluster";
 
-    /// <summary>Whether relayed clients may share a connection.</summary>
-    public bool SharesLinks => FeatureLevel.Of(_proxy.Seen.Topology) >= FeatureLevel.SharedLinks;
-
-    /// <summary>Null if the cluster's nodes cannot keep a connection beyond its primary.</summary>
-    public KeepRequest? NewRequest(int silent) => FeatureLevel.Of(_proxy.Seen.Topology) switch
-    {
-        < FeatureLevel.KeptConnections => null,
-        var level => KeepRequest.New(hasReceipts: level >= FeatureLevel.Receipts, silent),
-    };
-
     private NodeHealth HealthOf(NodeId node) =>
         new(_proxy.Seen.Dead.Contains(node) ? NodeLiveness.Dead : NodeLiveness.Alive);
 

@@ -25,15 +25,15 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action 
     /// <param name="receive">The client's next bytes, valid until the next call; none at the end of its input.</param>
     public async Task<string?> RunAsync(Replay session, Func<ValueTask<ReadOnlyMemory<byte>>> receive)
     {
-        var keep = _cycle.Keep = _primary.NewRequest(session.Silent);
-        if (await LinkAsync(isUrgent: true, unkept: keep is null ? session : null) is { } refusal)
+        _cycle.Keep = KeepRequest.New(hasReceipts: true, session.Silent);
+        if (await LinkAsync(isUrgent: true) is { } refusal)
         {
             return refusal;
         }
 
         var replying = _replies.RunAsync(Close);
         var sending = SendAsync(receive);
-        await FollowAsync(keep is null ? [] : session.Input);
+        await FollowAsync(session.Input);
         _replies.End();
         await replying;
         Close();
@@ -112,8 +112,7 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action 
 
     /// <summary>Finds the primary and starts the link; else returns the error.</summary>
     /// <param name="isUrgent">The client waits for a reply.</param>
-    /// <param name="unkept">A session for a primary that knows no silent commands.</param>
-    private async Task<string?> LinkAsync(bool isUrgent, Replay? unkept = null)
+    private async Task<string?> LinkAsync(bool isUrgent)
     {
         FoundPrimary? primary;
         do
@@ -128,56 +127,9 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action 
             return _cycle.Refusal ?? "TRYAGAIN the cluster has just become sharded: connect again";
         }
 
-        if (unkept is not null && await RebuildAsync(primary.Socket, unkept) is { } refusal)
-        {
-            _cycle.Close();
-            return refusal;
-        }
-
         _replies.Attach(() => _cycle.Connect(_replies, primary)).Start();
         Follow(proxy.Seen); // The primary may have changed since it replied.
         return null;
-    }
-
-    /// <summary>Runs the session's commands and drops their replies. Returns the first error.</summary>
-    private static async Task<string?> RebuildAsync(IRelaySocket primary, Replay session)
-    {
-        const string Lost = "UNREACHABLE the primary has closed the connection";
-        var (replies, buffer) = (new RespReplyReader(), new byte[1024]);
-        try
-        {
-            for (var sent = 0; sent < session.Input.Length;)
-            {
-                sent += await primary.WriteAsync(session.Input.AsMemory(sent));
-            }
-
-            for (var left = session.Silent; left > 0;)
-            {
-                if (replies.TryRead(out var reply))
-                {
-                    if (reply.IsError)
-                    {
-                        return reply.Text;
-                    }
-
-                    left--;
-                }
-                else if (await primary.ReadAsync(buffer) is > 0 and var count)
-                {
-                    replies.Feed(buffer.AsSpan(0, count));
-                }
-                else
-                {
-                    return Lost;
-                }
-            }
-
-            return null;
-        }
-        catch (Exception error) when (error is SocketException or ObjectDisposedException)
-        {
-            return Lost;
-        }
     }
 
     private async Task SendAsync(Func<ValueTask<ReadOnlyMemory<byte>>> receive)

@@ -26,10 +26,9 @@ internal static class SnapshotFiles
     public const string Imported = KeyStorageOptions.SnapshotDirectory + "/imported.rdb";
     public const string NotImported = KeyStorageOptions.SnapshotDirectory + "/not-imported.rdb";
     public const string Unlogged = KeyStorageOptions.LogDirectory + "/off";
-    private const string SendingPrefix = "sending-";
 
-    /// <summary>Where the snapshot for a transfer is kept while it is sent.</summary>
-    public static string Sending(ulong transfer) => $"{KeyStorageOptions.SnapshotDirectory}/{SendingPrefix}{transfer}.rdb";
+    /// <summary>Below feature level 4, earlier releases wrote snapshots for replicas to such files.</summary>
+    private const string SendingPrefix = "sending-";
 
     /// <summary>Whether a snapshot matches its checksum.</summary>
     public static bool IsIntact(IDiskFile file) => new RdbFile(file.Length, file.Read).IsIntact();

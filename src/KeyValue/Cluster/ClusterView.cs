@@ -98,7 +98,7 @@ internal sealed class ClusterView
     private int Level { get; init; }
 
     /// <summary>A value may change its table without being logged. Slot migration could not follow that.</summary>
-    public bool MayHandOverValues => IsStandalone && !IsClosing && Supports(FeatureLevel.KeyMoves);
+    public bool MayHandOverValues => IsStandalone && !IsClosing;
 
     public bool Supports(int level) => Level >= level;
 
@@ -106,14 +106,6 @@ internal sealed class ClusterView
     public string? LevelProblem(int level, string features) => Supports(level)
         ? null
         : $"{features} need feature level {level}. Upgrade all nodes, then run 'trefoil cluster upgrade'";
-
-    /// <summary>Why values that need this RDB version cannot be stored yet; null if they can.</summary>
-    public string? RdbLevelProblem(int version) => version switch
-    {
-        RdbVersion.Plain => null,
-        RdbVersion.Streams => LevelProblem(FeatureLevel.Streams, "Streams"),
-        _ => LevelProblem(FeatureLevel.FieldExpiry, "Hash field expiry times"),
-    };
 
     /// <summary>True when this node owns <paramref name="slot"/>.</summary>
     /// <remarks>Uses the topology's map, because a separate table would need a scan of all slots per change.</remarks>
@@ -173,7 +165,7 @@ internal sealed class ClusterView
             Primary = primary,
             IsInSet = topology.ShardOf(source.Self)?.ReplicaSet.Contains(source.Self) ?? true,
             MemoryShare = topology.HasHostedMembers() ? ShareIn(topology, source.Self) : 1,
-            MarksDisks = FeatureLevel.Of(topology) >= FeatureLevel.DiskMarks,
+            MarksDisks = source is not StaticClusterSource,
             LacksRoom = topology.ShardOf(source.Self) is { } own && !topology.HasRoomForKeys(own),
             SlotsOk = ok,
             SlotsSuspect = suspect,

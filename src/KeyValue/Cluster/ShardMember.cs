@@ -103,8 +103,7 @@ internal sealed class ShardMember : IDisposable
     public ulong LossyEpoch => Math.Max(_forcedEpoch, PossibleLoss.In(View.Topology)?.Epoch ?? 0);
 
     /// <summary>The cluster is standalone, and has other members that read the notes in this one's records.</summary>
-    public bool HasHeirs => Store.Log is { KeepsBacklog: true } && View is { IsStandalone: true } view
-        && view.Supports(FeatureLevel.Receipts);
+    public bool HasHeirs => Store.Log is { KeepsBacklog: true } && View.IsStandalone;
 
     /// <summary>Changes whenever a replica may have missed earlier notes.</summary>
     public Audience Audience =>

@@ -5,12 +5,11 @@ namespace Trefoil.KeyValue.Relay;
 
 /// <summary>Gives relayed clients streams of one shared connection to each node. Thread-safe.</summary>
 /// <param name="dialOwn">Makes the connections, also for the clients that can share none.</param>
-/// <param name="isAllowed">Whether the cluster's feature level allows shared connections.</param>
 /// <param name="time">The clock.</param>
 /// <param name="afterRound">Runs an action when an event loop has served its ready clients; null without a loop.
 /// </param>
 internal sealed class MuxDialer(
-    RelayDialer dialOwn, Func<bool> isAllowed, TimeProvider time, Action<Action>? afterRound = null) : IDisposable
+    RelayDialer dialOwn, TimeProvider time, Action<Action>? afterRound = null) : IDisposable
 {
     /// <summary>A node's answer if it cannot take a shared connection. The search then dials again at once.</summary>
     public const string Refusal = "ERR this node takes no shared connection";
@@ -26,11 +25,6 @@ internal sealed class MuxDialer(
 
     public IRelaySocket? Dial(HostPort address)
     {
-        if (!isAllowed())
-        {
-            return dialOwn(address);
-        }
-
         lock (_lock)
         {
             var current = _connections.GetValueOrDefault(address);

@@ -65,12 +65,6 @@ internal sealed class PrimaryWatch(
 
     public bool MustRelay => IsStandalone && !IsServing;
 
-    /// <summary>Whether all nodes can resume commands that are in flight, blocked, or behind a watch.</summary>
-    public bool ResumesCommands => View.Supports(FeatureLevel.Receipts);
-
-    /// <summary>Whether relayed clients may share a connection.</summary>
-    public bool SharesLinks => View.Supports(FeatureLevel.SharedLinks);
-
     /// <summary>Signals when to check again. Read it before checking. All waiters share one timer.</summary>
     /// <remarks>A closed gate also signals every topology change.</remarks>
     public Task Changed => _changed is { IsCompleted: false } pending
@@ -105,7 +99,7 @@ internal sealed class PrimaryWatch(
         {
             var view = View;
             var hearsOfSuccessor = !view.Topology.IsRemoved() && !(_isCutOff && view.Owns(0));
-            return view.IsStandalone && view.Supports(FeatureLevel.KeptConnections) && hearsOfSuccessor;
+            return view.IsStandalone && hearsOfSuccessor;
         }
     }
 

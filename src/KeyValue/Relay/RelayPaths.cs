@@ -69,7 +69,7 @@ internal sealed class RelayPaths(Func<NodeId> self, Func<Topology> current, Func
     public Hop? Detour(uint turn)
     {
         var topology = current();
-        if (!NeedsDetour || FeatureLevel.Of(topology) < FeatureLevel.RelayDetours)
+        if (!NeedsDetour)
         {
             return null;
         }

@@ -198,7 +198,7 @@ internal sealed class RelayRoute(
         if (!_isReleased)
         {
             client.CatchUp();
-            var session = watch.KeepsConnections ? Session.Of(client, guard, watch.ResumesCommands) : null;
+            var session = watch.KeepsConnections ? Session.Of(client, guard, isResumable: true) : null;
             var departure = new Departure(
                 State, MayKeep: session is not null && Arrival is not { MayLeave: false }, watch.WasHandedOver,
                 HasCheckpoints: Arrival is { HasCheckpoints: true });
@@ -225,7 +225,7 @@ internal sealed class RelayRoute(
     {
         var interrupted = client.Interrupted;
         var script = session.ToReplay(client.Transaction, interrupted?.Command);
-        var keep = KeepRequest.New(watch.ResumesCommands, script.Silent + client.SilentCommands) with
+        var keep = KeepRequest.New(hasReceipts: true, script.Silent + client.SilentCommands) with
         {
             BlockedAt = time.GetTimestamp() - (long?)(interrupted?.Waited.TotalSeconds * time.TimestampFrequency),
         };
@@ -265,7 +265,7 @@ internal sealed class RelayRoute(
             return Moves == 0 || TryArrive(Cycle.Keep!.Now(time), isRelayed: false) ? null : LoopState.Closing;
         }
 
-        Cycle.Keep ??= watch.KeepsConnections ? KeepRequest.New(watch.ResumesCommands) : null;
+        Cycle.Keep ??= watch.KeepsConnections ? KeepRequest.New(hasReceipts: true) : null;
         return Search(isIdle);
     }
 

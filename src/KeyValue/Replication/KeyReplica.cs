@@ -217,13 +217,6 @@ internal sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
     public bool MakeDurable() => _log.MakeDurable();
 
     /// <inheritdoc/>
-    public void MakeSnapshot(ulong transfer)
-    {
-        HasPeers = true;
-        _outgoing.Make(transfer);
-    }
-
-    /// <inheritdoc/>
     public int ReadSnapshot(ulong transfer, long offset, int maxBytes, ByteWriter target) => _outgoing.Read(transfer, offset, maxBytes, target);
 
     /// <inheritdoc/>

@@ -88,19 +88,12 @@ internal sealed class KeyImport(ShardMember member, MemoryLimit memory, Snapshot
             ? "it has keys in databases other than 0, which only a standalone cluster has"
             : aside.Layout.Physical(0) > 0 && !member.View.IsStandalone
             ? "its database 0 was swapped, so only a standalone cluster can load it"
-            : member.View.RdbLevelProblem(aside.SnapshotVersion);
+            : null;
     }
 
     /// <summary>The store is empty, so it can adopt the file's layout.</summary>
     private void Restore(Keyspace aside)
     {
-        var hasCatalog = FeatureLevel.Of(member.View.Topology) >= FeatureLevel.Standalone;
-        if (!hasCatalog && CatalogSection.Of(aside).Libraries.Count is > 0 and var libraries)
-        {
-            member.Warn($"{libraries} libraries of functions in {SnapshotFiles.Import} are left out: they need feature "
-                + $"level {FeatureLevel.Standalone}. Raise it, then load them with FUNCTION LOAD");
-        }
-
         if (member.View.IsStandalone)
         {
             using var hold = member.Store.Locks.Enter();
@@ -108,10 +101,9 @@ internal sealed class KeyImport(ShardMember member, MemoryLimit memory, Snapshot
             member.Store.ReadLayout();
         }
 
-        foreach (var from in Enumerable.Range(0, Tables.Count).Select(aside.ExistingTable)
-            .Where(table => table is not null && (hasCatalog || table.Slot != Tables.Catalog)))
+        foreach (var from in Enumerable.Range(0, Tables.Count).Select(aside.ExistingTable).OfType<SlotTable>())
         {
-            var table = member.Store.Table(from!.Slot);
+            var table = member.Store.Table(from.Slot);
             lock (table)
             {
                 table.RestoreAll(from);

@@ -17,7 +17,7 @@ internal sealed class RewrittenSettings(IDisk disk)
     /// <summary>The read limit, far above the size of all parameters with their longest values.</summary>
     private const int MaxBytes = 1 << 20;
 
-    /// <summary>Begins a line that is a setting to this release and a comment to older ones.</summary>
+    /// <summary>Below feature level 2, earlier releases put this before a setting that 0.1.0 did not know.</summary>
     private const string Newer = "#newer ";
 
     private const string Head = "# Written by CONFIG REWRITE: what CONFIG SET changed. Applied after the node's configuration; delete it to go back.\n";
@@ -79,12 +79,11 @@ internal sealed class RewrittenSettings(IDisk disk)
 
     /// <summary>Replaces the file; durable on return.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
-    internal void Write(IReadOnlyList<KeyValuePair<string, string>> values, bool isForFirstRelease = false)
+    internal void Write(IReadOnlyList<KeyValuePair<string, string>> values)
     {
         var text = new StringBuilder(Head).Append(Version > 0 ? $"{VersionLine}{Version}\n" : "");
         foreach (var (name, value) in values)
         {
-            text.Append(isForFirstRelease && !FirstReleaseSettings.Accepts(name, value) ? Newer : "");
             text.Append(name).Append(" = ").Append(TomlText.Quote(value)).Append('\n');
         }
 

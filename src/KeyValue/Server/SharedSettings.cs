@@ -35,8 +35,7 @@ internal sealed class SharedSettings(KeyValueServer server)
         server.Cluster.Topology is var topology && topology.Settings.Any(IsShared) ? topology.Version : 0;
 
     /// <summary>A lone node keeps Redis' rule that a restart undoes CONFIG SET.</summary>
-    private bool CanShare => server.Cluster.Topology is { Machines.Count: > 1 } topology && server.Member.View.IsStandalone
-        && FeatureLevel.Of(topology) >= FeatureLevel.SharedSettings;
+    private bool CanShare => server.Cluster.Topology.Machines.Count > 1 && server.Member.View.IsStandalone;
 
     /// <summary>The cluster's or the rewritten value, for use before the server exists; null if there is neither.</summary>
     public static string? ValueAtStart(Topology topology, IDisk disk, string name)

@@ -89,13 +89,7 @@ internal sealed class KeyMigration : IMigratingSlots, IDisposable
     ulong IMigratingSlots.Synced(ulong lsn) =>
         _log.DurableLsn >= lsn || _log.MakeDurable() ? lsn : Math.Min(lsn, _log.DurableLsn);
 
-    void IMigratingSlots.CopyShared(ByteWriter target)
-    {
-        if (_server.Functions.MayWrite)
-        {
-            LibraryCopy.Write(_keys, _copy, target);
-        }
-    }
+    void IMigratingSlots.CopyShared(ByteWriter target) => LibraryCopy.Write(_keys, _copy, target);
 
     internal ulong? CopySlice(MigrationId id, int slot, ByteWriter target)
     {

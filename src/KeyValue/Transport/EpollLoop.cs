@@ -59,7 +59,7 @@ internal sealed class EpollLoop : IDisposable
     {
         (_server, _index, Lock, _acceptor) = (server, index, shared, acceptor);
         _dialer = new(_epoll);
-        _relays = new(server.TcpDialer(_dialer.ConnectAsync), () => server.Primary.SharesLinks, server.Time, AfterRound)
+        _relays = new(server.TcpDialer(_dialer.ConnectAsync), server.Time, AfterRound)
         {
             Endorse = () => Endorsement.Of(server.Member),
         };

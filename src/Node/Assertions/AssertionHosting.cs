@@ -107,7 +107,6 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             Level = () => FeatureLevel.Of(source.Topology, source is StaticClusterSource),
         };
         _service.Pump.Room = new(node.Status.Room.Disk);
-        recovered.Ranges.Saved.IsAllowed = () => FeatureLevel.Of(source.Topology) >= FeatureLevel.RangeCopies;
         _clock = clock;
         _calls = PeerCalls.NewClient(node);
         _records = new SyncClient(_calls);
@@ -186,10 +185,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         var turns = new SyncTurns(_service!.Self, time);
         calls.Add(SyncService.Handlers(_service, _cluster, _clock!.Observe, KeepAsync, turns));
         stops.Push(calls.DisposeAsync);
-        var sides = new SyncSides(turns, _service.AnswerAsync, AskAsync)
-        {
-            CopiesInBulk = () => FeatureLevel.Of(source.Topology) >= FeatureLevel.RangeCopies,
-        };
+        var sides = new SyncSides(turns, _service.AnswerAsync, AskAsync);
         _syncer = new RangeSyncer(
             _cluster!, _service.Ranges, sides, random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
         stops.Push(_syncer.DisposeAsync);
@@ -208,13 +204,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         });
 
         async Task<SyncAnswer> AskAsync(HostPort peer, SyncRequest request, CancellationToken ended) =>
-            await source.UnlessDeadAsync(peer, _records!.AskAsync(peer, AtLevel(request), SyncTimeout, ended), time)
+            await source.UnlessDeadAsync(peer, _records!.AskAsync(peer, request, SyncTimeout, ended), time)
             ?? new SyncAnswer.Refused($"{peer} is down");
-
-        SyncRequest AtLevel(SyncRequest request) =>
-            request is SyncRequest.GetSubtree subtree && _service.Level() < FeatureLevel.NamedHandoffs
-                ? subtree with { Addressee = NodeId.None }
-                : request;
     }
 
     /// <summary>Stores hints for an unreachable member, outside all local ranges and hidden from reads.</summary>

@@ -109,19 +109,10 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
         return true;
     }
 
-    /// <summary>Below its feature level there is no mark, and each start purges again.</summary>
-    private OrderedBatch MarkOf(Removed removed)
+    private static OrderedBatch MarkOf(Removed removed)
     {
         var batch = new OrderedBatch();
-        if (_service.Level() >= FeatureLevel.ChangingClaims)
-        {
-            removed.MarkPurged(batch);
-        }
-        else
-        {
-            batch.Delete([StoreKeys.Purged]);
-        }
-
+        removed.MarkPurged(batch);
         return batch;
     }
 }

@@ -7,9 +7,8 @@ namespace Trefoil.Node.Backup;
 
 /// <summary>Holds a node's WALs for its archives, within one budget of bytes. Thread-safe.</summary>
 /// <param name="budget">0 holds nothing.</param>
-/// <param name="isAllowed">Whether the feature level allows the files and records that this takes.</param>
 /// <param name="time">The node's clock.</param>
-internal sealed class ArchiveHolds(long budget, Func<bool> isAllowed, TimeProvider time)
+internal sealed class ArchiveHolds(long budget, TimeProvider time)
 {
     private readonly ConcurrentDictionary<WalHold, (string Model, Func<NodeId> Log)> _holds = [];
 
@@ -51,10 +50,6 @@ internal sealed class ArchiveHolds(long budget, Func<bool> isAllowed, TimeProvid
     {
         var report = HoldReport.TryRead(request) ?? throw BackupRefusal.Malformed(
             "the body is not an archive's position of this version: use the node's version of trefoil");
-        if (!isAllowed())
-        {
-            return;
-        }
 
         try
         {

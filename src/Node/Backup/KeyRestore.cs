@@ -154,13 +154,6 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         {
             throw BackupRefusal.Malformed("a sharded cluster has only database 0: restore into a standalone one");
         }
-
-        if (table == Tables.Catalog && server.Cluster is not StaticClusterSource
-            && FeatureLevel.Of(view.Topology) < FeatureLevel.Standalone)
-        {
-            throw BackupRefusal.Malformed(
-                $"functions need feature level {FeatureLevel.Standalone}: run 'trefoil cluster upgrade', and restore again");
-        }
     }
 
     private byte[] TakeStaged(ulong id)
@@ -206,17 +199,6 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
             }
 
             RequireTable(record.Slot, view);
-            if (record.HasFieldExpiries
-                && view.LevelProblem(FeatureLevel.FieldExpiry, "Hash field expiry times") is { } problem)
-            {
-                throw BackupRefusal.Malformed(problem);
-            }
-
-            if (record.Collections.ContainsValue(EntryType.Stream)
-                && view.LevelProblem(FeatureLevel.Streams, "Streams") is { } tooLow)
-            {
-                throw BackupRefusal.Malformed(tooLow);
-            }
 
             RequireTypes(record, table);
             if (!table.Import(record.Bytes.Span))

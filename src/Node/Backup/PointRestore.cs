@@ -104,9 +104,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
                 throw BackupRefusal.Malformed($"continuous query {query.Name} on {query.Database}: {reason}");
             }
 
-            await ChangeAsync(service.Queries.ContinuousProblem() is { } problem
-                ? throw BackupRefusal.Malformed(problem)
-                : new StoreChange.CreateQuery(query.Database, query.Name, query.Text, query.DoneNs));
+            await ChangeAsync(new StoreChange.CreateQuery(query.Database, query.Name, query.Text, query.DoneNs));
         }
 
         return BackupMessage.Write();

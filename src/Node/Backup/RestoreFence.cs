@@ -67,7 +67,7 @@ internal sealed class RestoreFence(NodeContext node)
             return false;
         }
 
-        var ignoresMarks = FeatureLevel.Parse(told.GetValueOrDefault(FeatureLevel.RespName)) < PortableSettings.Level;
+        var ignoresMarks = PeerQuery.LevelOf(told) < PortableSettings.Level;
         return ignoresMarks || told.GetValueOrDefault(Field) == wanted;
     }
 

@@ -34,12 +34,6 @@ internal sealed class SourceSettings(NodeContext node, KeyValueServer keys)
         {
             throw BackupRefusal.Malformed("a static cluster has no role: start the nodes with 'trefoil start'");
         }
-
-        if (FeatureLevel.Of(Topology) < FeatureLevel.Standby)
-        {
-            throw BackupRefusal.Malformed(
-                $"roles need feature level {FeatureLevel.Standby}: run 'trefoil cluster upgrade'");
-        }
     }
 
     /// <summary>The request is the role's generation, the segment, and <see cref="PortableSettings"/>. Settings of an

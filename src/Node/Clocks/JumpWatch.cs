@@ -36,7 +36,7 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
     private Task _running = Task.CompletedTask;
     private int _turn;
 
-    private bool NeedsPeers => conditions.HasLevel && node.Cluster.Topology.Machines.Count > 1;
+    private bool NeedsPeers => node.Cluster.Topology.Machines.Count > 1;
 
     /// <summary>Await this before any data model starts.</summary>
     public static async Task StartAsync(NodeContext node, PeerConditions conditions, CancellationToken cancellation)
@@ -148,7 +148,7 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
     private List<NodeRecord> Peers() =>
     [
         .. node.Cluster.Topology.Machines
-            .Where(peer => peer.Id != node.Cluster.Self && (conditions.HasLevel || peer.KeepsAssertions))
+            .Where(peer => peer.Id != node.Cluster.Self)
             .Where(peer => NeedsPeers || (node.Control is not null && node.Cluster.IsUp(peer.Id))),
     ];
 
@@ -178,13 +178,6 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
 
     private async Task<PeerTime?> ReadAsync(NodeRecord peer, TimeSpan within)
     {
-        if (!conditions.HasLevel)
-        {
-            var reading = await new SyncClient(conditions.Calls)
-                .ReadClockAsync(MemberDirectory.ControlAddress(peer), clock.Wall, within, _stop.Token);
-            return reading is null ? null : new(reading.Value);
-        }
-
         var sentMs = clock.Wall.GetUtcNow().ToUnixTimeMilliseconds();
         if (await conditions.AskAsync(peer, within, _stop.Token) is not { } answer)
         {

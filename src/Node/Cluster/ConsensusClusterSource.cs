@@ -78,6 +78,9 @@ internal sealed class ConsensusClusterSource : IClusterSource
     /// <summary>Further fields of TREFOIL.PEER.</summary>
     internal Func<IEnumerable<KeyValuePair<string, string>>> Report { get; set; } = static () => [];
 
+    /// <summary>Whether this node is offered to another cluster.</summary>
+    internal bool IsOffered => _offered;
+
     /// <summary>The configured name, which the topology lacks until the node is in a cluster.</summary>
     internal string? ClusterName { get; init; }
 
@@ -87,9 +90,11 @@ internal sealed class ConsensusClusterSource : IClusterSource
     /// <summary>This node's stored vote; null if it has no seeds.</summary>
     internal FoundingVote? FoundingVote { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>Why a managed node serves no data model yet; null once it has joined.</summary>
+    /// <summary>Why the node serves no data model yet; null once it has joined a cluster that serves.</summary>
     internal string? NotJoined => _topology switch
     {
+        var topology when topology.AwaitsRaise() =>
+            "The cluster is being upgraded from an older release. Start a majority of its nodes with this release",
         { AssignedSlots: > 0 } => null,
         { Machines.Count: <= 1 } when MustJoin =>
             "This node has not joined a cluster yet. Start all of its seeds, or see its log",

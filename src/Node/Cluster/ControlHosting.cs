@@ -212,14 +212,11 @@ internal sealed class ControlHosting(
         }
     }
 
-    /// <summary>Completes when a node that may found by itself has done so, or has begun to join a cluster.</summary>
+    /// <summary>Completes when a node that may found by itself has done so, or has begun to join a cluster, and when a
+    /// lone node of an older release has raised its level.</summary>
     public async Task AwaitFoundingAsync(CancellationToken cancellation)
     {
-        if (!config.Bootstrap || config.MustJoin || !_startsEmpty)
-        {
-            return;
-        }
-
+        var founds = config.Bootstrap && !config.MustJoin && _startsEmpty;
         var decided = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Source.TopologyChanged += Look;
         try
@@ -234,7 +231,10 @@ internal sealed class ControlHosting(
 
         void Look()
         {
-            if (Source.Topology.Machines.Count > 0 || !Source.AcceptsWrites)
+            var topology = Source.Topology;
+            var isFounding = founds && topology.Machines.Count == 0 && Source.AcceptsWrites;
+            var isRaising = topology.Machines.Count == 1 && topology.AwaitsRaise() && !Source.IsOffered;
+            if (!isFounding && !isRaising)
             {
                 decided.TrySetResult();
             }

@@ -24,7 +24,14 @@ internal static class IdentityCheck
             : Stored("requirepass") ?? config["requirepass"];
         var (tls, nodePassword) = (control.Source.Dialer, control.Security.Access.NodePassword);
         var login = new ClusterClientOptions { Password = () => password, NodePassword = nodePassword, Dialer = tls };
-        var peers = stored.Machines.Where(node => node.Id != self).OrderBy(node => node.MemberId).Take(MostPeers);
+        var others = stored.Machines.Where(node => node.Id != self).OrderBy(node => node.MemberId).ToList();
+        HostPort[] known = [.. others.Select(AddressOf), .. config.Seeds];
+        if (await ReleaseCheck.RunAsync(stored, known, login, time, cancellation) is { } older)
+        {
+            return older;
+        }
+
+        var peers = others.Take(MostPeers);
         var views = await Task.WhenAll(
             peers.Select(peer => PeerQuery.TopologyAsync(AddressOf(peer), login, Timeout, time, cancellation)));
 

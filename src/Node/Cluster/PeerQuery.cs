@@ -24,9 +24,15 @@ internal static class PeerQuery
         }
 
         return reply is null ? (null, problem)
-            : Read(address, reply) is { } peer ? (peer, "")
-            : (null, $"{address} is not a Trefoil node");
+            : Read(address, reply) is not { } peer ? (null, $"{address} is not a Trefoil node")
+            : LevelOf(FieldsOf(reply)) < FeatureLevel.Oldest
+                ? (null, $"{address} runs a release before 0.5.0. {FeatureLevel.Remedy}")
+            : (peer, "");
     }
+
+    /// <summary>The highest feature level that a node supports, by its <see cref="FieldsAsync"/>.</summary>
+    public static int LevelOf(IReadOnlyDictionary<string, string> fields) =>
+        FeatureLevel.Parse(fields.GetValueOrDefault(FeatureLevel.RespName));
 
     /// <summary>The topology that a member shows; null if it does not answer, or refuses the login.</summary>
     public static async Task<Topology?> TopologyAsync(

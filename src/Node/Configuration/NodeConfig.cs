@@ -64,7 +64,7 @@ public sealed record NodeConfig
     /// <summary>The RESP ports of further key members; empty derives them from <see cref="RespPort"/>.</summary>
     public IReadOnlyList<int> MemberPorts { get; init; } = [];
 
-    /// <summary>The feature level of a cluster that this node founds. At 1, nodes of release 0.1.0 can join.</summary>
+    /// <summary>The feature level of a cluster that this node founds. At 5, nodes of release 0.5.0 can join.</summary>
     public int FeatureLevel { get => Number("feature-level"); init => this["feature-level"] = Format(value); }
 
     public string Zone { get; init; } = "";
@@ -229,15 +229,12 @@ public sealed record NodeConfig
     /// <summary>Why the placement settings are invalid; null if they are valid.</summary>
     internal string? PlacementProblem =>
         !IsManaged && Placement != PlacementSettings.Manual ? $"placement must be auto or manual, not '{Placement}'"
-        : FeatureLevel is < Sharding.FeatureLevel.First or > Sharding.FeatureLevel.Newest
-            ? $"feature_level must be from 1 to {Sharding.FeatureLevel.Newest}, not {FeatureLevel}"
-        : IsManaged && FeatureLevel < Sharding.FeatureLevel.ManagedPlacement
-            ? "placement = auto needs feature_level 2. Use 'trefoil serve' for a cluster with older nodes"
+        : FeatureLevel is < Sharding.FeatureLevel.Oldest or > Sharding.FeatureLevel.Newest
+            ? $"feature_level must be from {Sharding.FeatureLevel.Oldest} to {Sharding.FeatureLevel.Newest}, "
+                + $"not {FeatureLevel}"
         : Sharded && !IsManaged ? "sharded = true needs placement = auto. Use 'trefoil start --sharded'"
         : Shards.Length > 0 && !KeyMembers.IsValid(Shards) ? $"shards must be {KeyMembers.ShardsForm}, not '{Shards}'"
         : Shards.Length > 0 && !IsManaged ? "shards needs placement = auto. Use 'trefoil start --shards'"
-        : Shards.Length > 0 && FeatureLevel < Sharding.FeatureLevel.KeyMembers
-            ? "shards needs feature_level 3. Use --sharded for a cluster with older nodes"
         : IsManaged && ClusterFile.Length > 0
             ? "cluster_file is a static map, so placement cannot be auto. Use 'trefoil serve' or --placement manual"
         : ClusterFile.Length > 0 && ConfigKeys.FirstChanged(this, "announce_", "_port") is { } announced

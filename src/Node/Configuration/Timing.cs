@@ -19,11 +19,8 @@ internal static class Timing
         : config.LeaseMs < 3L * config.ElectionTimeoutMs
             ? $"lease_ms ({config.LeaseMs}) must be at least three times election_timeout_ms "
                 + $"({config.ElectionTimeoutMs}), or every Raft election would stop all primaries"
-        : config.LeaseMs != ClusterLease.DefaultMs && config.FeatureLevel == FeatureLevel.First
-            ? "lease_ms needs feature_level 2: nodes of release 0.1.0 always use 1500"
         : config.ConfirmReads == true && !HasPromises(config)
-            ? $"confirm_reads needs replication_mode quorum or synchronous, feature_level {FeatureLevel.Promises} "
-                + "or later, and no cluster_file"
+            ? "confirm_reads needs replication_mode quorum or synchronous, and no cluster_file"
         : config.SwimSuspicionTimeoutMs > 0 && SuspicionIntervals(config) is < 1 or > MaxSuspicionIntervals
             ? $"swim_suspicion_timeout_ms ({config.SwimSuspicionTimeoutMs}) must be 1 to {MaxSuspicionIntervals} "
                 + $"times the probe interval ({Probing(config).ProbeInterval.TotalMilliseconds} ms)"
@@ -40,8 +37,8 @@ internal static class Timing
         ? Probing(config)
         : Probing(config) with { SuspicionMultiplier = (int)Math.Ceiling(SuspicionIntervals(config)) };
 
-    private static bool HasPromises(NodeConfig config) => config.ReplicationMode != "asynchronous"
-        && config.FeatureLevel >= FeatureLevel.Promises && config.ClusterFile.Length == 0;
+    private static bool HasPromises(NodeConfig config) =>
+        config.ReplicationMode != "asynchronous" && config.ClusterFile.Length == 0;
 
     private static string? FirstChanged(NodeConfig config) => ConfigKeys.Sections["Timing"]
         .FirstOrDefault(key => key is ConfigKey.Number && key.Show(config) != key.Default)?.Name;

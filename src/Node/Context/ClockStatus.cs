@@ -108,7 +108,6 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
 
     /// <summary>Retention has removed points too early from such a store, so it must answer nothing.</summary>
     public string? PointRefusal() => IsAhead(ModelStore.Points) && !ArePeersAhead
-        && FeatureLevel.Of(cluster.Topology) >= FeatureLevel.SelfRepair
         && cluster.Topology.HadSecondCopies(RangeKind.TimeSeries)
             ? $"{Describe(ModelStore.Points)}: use another node until this one has replaced it"
             : null;

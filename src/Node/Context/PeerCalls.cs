@@ -54,9 +54,8 @@ internal static class PeerCalls
         var topology = node.Cluster.Topology;
         var parts = caller?.Split(';') ?? [""];
 
-        // Older releases do not name themselves, and cannot be members at this level.
-        var isOlderNode = caller is null && BringsData(path) && node.Control is not null
-            && FeatureLevel.Of(topology) >= FeatureLevel.OrderedSchema;
+        // Older releases do not name themselves, and cannot be members.
+        var isOlderNode = caller is null && BringsData(path) && node.Control is not null;
         if (isOlderNode || (NodeId.TryParse(parts[0], out var id) && topology.Find(id) is null))
         {
             return "the caller is not a member of this node's cluster";

@@ -30,10 +30,7 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config, TimeP
 
     public DiskRoom Disk { get; } = new();
 
-    public ArchiveHolds Holds { get; } = new(
-        config.ArchiveWalSize,
-        () => FeatureLevel.Of(cluster.Topology, isStatic: config.ClusterFile.Length > 0) >= FeatureLevel.ArchiveHolds,
-        time);
+    public ArchiveHolds Holds { get; } = new(config.ArchiveWalSize, time);
 
     public ConcurrentDictionary<ModelStore, Reclaimer> Reclaimers { get; } = [];
 
@@ -46,8 +43,7 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config, TimeP
     /// <summary>Puts this node's mark into the topology. An empty one removes it.</summary>
     public Action<string>? Publish { get; set; }
 
-    private bool HasMarks =>
-        cluster is ConsensusClusterSource && FeatureLevel.Of(cluster.Topology) >= FeatureLevel.DiskMarks;
+    private bool HasMarks => cluster is ConsensusClusterSource;
 
     /// <summary>The free and total bytes of the data directory's file system; null if unavailable.</summary>
     public (long Free, long Size)? Read() => DiskSpace.Of(config.DataDir);

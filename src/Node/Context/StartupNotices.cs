@@ -23,8 +23,13 @@ internal static class StartupNotices
             lock (gate)
             {
                 var topology = source.Topology;
-                if (source.NotJoined is not null)
+                if (source.NotJoined is { } reason)
                 {
+                    if (topology.AwaitsRaise() && advised.Add(reason))
+                    {
+                        NodeLog.WaitingForCluster(log, reason);
+                    }
+
                     return;
                 }
 

@@ -107,8 +107,6 @@ internal sealed class ClusterUsers
     private string? Obstacle(Topology topology, string value) =>
         !_cluster.AcceptsWrites ? "This node has not joined its cluster yet. Try again in a moment"
         : ClusterRole.Of(topology).WriteRefusal is { } role ? $"Users cannot be changed here, {role}"
-        : FeatureLevel.Of(topology) < FeatureLevel.Users
-            ? $"Users need feature level {FeatureLevel.Users}. Run 'trefoil cluster upgrade'"
         : Encoding.UTF8.GetByteCount(value) > TopologyCodec.MaxValueBytes
             ? $"A user's rules, passwords and tokens must fit in {TopologyCodec.MaxValueBytes} bytes"
         : null;

@@ -17,11 +17,6 @@ internal static class ContinuousHosting
         NodeContext node, TimeSeriesApi api, TimeSeriesService service, SchemaPeers peers, Func<ShardRouter> map,
         Func<NodeId, bool> isUp, Func<bool> hasCaughtUp)
     {
-        service.Queries.ContinuousProblem = () =>
-            FeatureLevel.Of(node.Cluster.Topology, node.StaticCluster is not null) >= FeatureLevel.ContinuousQueries
-                ? null
-                : $"continuous queries need feature level {FeatureLevel.ContinuousQueries}: upgrade all nodes, "
-                    + "then run 'trefoil cluster upgrade'";
         var runner = api.Continuous = new ContinuousRunner(service, node.Config.PointLimits.Queries.Timeout, node.Time)
         {
             View = () =>

@@ -34,7 +34,7 @@ internal sealed class OutdatedStore(NodeContext node, TimeSeriesStore store)
             }
 
             var topology = node.Cluster.Topology;
-            var hasLevel = FeatureLevel.Of(topology) >= FeatureLevel.OrderedSchema;
+            var hasLevel = FeatureLevel.Of(topology) >= FeatureLevel.Oldest;
             return predatesPositions && hasLevel ? new(topology.ClusterId, 0, 0, 0) : null;
         }
     }

@@ -84,13 +84,8 @@ internal sealed class ShardSyncing(
         return syncer;
 
         async Task<ShardAnswer> AskAsync(HostPort peer, ShardRequest request, CancellationToken ended) =>
-            await node.Cluster.UnlessDeadAsync(peer, client.AskAsync(peer, AtLevel(request), ended), node.Time)
+            await node.Cluster.UnlessDeadAsync(peer, client.AskAsync(peer, request, ended), node.Time)
             ?? new ShardAnswer.Refused($"{peer} is down");
-
-        ShardRequest AtLevel(ShardRequest request) => request is ShardRequest.GetDigests digests
-            && FeatureLevel.Of(node.Cluster.Topology, node.Control is null) < FeatureLevel.NamedHandoffs
-                ? digests with { Addressee = NodeId.None }
-                : request;
     }
 
     /// <summary>Pulls the schema and all points of some shards from a peer, even the newest; false on error.</summary>

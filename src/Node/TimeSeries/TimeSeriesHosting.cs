@@ -264,7 +264,6 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             BecomeSoleOwner = agreed is null ? null : agreed.BecomeSoleOwnerAsync,
             Barriers = _barriers,
         };
-        service.Queries.HasPolicyDeletions = () => Level() >= FeatureLevel.PolicyDeletions;
         service.Pump.Room = new(node.Status.Room.Disk);
         return service;
 
@@ -292,9 +291,9 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     {
         Placement = _staticPeers?.Router.Placement,
         KeepsPlacement = _staticPeers is null,
-        UsesGroups = () => Level() >= FeatureLevel.RangeCopies,
+        UsesGroups = () => Level() >= FeatureLevel.Oldest,
         ReportsRivals = () => Level() >= FeatureLevel.Restamps,
-        UsesPartitions = () => Level() >= FeatureLevel.TimePartitions,
+        UsesPartitions = () => Level() >= FeatureLevel.Oldest,
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         Hold = _hold,
     };
@@ -305,9 +304,6 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
             PrefersSelf = true,
             IsCutOff = id => node.Control?.Source.IsCutOff(id) == true || _barriers!.IsSilent(id),
             Barriers = _barriers,
-            StreamsPoints = () => FeatureLevel.Of(node.Cluster.Topology) >= FeatureLevel.PointsByTime,
-            HasQueryControl = () =>
-                FeatureLevel.Of(node.Cluster.Topology, _staticPeers is not null) >= FeatureLevel.QueryControl,
         };
 
     private void ServeBackups(ShardSyncing syncing, Func<ShardRouter> shards)

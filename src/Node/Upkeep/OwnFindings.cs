@@ -71,8 +71,6 @@ internal sealed class OwnFindings(NodeContext node)
         {
             false => "is off",
             true when topology.WantedMode == ReplicationMode.Asynchronous => "has no effect in asynchronous mode",
-            true when FeatureLevel.Of(topology) < FeatureLevel.Promises =>
-                $"has no effect below feature level {FeatureLevel.Promises}",
             _ => null,
         };
         return canFailOver && cause is not null

@@ -16,16 +16,10 @@ internal sealed class PeerConditions(NodeContext node, RpcClient calls)
     private static readonly RpcMethod<ConditionRequest, Condition> Get =
         new("trefoil.conditions.v1.Conditions", "Get", RpcRight.Peer);
 
-    private volatile bool _hasOlderPeer;
-
     /// <summary>Raised when a peer asks, which shows that it is up.</summary>
     public event Action<NodeId>? Asked;
 
     public RpcClient Calls => calls;
-
-    /// <summary>A static cluster has no agreed level, so there it ends once a peer does not know the call.</summary>
-    public bool HasLevel => FeatureLevel.Of(node.Cluster.Topology, IsStatic) >= FeatureLevel.SelfRepair
-        && !(IsStatic && _hasOlderPeer);
 
     public RpcHandler Handler =>
         RpcHandler.Unary(Get, (request, _) => Task.FromResult<RpcAnswer<Condition>>(Answer(request)));
@@ -42,10 +36,6 @@ internal sealed class PeerConditions(NodeContext node, RpcClient calls)
         }
 
         var answer = await calls.CallAsync(address, Get, new() { Caller = $"{node.Cluster.Self}" }, within, cancellation);
-        if (answer.Status.Code == GrpcCode.Unimplemented)
-        {
-            _hasOlderPeer = true;
-        }
 
         return answer.Message?.Node == $"{peer.Id}" ? answer.Message : null;
     }

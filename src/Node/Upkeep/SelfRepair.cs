@@ -51,7 +51,7 @@ internal sealed class SelfRepair(NodeContext node, PeerConditions conditions) : 
         {
             await Polling.NextAsync(node.Time, Interval, _stop.Token);
             var topology = node.Cluster.Topology;
-            var isAutomatic = conditions.HasLevel && topology.MinCopies() > 1 && !_damage.IsIdentityLost
+            var isAutomatic = topology.MinCopies() > 1 && !_damage.IsIdentityLost
                 && _damage.Stores.All(store => RepairRules.HadSecondCopies(topology, store));
             _damage.Outlook = isAutomatic ? _damage.Outlook ?? Planned : null;
             _damage.IsRepairDue &= isAutomatic;

@@ -68,7 +68,7 @@ internal sealed class Ownership
     public IReadOnlyList<NodeId> StaticPeers { get; init; } = [];
 
     public static Ownership Of(Topology topology, RangeKind kind, NodeId self, MetaRange ranges) =>
-        new(self, ranges.Ranges, FeatureLevel.Of(topology) >= FeatureLevel.ReadBarriers)
+        new(self, ranges.Ranges, FeatureLevel.Of(topology) >= FeatureLevel.Oldest)
         {
             Cluster = topology.ClusterId,
             SchemaIndex = kind == RangeKind.TimeSeries ? topology.Schema.Index : 0,

@@ -57,7 +57,7 @@ internal sealed class ShardRouter
         private init;
     }
 
-    /// <summary>Whether the feature level of a cluster file allows read barriers.</summary>
+    /// <summary>Whether this is the map of a cluster file. A lone store has no read barriers.</summary>
     internal bool HasStaticBarriers { get; init; }
 
     /// <summary>All shards, by number.</summary>
@@ -97,7 +97,7 @@ internal sealed class ShardRouter
                 shard, node.Record.Id, ShardNode.LineProtocolOf(node.Record.Endpoints), replicas[shard],
                 file.States[shard] ?? ShardState.Active)))
         {
-            HasStaticBarriers = FeatureLevel.Of(file.Topology, isStatic: true) >= FeatureLevel.ReadBarriers,
+            HasStaticBarriers = true,
         };
     }
 

@@ -78,7 +78,7 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
         var checkCopy = learned is null ? null : world.Claims.Oracle.BeginCopy(peer, node, learned, map.Ranges);
         var session = new SyncSession(comparison.Set, givesOnly: target.IsHandoff)
         {
-            CopiesInBulk = FeatureLevel.Of(map.Topology) >= FeatureLevel.RangeCopies,
+            CopiesInBulk = true,
             Addressee = target.IsHandoff ? comparison.Peer.Id : NodeId.None,
         };
         Continue();

@@ -24,25 +24,25 @@ internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog, IRecove
 
     IRecoverableLog IReplicatedLog.Recovery => this;
 
-    public ulong FirstStoredLsn => log.Recovery!.FirstStoredLsn;
+    public ulong FirstStoredLsn => log.Recovery.FirstStoredLsn;
 
-    public string? Problem => log.Recovery!.Problem;
+    public string? Problem => log.Recovery.Problem;
 
-    public virtual CommitMark CommitMark => log.Recovery!.CommitMark;
+    public virtual CommitMark CommitMark => log.Recovery.CommitMark;
 
-    public DivergedTail? Tail { get => log.Recovery!.Tail; set => log.Recovery!.Tail = value; }
+    public DivergedTail? Tail { get => log.Recovery.Tail; set => log.Recovery.Tail = value; }
 
-    public string? RefusalOf(long length, long received) => log.Recovery!.RefusalOf(length, received);
+    public string? RefusalOf(long length, long received) => log.Recovery.RefusalOf(length, received);
 
-    public bool Prepare(ulong lsn) => log.Recovery!.Prepare(lsn);
+    public bool Prepare(ulong lsn) => log.Recovery.Prepare(lsn);
 
-    public void Keep(LogNeeds needs) => log.Recovery!.Keep(needs);
+    public void Keep(LogNeeds needs) => log.Recovery.Keep(needs);
 
-    public virtual ulong BeginStream(ulong transfer) => log.Recovery!.BeginStream(transfer);
+    public virtual ulong BeginStream(ulong transfer) => log.Recovery.BeginStream(transfer);
 
-    public StreamExtent? Advance(ulong transfer, long acknowledged) => log.Recovery!.Advance(transfer, acknowledged);
+    public StreamExtent? Advance(ulong transfer, long acknowledged) => log.Recovery.Advance(transfer, acknowledged);
 
-    public virtual void Rewind(ulong number, ulong lsn) => log.Recovery!.Rewind(number, lsn);
+    public virtual void Rewind(ulong number, ulong lsn) => log.Recovery.Rewind(number, lsn);
 
     public LogCursor Read(LogCursor from, int maxBytes, ByteWriter target) => log.Read(from, maxBytes, target);
 
@@ -63,8 +63,6 @@ internal abstract class PassingLog(IReplicatedLog log) : IReplicatedLog, IRecove
     public void Commit() => log.Commit();
 
     public bool MakeDurable() => log.MakeDurable();
-
-    public void MakeSnapshot(ulong transfer) => log.MakeSnapshot(transfer);
 
     public int ReadSnapshot(ulong transfer, long offset, int maxBytes, ByteWriter target) => log.ReadSnapshot(transfer, offset, maxBytes, target);
 

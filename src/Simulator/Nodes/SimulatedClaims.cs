@@ -91,7 +91,6 @@ internal sealed class SimulatedClaims
 
         _store = store;
         _found.Clear();
-        store.Ranges.Saved.IsAllowed = static () => true;
         using (var reader = store.Read())
         {
             if (_held.Find(record => !Has(reader, record)) is { } lost)

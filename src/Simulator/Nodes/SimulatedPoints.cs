@@ -93,8 +93,7 @@ internal sealed class SimulatedPoints
             ColdAfterNs = salt % 3 == 0 ? long.MaxValue : long.MinValue, // never, or after one seal without a point
             Salt = salt,
             UsesPartitions = () => salt % 5 > 1, // so that a later process often migrates the store
-            UsesGroups = () =>
-                !_world.Points.FollowsTopology || FeatureLevel.Of(_node.Control.Topology) >= FeatureLevel.RangeCopies,
+            UsesGroups = () => true,
         };
         var opened = TimeSeriesStore.Open(disk, Log, _ordered, options);
         if (opened is not StoreOpenResult.Opened { Store: var store })

@@ -7,11 +7,11 @@ namespace Trefoil.TimeSeries.Gather;
 /// <summary>SHOW QUERIES and KILL QUERY over all nodes. One thread, which waits here.</summary>
 /// <param name="map">The nodes.</param>
 /// <param name="own">This node's queries.</param>
-/// <param name="open">Asks another node; null if the feature level does not allow it.</param>
+/// <param name="open">Asks another node.</param>
 /// <param name="time">The clock.</param>
 /// <param name="stop">The statement is not wanted any more.</param>
 internal sealed class ClusterQueries(
-    ShardRouter map, RunningQueries own, Func<NodeId, Messages.Question, Action, CancellationToken, PartStream>? open,
+    ShardRouter map, RunningQueries own, Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> open,
     TimeProvider time, CancellationToken stop)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -82,7 +82,7 @@ internal sealed class ClusterQueries(
         using var wake = late.Token.Register(news.Set);
         var streams = nodes.ConvertAll(node =>
             node.Id == map.Self ? new LocalParts([.. PartAnswers.Queries(question.Queries, own), new Part.End()])
-            : open?.Invoke(node.Id, question, news.Set, stop) ?? new LocalParts([new Part.Lost(Gatherer.NeedsLevel)]));
+            : open(node.Id, question, news.Set, stop));
         try
         {
             return [.. nodes.Zip(streams, (node, stream) =>

@@ -25,9 +25,6 @@ internal sealed class GatheredPoints(
 
     public string? Warning { get; private set; }
 
-    /// <summary>See <see cref="Gatherer.StreamsPoints"/>.</summary>
-    public bool StreamsPoints { get; init; }
-
     public Database? Find(string database) => reader.Find(database);
 
     public IReadOnlyList<string> TagKeys(Measurement measurement) => _tagKeys[measurement];
@@ -150,8 +147,7 @@ internal sealed class GatheredPoints(
         foreach (var some in Slices(byName))
         {
             var question = QueryMessages.Of(request with { Measurements = some });
-            question.Groups.ByTime = StreamsPoints
-                && request is { Paging: { Limit: 0, Offset: 0 }, Reads: [{ Request.HasDriver: false }] };
+            question.Groups.ByTime = request is { Paging: { Limit: 0, Offset: 0 }, Reads: [{ Request.HasDriver: false }] };
             using var gathering = ask(question, ShardsOf(request with { Measurements = some }), false);
             gathering.CountsSeries = isNew;
             foreach (var group in Merged(gathering, request.Descending))

@@ -12,9 +12,6 @@ namespace Trefoil.TimeSeries.Gather;
 /// <summary>Runs queries over the whole cluster and serves peers' queries from local points. Any thread.</summary>
 internal sealed class Gatherer : IDisposable
 {
-    internal const string NeedsLevel =
-        "this needs feature level 2: upgrade all nodes, then run `trefoil cluster upgrade`";
-
     private readonly TimeProvider _time;
     private readonly Func<ShardRouter> _router;
     private readonly Func<bool> _hasCaughtUp;
@@ -55,12 +52,6 @@ internal sealed class Gatherer : IDisposable
     /// <summary>The RPC handlers that serve other nodes.</summary>
     public IReadOnlyList<RpcHandler> Handlers { get; }
 
-    /// <summary>Whether the feature level allows streaming points by time. If not, groups are held whole.</summary>
-    internal Func<bool> StreamsPoints { get; init; } = static () => false;
-
-    /// <summary>Whether peers support time in a condition and requests about their running queries.</summary>
-    internal Func<bool> HasQueryControl { get; init; } = static () => false;
-
     /// <summary>Whether a node that has caught up reads its own copies if it owns every shard that is needed.</summary>
     internal bool PrefersSelf { get; init; }
 
@@ -80,7 +71,7 @@ internal sealed class Gatherer : IDisposable
     public void Dispose() => _service?.Dispose();
 
     internal ClusterQueries Queries(CancellationToken stop) =>
-        new(_router(), Running, HasQueryControl() ? _open : null, _time, stop);
+        new(_router(), Running, _open, _time, stop);
 
     /// <summary>Whether other nodes own points, but the feature level has no read barriers.</summary>
     internal bool LacksBarriers => _router().Ownership.IsShared && Barriers?.IsEnabled != true;
@@ -132,11 +123,6 @@ internal sealed class Gatherer : IDisposable
         return new GatheredPoints(reader, budget, map.Placement, owners, (question, shards, isOptional) =>
         {
             question.Placement = PlacementCodec.Describe(map.Placement);
-            if ((question.Groups?.Condition ?? question.Series?.Condition)?.Any(term => term.PointTime) == true
-                && !HasQueryControl())
-            {
-                throw new QueryFailure($"time in an OR or in SHOW, across nodes: {NeedsLevel}");
-            }
 
             if (question.CalculateSize() > GrpcFrame.MaxMessageBytes - (64 << 10)) // room for the shards
             {
@@ -151,8 +137,7 @@ internal sealed class Gatherer : IDisposable
             };
             gathering.Ask(question, shards);
             return gathering;
-        })
-        { StreamsPoints = StreamsPoints() };
+        });
     }
 
     private NodeId? NodeAmongOthers() => _router() is { Nodes.Count: > 1 } map ? map.Self : null;

@@ -29,7 +29,7 @@ internal sealed record SchemaView(ShardRouter Map, Topology Topology, bool IsSta
     /// <summary>Whether this node's store keeps a position in this cluster.</summary>
     public bool IsActive => HasLevel && (IsStatic || IsMember);
 
-    private bool HasLevel => FeatureLevel.Of(Topology, IsStatic) >= FeatureLevel.OrderedSchema;
+    private bool HasLevel => FeatureLevel.Of(Topology, IsStatic) >= FeatureLevel.Oldest;
 
     private bool IsMember => !Topology.IsRemoved() && Map.Ownership.Cluster == Cluster
         && Topology.Find(Map.Self) is { } self && Topology.HasPointsOn(self);

@@ -1,4 +1,3 @@
-using Trefoil.Sharding;
 using Trefoil.TimeSeries.InfluxQl;
 using Trefoil.TimeSeries.Store;
 
@@ -7,20 +6,13 @@ namespace Trefoil.TimeSeries.Query;
 /// <summary>Refuses a deletion that would take other points than it names.</summary>
 internal static class DeletionChecks
 {
-    public static void Policies(Statement.Delete delete, Database database, bool areAllowed)
+    public static void Policies(Statement.Delete delete, Database database)
     {
         foreach (var source in delete.Sources.OfType<Source.Measurement>().Where(source => source.Policy.Length > 0))
         {
             if (database.Find(source.Policy) is null)
             {
                 throw new QueryFailure($"retention policy not found: {source.Policy}");
-            }
-
-            if (!areAllowed)
-            {
-                throw new QueryFailure(
-                    $"a deletion in one retention policy needs feature level {FeatureLevel.PolicyDeletions}: "
-                    + "upgrade all nodes, then run 'trefoil cluster upgrade'");
             }
         }
     }

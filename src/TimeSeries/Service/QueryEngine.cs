@@ -35,12 +35,6 @@ internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<
     /// <summary>Stores the output of SELECT INTO; null if writing is not possible.</summary>
     internal PointSink? Sink { get; set; }
 
-    /// <summary>Why the feature level allows no continuous queries; null if it does.</summary>
-    internal Func<string?> ContinuousProblem { get; set; } = static () => null;
-
-    /// <summary>Whether the feature level lets a deletion name a policy.</summary>
-    internal Func<bool> HasPolicyDeletions { get; set; } = static () => true;
-
     /// <summary>Fetches the peers' schema. Returns whether a majority replied and whether one is required.</summary>
     internal Func<Task<(bool HasMajority, bool NeedsMajority)>>? CatchUp { get; set; }
 
@@ -337,12 +331,9 @@ internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<
                 series = [.. ContinuousStatements.Show(show, reader, store.ContinuousQueries, request, NowNs())];
                 break;
             case Statement.CreateContinuous create:
-                return (new QueryResult(0, []), ContinuousProblem() is { } problem
-                    ? throw new QueryFailure(problem)
-                    : ContinuousStatements.Create(create, reader, request, NowNs(), budget));
+                return (new QueryResult(0, []), ContinuousStatements.Create(create, reader, request, NowNs(), budget));
             case Statement.DropContinuous drop:
-                return (new QueryResult(0, []),
-                    ContinuousProblem() is null ? new StoreChange.DropQuery(drop.Database, drop.Name) : null);
+                return (new QueryResult(0, []), new StoreChange.DropQuery(drop.Database, drop.Name));
             case Statement.CreateDatabase or Statement.WritePolicy or Statement.DropPolicy:
                 run.Remark = PolicyStatements.RemarkOn(statement, cluster?.Copies ?? 1);
                 return (new QueryResult(0, []), PolicyStatements.Of(statement, reader));
@@ -361,7 +352,7 @@ internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<
                 break;
             case Statement.Delete delete:
                 var deletion = Changes.Of(delete, schema, NowNs());
-                DeletionChecks.Policies(delete, schema.FindDatabase(""), HasPolicyDeletions());
+                DeletionChecks.Policies(delete, schema.FindDatabase(""));
                 DeletionChecks.Names(delete, schema.FindDatabase(""), PointsOf(reader, run));
                 return (new QueryResult(0, []), deletion);
             default:

@@ -29,7 +29,7 @@ public sealed class ReleasedDataTests
 
     [Theory]
     [MemberData(nameof(Managed))]
-    public async Task A_cluster_that_was_killed_comes_back_at_its_level_and_can_be_upgraded(string recording)
+    public async Task A_cluster_that_was_killed_comes_back_at_level_5_and_can_be_upgraded(string recording)
     {
         using var data = new ReleasedData(recording);
         var (count, seeds) = data.Kind == "lone" ? (1, 0) : (3, 3);
@@ -42,7 +42,7 @@ public sealed class ReleasedDataTests
         await nodes.SettledAsync();
         await Task.WhenAll(nodes.All.Select(data.AwaitWholeAsync));
         await AssertIntactAsync(nodes, data);
-        Assert.Equal($"{data.Level}", await nodes[0].InfoAsync("cluster", "cluster_feature_level"));
+        Assert.Equal("5", await nodes[0].InfoAsync("cluster", "cluster_feature_level"));
         await Eventually.See(
             "upgrade", "success", () => nodes[0].ClusterAsync("upgrade"), result => result.ExitCode == 0, Deadline);
         await data.AwaitWholeAsync(nodes[0]);
@@ -51,6 +51,36 @@ public sealed class ReleasedDataTests
         {
             Assert.Equal("slowlog-max-len 77", await nodes[0].CallAsync("CONFIG", "GET", "slowlog-max-len"));
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task An_older_cluster_serves_once_a_majority_or_a_recovery_has_raised_it(bool recovers)
+    {
+        using var data = new ReleasedData("data-0.4.0");
+        using var nodes = new SeededNodes("start", 3, seeds: 3, Patient);
+        data.MoveTo(nodes);
+
+        nodes[0].Start();
+        await nodes[0].LogsAsync("is being upgraded");
+        Assert.Contains("is being upgraded", await nodes[0].CallAsync("GET", "old:string"), StringComparison.Ordinal);
+        nodes[0].Dispose();
+        if (recovers)
+        {
+            (await Tool.TrefoilAsync("cluster", "recover", "--unsafe", "--data-dir", nodes[0].Data)).Ok();
+            await StartAsync(nodes[0]);
+            Assert.Equal("5", await nodes[0].InfoAsync("cluster", "cluster_feature_level"));
+            await data.AwaitKeysAsync(nodes[0]);
+            return;
+        }
+
+        await StartAsync(nodes[0], nodes[1]);
+        await StartAsync(nodes[2]);
+        await nodes.SettledAsync();
+        await Task.WhenAll(nodes.All.Select(data.AwaitWholeAsync));
+        await AssertIntactAsync(nodes, data);
     }
 
     [Theory]

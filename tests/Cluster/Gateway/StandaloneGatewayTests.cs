@@ -53,22 +53,6 @@ public sealed class StandaloneGatewayTests
         Assert.Equal("1 2", await routed.CallAsync("MGET a b"));
     }
 
-    [Theory]
-    [InlineData("2")]
-    [InlineData("3")]
-    [Trait(Soak.Trait, Soak.Only)]
-    public async Task A_session_reaches_the_primary_at_older_feature_levels(string level)
-    {
-        using var nodes = new SeededNodes("start", 1, seeds: 0, "--requirepass", Password, "--feature-level", level);
-        await StartAsync(nodes.All);
-        using var gateway = await GatewayProcess.StartAsync([nodes[0].Port], "--password", Password);
-        await using var client = await Listener.ConnectAsync(gateway.Port);
-
-        Assert.Contains("mode standalone", await client.CallAsync($"HELLO 3 AUTH default {Password} SETNAME app"));
-        Assert.Equal("app", await client.CallAsync("CLIENT GETNAME"));
-        await UsesDatabasesAndAnyKeysAsync(client);
-    }
-
     [Fact]
     [Interop]
     [Trait(Soak.Trait, Soak.Only)]

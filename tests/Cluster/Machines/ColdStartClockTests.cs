@@ -1,3 +1,4 @@
+using Trefoil.Cluster.Compatibility;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
@@ -46,13 +47,20 @@ public sealed class ColdStartClockTests : IDisposable
         Assert.False(Directory.Exists(Path.Combine(wrong.Data, "damaged")));
     }
 
-    /// <summary>Below feature level 5, a node that starts alone still trusts its clock.</summary>
+    /// <summary>Below feature level 5, a node of the last release that starts alone trusts its clock.</summary>
+    /// <remarks>Only a full stop upgrades such a cluster.</remarks>
     [Fact]
     public async Task A_node_that_has_stored_a_wrong_time_heals()
     {
-        using var nodes = new SeededNodes("start", 3, seeds: 3, "--feature-level", "4");
+        using var nodes = new SeededNodes("start", 3, seeds: 3);
+        nodes.All.ForEach(node => (node.Program, node.Flags) = (Release.LastBuilt().Program, ["--feature-level", "4"]));
         var ledger = await FillAsync(nodes);
         var wrong = (await HoldersAsync(nodes))[2];
+        await wrong.StopAsync();
+        (wrong.Program, wrong.Flags) = (Tool.Trefoil, []);
+        wrong.Start();
+        await wrong.LogsAsync("runs an older release in this node's cluster");
+        (wrong.Program, wrong.Flags) = (Release.LastBuilt().Program, ["--feature-level", "4"]);
         nodes.All.ForEach(node => node.Dispose());
         _clocks.Attach(wrong);
         _clocks.Set(wrong, "+365d");
@@ -61,9 +69,8 @@ public sealed class ColdStartClockTests : IDisposable
         await wrong.StopAsync();
         _clocks.Set(wrong, "+0");
 
+        nodes.All.ForEach(node => (node.Program, node.Flags) = (Tool.Trefoil, []));
         await StartAsync(nodes.All);
-        await Eventually.See(
-            "upgrade", "success", () => nodes[0].ClusterAsync("upgrade"), run => run.ExitCode == 0, Deadline);
 
         await wrong.LogsAsync("store of points to");
         await AwaitWellAsync(nodes, ledger);

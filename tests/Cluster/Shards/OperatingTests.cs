@@ -83,7 +83,7 @@ public sealed class OperatingTests
 
     [Theory]
     [InlineData("--shards 0", "shards must be auto, or a number from 1 to 4096")]
-    [InlineData("--shards auto --feature-level 2", "shards needs feature_level 3")]
+    [InlineData("--feature-level 4", "feature_level must be")]
     [InlineData("--shards auto --placement manual", "shards needs placement = auto")]
     [InlineData("--member-ports 1,1", "member_ports must be different ports")]
     public async Task Wrong_settings_are_refused(string flags, string error)

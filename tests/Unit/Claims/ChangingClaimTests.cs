@@ -69,7 +69,7 @@ public sealed class ChangingClaimTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_update_needs_its_own_signature_an_author_a_sane_clock_and_the_feature_level()
+    public async Task An_update_needs_its_own_signature_an_author_and_a_sane_clock()
     {
         using var anonymous = ClientOf(1, null);
         var claim = new Claim("a", "p", 1, 1);
@@ -78,10 +78,6 @@ public sealed class ChangingClaimTests : IAsyncLifetime
         Assert.Equal("missing_field", await CodeOfAsync(anonymous.SetAsync(claim, Token)));
         Assert.Equal("time_out_of_range", await CodeOfAsync(_clients[0].PutAllAsync([claim with { SetAt = 1L << 52 }], Token)));
         Assert.Equal("time_out_of_range", await CodeOfAsync(_clients[0].PutAsync(claim with { SetAt = -1 }, Token)));
-        _cluster.Level = 3;
-        Assert.Equal("feature_level", await CodeOfAsync(_clients[0].SetAsync(claim, Token)));
-        Assert.Contains("feature_level", (await _cluster.AskAsync(1, "/v1/models/learn?prefix=a&normalize=on", "")).Body);
-        Assert.Contains("feature_level", (await _cluster.AskAsync(1, "/v1/admin/erase?prefix=a", "")).Body);
     }
 
     [Fact]
@@ -121,17 +117,14 @@ public sealed class ChangingClaimTests : IAsyncLifetime
         Assert.Equal("no_model", await CodeOfAsync(client.QueryAsync(new() { Lens = "reliability" }, Token).CountAsync(Token).AsTask()));
     }
 
-    [Theory]
-    [InlineData(3)]
-    [InlineData(4)]
-    public async Task Populations_are_exact_beside_an_agent_that_is_a_thousand_times_too_high(int level)
+    [Fact]
+    public async Task Populations_are_exact_beside_an_agent_that_is_a_thousand_times_too_high()
     {
-        _cluster.Level = level;
         await SayAsync(5, (town, agent) => (1000 + town) * (agent == 4 ? 1000 : 1));
         await LearnAsync("town");
 
         Assert.Equal("1000", $"{(await _clients[4].AskAsync("town/0", "is", "reliability", Token))!.Value}");
-        Assert.Equal(level == 4, _cluster.ServiceOf(3).Models.All[0].Model.Model.Rules.Count > 0);
+        Assert.NotEmpty(_cluster.ServiceOf(3).Models.All[0].Model.Model.Rules);
     }
 
     [Fact]

@@ -29,32 +29,28 @@ public sealed class FeatureLevelTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_an_operator_raises_the_level_and_managed_placement_waits_for_it()
+    public async Task Only_an_operator_raises_the_level_above_the_oldest()
     {
         var config = _nodes.Config("a");
-        await (await _nodes.StartAsync(config with { FeatureLevel = 1 })).DisposeAsync();
+        await (await _nodes.StartAsync(config with { FeatureLevel = 5 })).DisposeAsync();
         await using var host = await _nodes.StartAsync(config);
 
-        Assert.Contains("trefoil cluster upgrade", (await SendAsync(config, "CONFIG SET placement auto")).Text);
         Assert.True((await SendAsync(config, "CONFIG SET feature-level 7")).IsError);
-        Assert.Null(host.Cluster.Topology.SettingOf(FeatureLevel.Key));
-        Assert.Equal("OK", (await SendAsync(config, "CONFIG SET feature-level 2")).Text);
-        Assert.Equal("OK", (await SendAsync(config, "CONFIG SET placement auto")).Text);
-        Assert.Contains("cannot be lowered", (await SendAsync(config, "CONFIG SET feature-level 1")).Text);
+        Assert.Equal(5, FeatureLevel.Of(host.Cluster.Topology));
+        Assert.Equal("OK", (await SendAsync(config, "CONFIG SET feature-level 6")).Text);
+        Assert.Contains("cannot be lowered", (await SendAsync(config, "CONFIG SET feature-level 5")).Text);
     }
 
     [Theory]
-    [InlineData("auto", 1, "needs feature_level 2")]
-    [InlineData("manual", 7, "from 1 to 6")]
-    public async Task A_founding_level_that_cannot_work_is_refused(string placement, int level, string message) =>
-        Assert.Contains(
-            message,
-            await _nodes.RefusalAsync(_nodes.Config("a") with { Placement = placement, FeatureLevel = level }));
+    [InlineData(4)]
+    [InlineData(7)]
+    public async Task A_founding_level_that_cannot_work_is_refused(int level) =>
+        Assert.Contains("from 5 to 6", await _nodes.RefusalAsync(_nodes.Config("a") with { FeatureLevel = level }));
 
     [Theory]
     [InlineData(1)]
-    [InlineData(2)]
-    public void An_offer_of_release_0_1_0_is_accepted_only_at_level_1(int level)
+    [InlineData(4)]
+    public void An_older_cluster_is_raised_and_then_refuses_an_older_node(int level)
     {
         var bench = ControlBench.Of(2, new ControlConfig { FoundingLevel = level });
         var (id, cluster) = (ControlBench.IdOf(5), bench[1].Core.Identity.Cluster);
@@ -65,9 +61,9 @@ public sealed class FeatureLevelTests : IDisposable
             join.Request, "test", cluster, TopologyCommandCodec.Encode(join)));
         bench.Run(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(level == 1 ? 3 : 2, bench[0].Core.Topology.Nodes.Count);
-        Assert.Equal(level == 2, bench[1].Sent.OfType<ControlMessage.Declined>().Any(declined =>
-            declined.Reason.Contains("level 2, but the joining node supports only level 1", StringComparison.Ordinal)));
+        Assert.Equal((5, 2), (FeatureLevel.Of(bench[0].Core.Topology), bench[0].Core.Topology.Nodes.Count));
+        Assert.Contains(bench[1].Sent.OfType<ControlMessage.Declined>(), declined =>
+            declined.Reason.Contains("level 5, but the joining node supports only level 1", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -88,7 +84,7 @@ public sealed class FeatureLevelTests : IDisposable
     {
         await using var cluster = ModelCluster.Formed("0-16383", ">1");
         var asked = 0;
-        cluster.Instead = line => line != "TREFOIL.PEER" ? null : ++asked == 1 ? NewPeer : OldPeer;
+        cluster.Instead = line => line != "TREFOIL.PEER" ? null : Interlocked.Increment(ref asked) % 2 == 1 ? NewPeer : OldPeer;
 
         var upgrade = await cluster.RunAsync("upgrade --node @1");
 

@@ -57,7 +57,7 @@ public sealed class ReleaseDataTests : IDisposable
             "keys are served", async () => !(await SendAsync(_config, "GET old:string")).IsError, Deadline);
 
         Assert.Equal((2, 16384), (host.Cluster.Topology.Nodes.Count, host.Cluster.Topology.AssignedSlots));
-        Assert.Equal("feature-level 1", await ReplyAsync("CONFIG GET feature-level"));
+        Assert.Equal("feature-level 5", await ReplyAsync("CONFIG GET feature-level"));
         await AssertKeysAsync();
         await AssertClaimsAsync();
         await AssertPointsAsync();

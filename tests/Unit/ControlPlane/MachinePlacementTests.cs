@@ -60,7 +60,7 @@ public sealed class MachinePlacementTests
             {
                 if (togglesZoneSurvival)
                 {
-                    Set(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.ZoneSurvival));
+                    Set(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.Newest));
                     Set(KeyMembers.ZoneSurvivalKey, random.Chance(0.5) ? "yes" : "no");
                 }
 
@@ -267,7 +267,7 @@ public sealed class MachinePlacementTests
     {
         Found("auto");
         Apply(new TopologyCommand.UpdateNode(default, Member(1), _topology.Nodes[0].Endpoints, zones[..1]));
-        Set(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.ZoneSurvival));
+        Set(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.Newest));
         Join(zones.Length - 1, () => zones[_joined - 1].ToString());
         Settle();
 

@@ -94,7 +94,7 @@ internal sealed partial class MoveWorld
         if (copy.Follows != lead.Serving)
         {
             var (writer, transfer) = (new ByteWriter(), ++_transfers);
-            lead.Log.MakeSnapshot(transfer);
+            lead.Log.BeginStream(transfer);
             lead.Log.FinishJob();
             lead.Log.ReadSnapshot(transfer, 0, int.MaxValue, writer);
             lead.Log.DropSnapshot(transfer);

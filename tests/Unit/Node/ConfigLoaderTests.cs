@@ -45,7 +45,7 @@ public sealed class ConfigLoaderTests : IDisposable
     [Fact]
     public void A_value_that_is_not_utf8_is_refused_with_its_line()
     {
-        File.WriteAllText(_path, "resp_port = 1 # it's Küche\ndata_dir = \"#Küche\"\n", Encoding.Latin1);
+        File.WriteAllText(_path, "resp_port = 1 # it's a kitchen\ndata_dir = \"#Küche\"\n", Encoding.Latin1);
 
         Assert.Null(ConfigLoader.Load(_path, new Dictionary<string, string>(), [], out var problems));
         Assert.Contains("Line 2: the text is not UTF-8", Assert.Single(problems), StringComparison.Ordinal);

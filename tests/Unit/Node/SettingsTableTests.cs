@@ -29,7 +29,7 @@ public sealed class SettingsTableTests : IDisposable
         ["timeseries_strategy"] = "ByMeasurement",
         ["placement"] = "auto",
         ["key_min_copies"] = "1",
-        ["feature_level"] = "2",
+        ["feature_level"] = "5",
         ["shards"] = "1",
         ["max_clients"] = "77",
         ["maxmemory"] = "1099511627776", // Above the machine's memory, so the heap limit of this process stays.

@@ -54,11 +54,10 @@ public sealed class StaticNodeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", true)]
-    [InlineData("feature_level = 1", false)]
-    [InlineData("feature_level = 2", true)]
+    [InlineData("")]
+    [InlineData("feature_level = 5")]
     [Slow]
-    public async Task A_pinned_feature_level_refuses_what_an_older_release_could_not_read(string pin, bool isAccepted)
+    public async Task Streams_and_continuous_queries_work_at_each_level(string pin)
     {
         var (resp, line, token) = (Loopback.FreePort(), Loopback.FreePort(), TestContext.Current.CancellationToken);
         var file = Path.Combine(_directory, "cluster.toml");
@@ -93,9 +92,8 @@ public sealed class StaticNodeTests : IDisposable
             new Uri($"http://127.0.0.1:{line}/query?q=CREATE DATABASE d; CREATE CONTINUOUS QUERY q ON d "
                 + "BEGIN SELECT sum(v) INTO b FROM a GROUP BY time(1h) END"), null, token);
 
-        Assert.All(
-            [stream.Text!, await query.Content.ReadAsStringAsync(token)],
-            said => Assert.True(isAccepted != said.Contains("feature level 2"), said));
+        Assert.False(stream.IsError, stream.Text);
+        Assert.DoesNotContain("error", await query.Content.ReadAsStringAsync(token), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -34,16 +34,12 @@ public sealed class TimingTests
     }
 
     [Fact]
-    public void A_cluster_that_admits_the_first_release_keeps_its_lease() =>
-        Assert.StartsWith("lease_ms needs feature_level 2", Timing.Problem(new() { LeaseMs = 3000, FeatureLevel = 1 }));
-
-    [Fact]
     public void Confirmed_reads_are_refused_where_nothing_would_confirm_them()
     {
         var quorum = new NodeConfig { ConfirmReads = true, ReplicationMode = "quorum" };
         NodeConfig[] others =
         [
-            quorum with { ReplicationMode = "asynchronous" }, quorum with { FeatureLevel = 2 },
+            quorum with { ReplicationMode = "asynchronous" },
             quorum with { ClusterFile = "cluster.toml" },
         ];
 

@@ -23,8 +23,9 @@ internal sealed partial class ModelLog : IRecoverableLog
 
     public ulong BeginStream(ulong transfer)
     {
-        MakeSnapshot(transfer);
-        _jobs[^1] = _jobs[^1] with { IsStream = true };
+        var slots = new Register[registers];
+        _slots.AsSpan(0, registers / 2).CopyTo(slots);
+        _jobs.Add(new Job(transfer, IsInstall: false, slots, LastLsn, History));
         return LastLsn;
     }
 

@@ -13,14 +13,6 @@ internal sealed partial class ModelLog
     public ulong RetainedAtDrop { get; private set; }
 
     /// <inheritdoc/>
-    public void MakeSnapshot(ulong transfer)
-    {
-        var slots = new Register[registers];
-        _slots.AsSpan(0, registers / 2).CopyTo(slots);
-        _jobs.Add(new Job(transfer, IsInstall: false, slots, LastLsn, History));
-    }
-
-    /// <inheritdoc/>
     public int ReadSnapshot(ulong transfer, long offset, int maxBytes, ByteWriter target)
     {
         ArgumentNullException.ThrowIfNull(target);
@@ -77,7 +69,7 @@ internal sealed partial class ModelLog
 
         if (!ok)
         {
-            return job.IsStream ? new ReplicaInput.Appended() : new ReplicaInput.SnapshotMade(job.Transfer, false, 0, 0, 0);
+            return new ReplicaInput.Appended();
         }
 
         _slots.AsSpan(registers / 2).CopyTo(job.Slots.AsSpan(registers / 2));
@@ -93,9 +85,7 @@ internal sealed partial class ModelLog
         }
 
         _snapshots.Add((job.Transfer, writer.ToArray()));
-        return job.IsStream
-            ? new ReplicaInput.Appended()
-            : new ReplicaInput.SnapshotMade(job.Transfer, true, job.CoveredLsn, consistent, writer.Length);
+        return new ReplicaInput.Appended();
     }
 
     private bool Install(Job job)
@@ -133,7 +123,5 @@ internal sealed partial class ModelLog
     private sealed record Job(ulong Transfer, bool IsInstall, Register[] Slots, ulong CoveredLsn, EpochHistory History)
     {
         public bool IsRewind { get; init; }
-
-        public bool IsStream { get; init; }
     }
 }

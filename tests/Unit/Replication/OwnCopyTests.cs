@@ -6,16 +6,12 @@ namespace Trefoil.Unit.Replication;
 /// <summary>correctness.md, 1: a member knows whether it still has all that it acknowledged.</summary>
 public sealed class OwnCopyTests
 {
-    /// <summary>It begins below the feature level of marks, which <see cref="Configure"/> raises.</summary>
-    private readonly ReplicaBench _bench = new(3, settings: new(AckKind.Received) { KeepsMark = false });
+    private readonly ReplicaBench _bench = new(3, settings: new(AckKind.Received));
 
     [Fact]
-    public void Members_are_marked_while_unsynced_records_count_and_only_at_the_feature_level()
+    public void Members_are_marked_while_unsynced_records_count()
     {
         _bench.Elect(0, 0, 1, 2);
-        Assert.All(_bench.Logs, log => Assert.Equal(AckMark.Synced, log.Mark));
-
-        Configure(AckKind.Received);
         Assert.All(_bench.Logs, log => Assert.Equal(AckMark.Unsynced, log.Mark));
 
         var lsn = _bench.Write(0);
@@ -83,8 +79,6 @@ public sealed class OwnCopyTests
     public void The_winner_of_an_election_is_complete()
     {
         _bench.Logs[0].Mark = AckMark.Incomplete;
-        Assert.False(_bench.Nodes[0].Status().IsIncomplete, "an older node could not read the report");
-        Configure(AckKind.Received);
         Assert.True(_bench.Nodes[0].Status().IsIncomplete);
 
         _bench.Elect(0, 0);

@@ -80,16 +80,6 @@ public sealed class PromiseTests
         Assert.NotEmpty(bench.Take<ReplicaEffect.Missed>(2));
     }
 
-    [Fact]
-    public void Below_the_feature_level_nothing_is_promised_or_reported()
-    {
-        var bench = Settled(hasPromises: false);
-        bench.Hand(1, new ReplicaInput.Unreachable(ReplicaBench.Id(0)));
-
-        Assert.Equal(TimeSpan.MaxValue, PromisedUntil(bench));
-        Assert.Empty(bench.Take<ReplicaEffect.Missed>(1));
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -107,13 +97,13 @@ public sealed class PromiseTests
     private static TimeSpan PromisedUntil(ReplicaBench bench) =>
         bench.Effects[0].OfType<ReplicaEffect.Promised>().Last().Until;
 
-    private static void Enable(ReplicaBench bench, int node, bool hasPromises = true) =>
-        bench.Hand(node, new ReplicaInput.Settings(AckKind.Received) { HasPromises = hasPromises });
+    private static void Enable(ReplicaBench bench, int node) =>
+        bench.Hand(node, new ReplicaInput.Settings(AckKind.Received));
 
-    private static ReplicaBench Settled(bool hasPromises = true)
+    private static ReplicaBench Settled()
     {
         var bench = new ReplicaBench(3, new() { UsesPromises = true });
-        Array.ForEach([0, 1, 2], node => Enable(bench, node, hasPromises));
+        Array.ForEach([0, 1, 2], node => Enable(bench, node));
         bench.Elect(0, 0, 1, 2);
         bench.Pass(400);
         bench.Logs.ForEach(log => log.Sync());

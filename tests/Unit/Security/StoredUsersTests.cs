@@ -77,14 +77,6 @@ public sealed class StoredUsersTests : IDisposable
     }
 
     [Fact]
-    public async Task Users_wait_for_their_feature_level()
-    {
-        await using var host = await _nodes.StartAsync(_nodes.Config("a") with { FeatureLevel = 1 });
-
-        Assert.Contains("trefoil cluster upgrade", await Attach(host.Cluster).ChangeAsync("ann", ["on"], Cancellation));
-    }
-
-    [Fact]
     public void A_users_file_is_followed_but_never_opens_a_running_node()
     {
         var (path, clock) = (Path.Combine(_nodes.Config("a").DataDir, "users"), new FakeClock());

@@ -19,7 +19,6 @@ public sealed class WalHoldTests : IDisposable
     private readonly FakeClock _clock = new();
     private ArchiveHolds _holds = null!;
     private Wal? _wal;
-    private bool _isAllowed = true;
     private int _replayed;
 
     public WalHoldTests() => Start();
@@ -27,11 +26,8 @@ public sealed class WalHoldTests : IDisposable
     public void Dispose() => _wal?.Dispose();
 
     [Fact]
-    public void Without_an_archiver_or_below_the_feature_level_nothing_stays()
+    public void Without_an_archiver_nothing_stays()
     {
-        Write(2);
-        _isAllowed = false;
-        Report(Fast, 0);
         Write(2);
 
         Assert.Equal("", Readable());
@@ -180,7 +176,7 @@ public sealed class WalHoldTests : IDisposable
     private void Start(long budget = 1 << 20, bool isWritten = true)
     {
         _wal?.Dispose();
-        (_holds, _replayed) = (new(budget, () => _isAllowed, _clock), 0);
+        (_holds, _replayed) = (new(budget, _clock), 0);
         var hold = _holds.Open(_disk, Folder, HoldReport.Keys, () => NodeId.None, isWritten);
         var options = new WalOptions { Hold = hold };
         _wal = Assert.IsType<WalOpenResult.Opened>(Wal.Open(_disk, Folder, options, (_, _, _) => _replayed++)).Wal;

@@ -38,16 +38,6 @@ internal static class ManagedVerbs
             return failure;
         }
 
-        var (feature, level) = shards is null
-            ? ("automatic placement", FeatureLevel.ManagedPlacement)
-            : ("--shards", FeatureLevel.KeyMembers);
-        if (view.Level < level)
-        {
-            return CliFailure.Failed(
-                $"{feature} needs feature level {level}, and the cluster is at "
-                + $"{view.Level}. Upgrade every node, then run `trefoil cluster upgrade`. Nothing was changed.");
-        }
-
         var isSharded = sharded ?? (view.IsSharded || view.IsSwitching);
         if (!view.IsSwitching && view.Machines.FirstOrDefault(member => member.Report is null) is { } silent)
         {

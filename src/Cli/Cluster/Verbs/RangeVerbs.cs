@@ -20,9 +20,9 @@ internal static class RangeVerbs
         }
 
         var (node, problem) = view.Resolve(name);
-        if (node is null || (cancels && view.Level < FeatureLevel.NodeLifecycle))
+        if (node is null)
         {
-            return CliFailure.Usage(problem ?? "this cluster is manual: `trefoil cluster reshard --cancel` stops its migrations.");
+            return CliFailure.Usage(problem!);
         }
 
         if (!cancels && Obstacle(view, node) is { } obstacle)
@@ -30,8 +30,7 @@ internal static class RangeVerbs
             return CliFailure.Failed($"only keys can be moved off {node.Address} now: {obstacle}");
         }
 
-        // Below that level nothing moves, but with no obstacle, other nodes have copies of everything.
-        if (!cancels && (!HoldsRanges(view, node) || view.Level < FeatureLevel.NodeLifecycle))
+        if (!cancels && !HoldsRanges(view, node))
         {
             return null;
         }
@@ -71,11 +70,6 @@ internal static class RangeVerbs
             }
         }
 
-        if (view.Level < FeatureLevel.NodeLifecycle)
-        {
-            return OnlyOn(view, node) is { } only ? $"{only} Run `trefoil cluster upgrade`, so that they can be moved." : null;
-        }
-
         foreach (var kind in Enum.GetValues<RangeKind>().Where(record.Keeps))
         {
             var others = topology.Nodes.Where(other => other.Id != record.Id && other.Keeps(kind)).ToList();
@@ -106,7 +100,7 @@ internal static class RangeVerbs
     /// <summary>Waits until a node has given up its ranges, refuses requests, and has delivered all it holds.</summary>
     public static async Task<CliFailure?> HandOverAsync(
         ClusterSession session, ClusterView view, MemberView node, CancellationToken cancellation) =>
-        !HoldsRanges(view, node) || view.Level < FeatureLevel.NodeLifecycle ? null
+        !HoldsRanges(view, node) ? null
         : await session.TellAsync(session.Seed, cancellation, "TREFOIL.DRAIN", node.Id, "LEAVE")
         ?? await Watch.UntilAsync(session, seen => seen.Find(node.Id) switch
         {

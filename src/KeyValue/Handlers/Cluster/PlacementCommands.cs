@@ -16,10 +16,6 @@ internal static class PlacementCommands
         {
             context.SyntaxError();
         }
-        else if (FeatureLevel.Of(topology) < FeatureLevel.NodeLifecycle)
-        {
-            context.Reply.Error("ERR Draining needs feature level 2. Run 'trefoil cluster upgrade' first"u8);
-        }
         else if (ClusterCommands.Member(context, 1) is { } member)
         {
             var node = topology.MachineOf(member);

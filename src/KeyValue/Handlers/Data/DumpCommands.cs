@@ -111,13 +111,6 @@ internal static class DumpCommands
             return null;
         }
 
-        if (context.Member.View.RdbLevelProblem(ValueCodec.VersionOf(entry)) is { } problem)
-        {
-            Garbage.Retire(entry);
-            context.Reply.Error("ERR " + problem);
-            return null;
-        }
-
         if (reader.LeftOut is { } leftOut)
         {
             context.Member.Warn($"RESTORE {RefusedKeys.Quote(context[1])}: {leftOut}");

@@ -63,12 +63,6 @@ internal static class HashArguments
             return false;
         }
 
-        if (context.Member.View.RdbLevelProblem(RdbVersion.FieldExpiry) is { } problem)
-        {
-            context.Reply.Error("ERR " + problem);
-            return false;
-        }
-
         expireAtMs = Math.Min((time * unit) + startMs, Entry.NoExpiry - 1);
         return true;
     }

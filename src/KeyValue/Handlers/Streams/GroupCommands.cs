@@ -23,8 +23,7 @@ internal static class GroupCommands
         }
 
         var id = stream?.LastId ?? StreamId.Min;
-        if ((context[4] is not [(byte)'$'] && !context.TryId(4, out id))
-            || (stream is null && !context.MayCreateStream()))
+        if (context[4] is not [(byte)'$'] && !context.TryId(4, out id))
         {
             return;
         }

@@ -98,18 +98,6 @@ internal static class StreamParsing
         return true;
     }
 
-    /// <summary>Whether every node supports streams. Checked only on creation: an existing one proves it.</summary>
-    public static bool MayCreateStream(this CommandContext context)
-    {
-        if (context.Member.View.LevelProblem(FeatureLevel.Streams, "Streams") is not { } problem)
-        {
-            return true;
-        }
-
-        context.Reply.Error($"ERR {problem}");
-        return false;
-    }
-
     /// <summary>Replies with the error, and returns false.</summary>
     public static bool Fail(this CommandContext context, ReadOnlySpan<byte> error)
     {

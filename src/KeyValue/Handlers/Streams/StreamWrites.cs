@@ -22,8 +22,7 @@ internal static class StreamWrites
             return;
         }
 
-        if ((existing is null && !context.MayCreateStream())
-            || !TryNextId(context, options, existing?.LastId ?? StreamId.Min, out var id)
+        if (!TryNextId(context, options, existing?.LastId ?? StreamId.Min, out var id)
             || !TryPack(context, options.FirstField, out var packed))
         {
             return;

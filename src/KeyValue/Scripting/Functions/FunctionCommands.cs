@@ -68,7 +68,7 @@ internal sealed class FunctionCommands(BusyScripts busy, FunctionLibraries funct
     private void Delete(CommandContext context)
     {
         var (libraries, name) = (Open(context), Encoding.Latin1.GetString(context[2]));
-        Answer(context, libraries.Has(name) ? libraries.Delete(name) : "Library not found");
+        Answer(context, libraries.Delete(name));
     }
 
     private void Flush(CommandContext context) => Answer(context,

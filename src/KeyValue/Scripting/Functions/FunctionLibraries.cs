@@ -41,11 +41,6 @@ internal sealed class FunctionLibraries(ShardMember member, BusyScripts busy, Sc
     /// <summary>Null while there is no library.</summary>
     public FunctionEngine? Engine { get; private set; }
 
-    /// <summary>Whether all nodes that may receive this node's records support the catalog.</summary>
-    public bool MayWrite => member.View.Supports(FeatureLevel.Standalone);
-
-    private string? LevelProblem => member.View.LevelProblem(FeatureLevel.Standalone, "Functions");
-
     public bool Has(string library) => _libraries.ContainsKey(library);
 
     public LibraryFunction? Find(ReadOnlySpan<byte> name)
@@ -86,8 +81,7 @@ internal sealed class FunctionLibraries(ShardMember member, BusyScripts busy, Sc
         Dictionary<string, Library> added = [];
         try
         {
-            var problem = LevelProblem
-                ?? sources.Select(source => Compile(source, added)).FirstOrDefault(problem => problem is not null)
+            var problem = sources.Select(source => Compile(source, added)).FirstOrDefault(problem => problem is not null)
                 ?? Collision(added, policy);
             if (problem is null)
             {
@@ -106,14 +100,14 @@ internal sealed class FunctionLibraries(ShardMember member, BusyScripts busy, Sc
     /// <summary>Returns null, or the error without its code.</summary>
     public string? Delete(string name)
     {
-        var problem = LevelProblem;
-        if (problem is null)
+        if (!Has(name))
         {
-            _catalog!.Remove(KeyOf(name), 0);
-            Reload(_catalog);
+            return "Library not found";
         }
 
-        return problem;
+        _catalog!.Remove(KeyOf(name), 0);
+        Reload(_catalog);
+        return null;
     }
 
     public void Dispose()

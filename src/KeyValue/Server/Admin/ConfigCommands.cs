@@ -228,12 +228,11 @@ internal static class ConfigCommands
         server.Shared.CatchUp();
         file.Version = server.Shared.Version;
         var values = server.Settings.Changed.Select(name => KeyValuePair.Create(name, ValueOf(server, name))).ToList();
-        context.Defer(
-            RewriteAsync(file, values, isForFirstRelease: !server.Member.View.Supports(FeatureLevel.First + 1)));
+        context.Defer(RewriteAsync(file, values));
     }
 
     private static async ValueTask<Action<RespWriter>> RewriteAsync(
-        RewrittenSettings file, List<KeyValuePair<string, string>> values, bool isForFirstRelease)
+        RewrittenSettings file, List<KeyValuePair<string, string>> values)
     {
         try
         {
@@ -241,7 +240,7 @@ internal static class ConfigCommands
             {
                 lock (file)
                 {
-                    file.Write(values, isForFirstRelease);
+                    file.Write(values);
                 }
             });
             return reply => reply.Ok();

@@ -85,17 +85,10 @@ internal static class ConfigEffects
             ? "copies cannot be durable while appendonly is no"
             : null;
 
-    /// <summary>A node below this level would ignore automatic placement and acknowledge writes on one copy.</summary>
-    public static string? PlacementConflict(KeyValueServer server, string value) =>
-        value == PlacementSettings.Auto && FeatureLevel.Of(server.Cluster.Topology) < FeatureLevel.ManagedPlacement
-            ? $"automatic placement needs feature level {FeatureLevel.ManagedPlacement}. Run 'trefoil cluster upgrade' first"
-            : null;
-
     public static string? ShardsConflict(KeyValueServer server, string value) =>
-        value.Length == 0 ? null
-        : server.Member.View.LevelProblem(FeatureLevel.KeyMembers, "Several shards on a node")
-            ?? (server.Cluster.Topology.SettingOf(PlacementSettings.ShardedKey) is not null ? null
-                : "this cluster is not sharded. 'trefoil cluster manage --shards' converts it");
+        value.Length == 0 || server.Cluster.Topology.SettingOf(PlacementSettings.ShardedKey) is not null
+            ? null
+            : "this cluster is not sharded. 'trefoil cluster manage --shards' converts it";
 
     public static string StoredPlacement(Topology topology, string value) =>
         value != PlacementSettings.Auto ? value

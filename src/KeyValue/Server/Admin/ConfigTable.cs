@@ -53,7 +53,7 @@ internal static class ConfigTable
         ClusterWide(PlacementSettings.Key, "Whether the cluster or an operator assigns slots and replicas.",
             OneOf(PlacementSettings.Auto, PlacementSettings.Manual), PlacementSettings.Manual,
             topology => topology.IsManaged() ? PlacementSettings.Auto : PlacementSettings.Manual)
-            with { Conflict = PlacementConflict, Stored = StoredPlacement },
+            with { Stored = StoredPlacement },
         ClusterWide(PlacementSettings.ShardedKey, "With automatic placement, be a Redis Cluster with one shard per three nodes, not standalone.",
             YesNo, "no", topology => Format(topology.SettingOf(PlacementSettings.ShardedKey) is not null)) with
         {
@@ -73,8 +73,8 @@ internal static class ConfigTable
             "") with { Conflict = ShardsConflict },
         Range(PlacementSettings.ReplaceAfter),
         Range(PlacementSettings.KeyMinCopies),
-        ClusterWide(FeatureLevel.Key, "Feature level. Level 1 lets nodes of release 0.1.0 join; `trefoil cluster upgrade` raises it.",
-            Whole(FeatureLevel.First, FeatureLevel.Newest), Format(FeatureLevel.Newest),
+        ClusterWide(FeatureLevel.Key, "Feature level. Level 5 lets nodes of release 0.5.0 join; `trefoil cluster upgrade` raises it.",
+            Whole(FeatureLevel.Oldest, FeatureLevel.Newest), Format(FeatureLevel.Newest),
             topology => Format(FeatureLevel.Of(topology))),
         ClusterWide("migration_rate",
             "Maximum bytes per second that a node copies for slot migrations (0 = paced by its clients' load).",

@@ -24,15 +24,10 @@ internal static class ShardStateSetting
         ? $"{file.States}"
         : server.Cluster.Topology.SettingOf(ShardStates.Key) ?? "";
 
-    private static int LevelFor(string value) =>
-        value[0] == ShardStates.Change ? FeatureLevel.ShardStateChanges : FeatureLevel.ShardStates;
-
     private static string? Conflict(KeyValueServer server, string value) => server.Cluster.Topology switch
     {
         _ when server.Cluster is StaticClusterSource => "set read_only_shards or offline_shards in the cluster file",
         _ when value.Length == 0 => null,
-        var topology when LevelFor(value) is var level && FeatureLevel.Of(topology) < level =>
-            $"shard states need feature level {level}: run `trefoil cluster upgrade`",
         { Nodes.Count: < 2 } or { Placement: null } => "shards have states only where several nodes keep time series",
         { Placement.ShardCount: var count } when ShardStates.Parse(value)!.Last >= count =>
             $"the shards go from 0 to {count - 1}",

@@ -49,10 +49,7 @@ public sealed class RangeSyncerTests
         full.Ranges.Follow(cluster.View.Map.Ranges);
         full.Ranges.Build();
         var sides =
-            new SyncSides(new SyncTurns(Member(1), clock), wiped.AnswerAsync, (_, request, _) => AskAsync(request))
-            {
-                CopiesInBulk = () => true,
-            };
+            new SyncSides(new SyncTurns(Member(1), clock), wiped.AnswerAsync, (_, request, _) => AskAsync(request));
         await using var syncer = new RangeSyncer(
             cluster.View, wiped.Ranges, sides, new Prng(1), clock, (_, _, _) => { }, fault => throw fault);
         Assert.NotNull(syncer.Progress);

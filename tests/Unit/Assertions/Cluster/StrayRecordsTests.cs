@@ -56,12 +56,12 @@ public sealed class StrayRecordsTests : IDisposable
     }
 
     [Fact]
-    public async Task What_a_node_has_of_others_is_given_to_an_owner_once_and_again_when_there_is_more()
+    public async Task What_a_node_has_of_others_is_given_to_the_owners_once_and_again_when_there_is_more()
     {
         await _here.Pump.PostAsync([Claim("a", "p", "v", 1)]);
         await GiveAsync();
         Assert.Equal((1, 1), (_owner.Counts.Claims, _here.Counts.Claims));
-        Assert.Equal([2], _asked);
+        Assert.Equal([2, 3], _asked);
 
         _asked.Clear();
         await GiveAsync();

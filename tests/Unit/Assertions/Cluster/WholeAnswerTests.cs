@@ -144,10 +144,6 @@ public sealed class WholeAnswerTests
     public async Task A_feed_that_cannot_be_whole_is_refused()
     {
         await using var cluster = await StartAsync();
-        cluster.Level = 3;
-        Assert.Contains("feature_level", (await cluster.AskAsync(1, "/v1/feed?position=now")).Body, StringComparison.Ordinal);
-
-        cluster.Level = 4;
         foreach (var node in (int[])[2, 3, 4])
         {
             await cluster.StopAsync(node);

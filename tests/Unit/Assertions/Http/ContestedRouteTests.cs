@@ -74,18 +74,6 @@ public sealed class ContestedRouteTests
     }
 
     [Fact]
-    public async Task Below_feature_level_3_it_says_how_to_upgrade()
-    {
-        await using var cluster = await ServedCluster.StartAsync(new RangeCluster(1, [1]));
-        cluster.Level = 2;
-
-        var (status, body) = await cluster.AskAsync(1, "/v1/contested");
-
-        Assert.Equal(HttpStatusCode.Conflict, status);
-        Assert.Contains("trefoil cluster upgrade", body);
-    }
-
-    [Fact]
     public async Task The_index_follows_writes_without_a_query()
     {
         using var service = LoneService.Open(TimeProvider.System);

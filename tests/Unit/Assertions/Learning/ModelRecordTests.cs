@@ -111,16 +111,5 @@ public sealed class ModelRecordTests
         Assert.Null(RecordCodec.TryRead(bytes));
     }
 
-    [Fact]
-    public async Task Repair_stores_no_model_at_feature_level_1()
-    {
-        using var service = LoneService.Open(TimeProvider.System, level: () => 1);
-
-        var answer = await service.AnswerAsync(new SyncRequest.StoreRecords(default, [RecordCodec.Encode(Of("a"))]));
-
-        Assert.Contains("feature level 2", Assert.Single(((SyncAnswer.Stored)answer).Errors), StringComparison.Ordinal);
-        Assert.Equal(0, service.Counts.Records);
-    }
-
     private static Record.Learned[] ModelsOf(AssertionStore store) => [.. store.Models.All.Select(entry => entry.Record)];
 }

@@ -79,15 +79,9 @@ public sealed class ModelRouteTests
     }
 
     [Fact]
-    public async Task Nothing_is_learned_at_level_1_past_a_key_with_too_many_claims_or_twice_at_once()
+    public async Task Nothing_is_learned_past_a_key_with_too_many_claims_or_twice_at_once()
     {
         await using var cluster = await StartAsync([2]);
-        cluster.Level = 1;
-        await RefusesAsync(cluster, 1, Learn, "", "feature_level");
-        var sent = await cluster.Of(1).Records.StoreAsync(
-            cluster.Of(1).Map.Peers[0].Rpc, [Of("a")], TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
-        Assert.Equal("feature_level", Assert.Single(sent.Refused).Code);
-        cluster.Level = 2;
 
         // A client that leaves ends the learning, and the next may begin.
         using var leave = new CancellationTokenSource();

@@ -30,7 +30,6 @@ public class RangeTreeTests
         world.Store.Follow(map);
         for (var i = 0; i < 40; i++)
         {
-            world.Store.Ranges.Saved.IsAllowed = () => seed % 4 > 0;
             var record = history.Next();
             model.Add(record);
             world.Store.Stage(record);
@@ -58,10 +57,9 @@ public class RangeTreeTests
     }).Check(Seeded.Config.WithMaxTest(Soak.Times(100, 10_000)));
 
     [Theory]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    [InlineData(false, true)]
-    public void A_start_needs_no_walk_once_the_feature_level_allows_saved_trees(bool isAllowed, bool crashes)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_start_needs_no_walk_thanks_to_saved_trees(bool crashes)
     {
         using var world = StoreWorld.Open();
         var (random, model, map) = (new Prng(1), new RecordModel(), Maps[2]);
@@ -69,7 +67,6 @@ public class RangeTreeTests
         world.Store.Follow(map);
         for (var round = 0; round < 20; round++)
         {
-            world.Store.Ranges.Saved.IsAllowed = () => isAllowed;
             foreach (var i in Enumerable.Range(0, 7))
             {
                 Record[] records = [history.Next(), Claim($"a/{round}/{i}", "p", "v", i)];
@@ -89,13 +86,13 @@ public class RangeTreeTests
             world.Crash(random, CrashMode.LoseAll);
             world.Start();
             world.Store.Ranges.Follow(map);
-            Assert.Equal(!isAllowed, world.Store.Ranges.IsWaiting);
+            Assert.False(world.Store.Ranges.IsWaiting);
             world.Store.Ranges.Build();
             Assert.Equal(SyncWorld.Expected(model, map), SyncWorld.Actual(world.Store, map));
         }
 
         Assert.Contains(map.Ranges, range => world.Store.Ranges.SizeOf(range.Id)!.Middle is not null);
-        Assert.Equal(isAllowed, world.Ordered.Contains([StoreKeys.Trees, 0, 0, 0, 0, 0]));
+        Assert.True(world.Ordered.Contains([StoreKeys.Trees, 0, 0, 0, 0, 0]));
     }
 
     [Fact]
@@ -104,7 +101,6 @@ public class RangeTreeTests
         using var world = StoreWorld.Open();
         var model = new RecordModel();
         world.Store.Follow(Maps[1]);
-        world.Store.Ranges.Saved.IsAllowed = () => true;
         Record[] claims = [.. Enumerable.Range(0, 20).Select(i => Claim($"a/{i}", "p", "v", i))];
         Array.ForEach(claims, claim => model.Add(claim));
         world.Post(claims);

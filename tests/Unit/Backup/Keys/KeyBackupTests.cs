@@ -52,17 +52,6 @@ public sealed class KeyBackupTests
     }
 
     [Fact]
-    public async Task A_stream_is_not_restored_below_the_feature_level()
-    {
-        using LoneKeys source = new(), target = new(level: FeatureLevel.First);
-        source.Do("XADD", "s", "*", "f", "v");
-        using var backup = await source.BackUpAsync();
-        var failure = await Assert.ThrowsAsync<BackupFailure>(() => target.RestoreAsync(backup));
-        Assert.Contains("Streams need feature level", failure.Message, StringComparison.Ordinal);
-        Assert.Equal(0, target.Node.Keys.Count);
-    }
-
-    [Fact]
     public async Task Equal_keys_give_equal_records_and_digests_however_they_were_written()
     {
         using LoneKeys first = new(), second = new();

@@ -265,17 +265,5 @@ public sealed class MembershipVerbTests
         Assert.Equal(code, (await cluster.RunAsync("create @1 @2")).Code);
     }
 
-    [Fact]
-    public async Task A_cluster_with_a_node_of_the_first_release_is_not_made_managed()
-    {
-        await using var cluster = ModelCluster.Formed("0-16383", ">1");
-
-        Assert.Equal(
-            (1, "trefoil: automatic placement needs feature level 2, and the cluster is at 1. "
-                + "Upgrade every node, then run `trefoil cluster upgrade`. Nothing was changed.\n"),
-            CodeAndError(await cluster.RunAsync("manage --node @1")));
-        Assert.Empty(cluster.Changes);
-    }
-
     private static (int Code, string Error) CodeAndError((int Code, string Output, string Error) run) => (run.Code, run.Error);
 }

@@ -153,6 +153,8 @@ internal sealed class ModelCluster : IAsyncDisposable
                     return Bulk(string.Concat(_members.Where(member => member.Group == self.Group).Select(member => member.Line(member == self) + "\n")));
                 case "CLUSTER INFO":
                     return Bulk($"cluster_state:ok\r\ncluster_known_nodes:{_members.Count(member => member.Group == self.Group)}\r\n");
+                case "TREFOIL.PEER":
+                    return "*0\r\n";
                 case "CLUSTER GETSLOTMIGRATIONS":
                     return Rows(self);
                 case var _ when command[0] == "INFO":

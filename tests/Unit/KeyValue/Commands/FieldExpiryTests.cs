@@ -253,24 +253,6 @@ public sealed class FieldExpiryTests : IDisposable
             Assert.Equal(
                 $"*1 :{pair[1].Split('@').ElementAtOrDefault(1) ?? "-1"}", Run($"HPEXPIRETIME h FIELDS 1 {pair[0]}"));
         }
-
-        using var old = new RespSession();
-        Assert.Contains("need feature level 2", old.Call("RESTORE", "h", "0", bytes), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Below_the_feature_level_only_giving_a_time_is_refused()
-    {
-        using var old = new RespSession();
-        Assert.Equal(
-            ":1 *1 :-1 *1 $1 1", old.Run("HSETEX h FIELDS 2 a 1 b 2; HPERSIST h FIELDS 1 a; HGETDEL h FIELDS 1 a"));
-        foreach (var command in (string[])["HEXPIRE h 9 FIELDS 1 b", "HGETEX h EX 9 FIELDS 1 b",
-            "HSETEX h EX 9 FIELDS 1 b 3"])
-        {
-            Assert.Contains("need feature level 2", old.Call(command), StringComparison.Ordinal);
-        }
-
-        Assert.Equal("*1 :-1 $1 2", old.Run("HTTL h FIELDS 1 b; HGET h b"));
     }
 
     [Fact]

@@ -33,8 +33,6 @@ public sealed class ManagedServingTests
         using var session = new RespSession(cluster);
         Assert.StartsWith("-CLUSTERDOWN", session.Call("SET", key, "1"));
 
-        Assert.Contains("needs feature level 2", session.Call("CONFIG SET placement auto"));
-        Assert.Equal(Ok, session.Call("CONFIG SET feature-level 2"));
         Assert.Equal(Ok, session.Call("CONFIG SET sharded yes placement auto"));
         Assert.Equal(Ok, session.Call("SET", key, "1"));
         Assert.EndsWith("no\r\n", session.Call("CONFIG GET cluster-require-full-coverage"));
@@ -48,8 +46,6 @@ public sealed class ManagedServingTests
     {
         var cluster = new ScriptedCluster(2);
         using var session = new RespSession(cluster);
-        Assert.Contains("needs feature level 2", session.Call("TREFOIL.DRAIN", cluster.RespId(0)));
-        Assert.Equal(Ok, session.Call("CONFIG SET feature-level 2"));
         Assert.Equal(Ok, session.Call("CONFIG SET placement auto"));
 
         Assert.Equal("-ERR Unknown node x\r\n", session.Call("TREFOIL.DRAIN x"));

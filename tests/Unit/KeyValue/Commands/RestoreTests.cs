@@ -14,20 +14,6 @@ namespace Trefoil.Unit.KeyValue.Commands;
 public sealed class RestoreTests
 {
     [Fact]
-    public void RESTORE_of_a_stream_needs_the_feature_level()
-    {
-        using var writer = new RdbWriter();
-        writer.Raw(Convert.FromHexString("15" + StreamRdbTests.Head + StreamRdbTests.Groups));
-        DumpPayload.Seal(writer);
-        var payload = Encoding.Latin1.GetString(writer.Written);
-        using RespSession old = new(RespSession.Whole()), upgraded = new(RespSession.Whole().Upgraded());
-        Assert.Contains("feature level", old.Call("RESTORE", "k", "0", payload), StringComparison.Ordinal);
-        Assert.Equal(0, old.Server.Store.Count);
-        Assert.Equal("+OK\r\n", upgraded.Call("RESTORE", "k", "0", payload));
-        Assert.Equal($"${payload.Length}\r\n{payload}\r\n", upgraded.Call("DUMP", "k"));
-    }
-
-    [Fact]
     public void A_restored_key_replaces_the_old_one_and_the_accounts_agree()
     {
         using var session = new RespSession();

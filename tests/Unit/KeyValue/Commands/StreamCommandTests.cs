@@ -12,21 +12,6 @@ namespace Trefoil.Unit.KeyValue.Commands;
 /// <summary>What the comparison with Valkey leaves out: the clock, the feature level and how keys are found.</summary>
 public sealed class StreamCommandTests
 {
-    [Theory]
-    [InlineData("XADD s * f v")]
-    [InlineData("XGROUP CREATE s g $ MKSTREAM")]
-    public void A_stream_is_created_only_at_its_feature_level(string command)
-    {
-        using var session = new RespSession();
-        Assert.Equal(
-            "-ERR Streams need feature level 2. Upgrade all nodes, then run 'trefoil cluster upgrade' :0",
-            session.Run($"{command}; EXISTS s"));
-
-        session.Cluster.Upgraded();
-
-        Assert.EndsWith("+stream", session.Run($"{command}; TYPE s"), StringComparison.Ordinal);
-    }
-
     [Fact]
     public void Generated_IDs_follow_the_clock_and_never_go_back()
     {

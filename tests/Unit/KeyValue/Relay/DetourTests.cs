@@ -31,7 +31,7 @@ public sealed class DetourTests : IDisposable
         RespTransport transport, bool tls)
     {
         await using var nodes = await StandaloneNodes.StartAsync(
-            transport, tls ? StandaloneNodes.NewTls(_directory) : null, secret: "shared", isUpgraded: true);
+            transport, tls ? StandaloneNodes.NewTls(_directory) : null, secret: "shared");
         using var before = await nodes[1].ConnectAsync();
         using var client = await nodes[1].ConnectAsync();
         await before.CallAsync("SUBSCRIBE", "c");
@@ -52,7 +52,7 @@ public sealed class DetourTests : IDisposable
     [Fact]
     public async Task A_third_node_takes_no_detour_itself_and_the_client_waits_for_a_path()
     {
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: true);
+        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll);
         Cut(nodes[1], from: 0);
         Cut(nodes[2], from: 0);
         using var client = await nodes[1].ConnectAsync();
@@ -71,7 +71,7 @@ public sealed class DetourTests : IDisposable
     public async Task A_primary_whose_disk_hangs_closes_its_clients_and_relays_to_a_successor_that_it_does_not_know(
         int next)
     {
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: true);
+        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll);
         using var before = await nodes[0].ConnectAsync();
         await before.CallAsync("PING");
 
@@ -90,7 +90,7 @@ public sealed class DetourTests : IDisposable
     [Fact]
     public async Task A_replica_whose_disk_hangs_keeps_its_clients_and_follows_a_failover_that_it_does_not_see()
     {
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: true);
+        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll);
         using var before = await nodes[1].ConnectAsync();
         await before.CallAsync("PING");
 
@@ -104,16 +104,14 @@ public sealed class DetourTests : IDisposable
         Assert.Equal(1, nodes[2].Server.Store.Count);
     }
 
-    [Theory]
-    [InlineData(false, "this node cannot reach the primary at 127.0.0.1:")]
-    [InlineData(true, "this node cannot reach a majority")]
+    [Fact]
     [Slow]
-    public async Task Without_a_path_a_client_is_refused_early_and_the_node_is_unready(bool isIsolated, string reason)
+    public async Task Without_a_path_a_client_is_refused_early_and_the_node_is_unready()
     {
-        // Below the feature level of detours, one broken link leaves no path.
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: isIsolated);
+        var reason = "this node cannot reach a majority";
+        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll);
         await using var readiness = ReadinessOf(nodes[1].Server, isInDoubt: false, Deadline);
-        Cut(nodes[1], from: isIsolated ? [0, 2] : [0]);
+        Cut(nodes[1], from: [0, 2]);
         using var client = await nodes[1].ConnectAsync();
 
         Assert.StartsWith($"-CLUSTERDOWN No primary within 2 s: {reason}", await client.CallAsync("PING"));
@@ -124,7 +122,7 @@ public sealed class DetourTests : IDisposable
     [Fact]
     public async Task A_primary_that_takes_no_connection_is_doubted_and_dead_members_do_not_hide_isolation()
     {
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: true);
+        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll);
         var (paths, doubted) = (nodes[1].Server.Primary.Paths, new TaskCompletionSource<NodeId>());
         paths.Doubt = node => doubted.TrySetResult(node);
         nodes[0].Server.Gate.Close();
@@ -143,7 +141,7 @@ public sealed class DetourTests : IDisposable
     [Fact]
     public async Task A_node_is_unready_once_a_doubted_primary_has_not_served_for_a_while()
     {
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: true);
+        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll);
         await using var patient = ReadinessOf(nodes[1].Server, isInDoubt: true, 2 * Deadline);
         await using var readiness = ReadinessOf(nodes[1].Server, isInDoubt: true, TimeSpan.FromSeconds(1));
         Cut(nodes[1], from: 0);

@@ -217,7 +217,7 @@ public sealed class KeptConnectionTests
 
     private static async Task<StandaloneNodes> StartAsync(RespTransport transport)
     {
-        var nodes = await StandaloneNodes.StartAsync(transport, isUpgraded: true);
+        var nodes = await StandaloneNodes.StartAsync(transport);
         nodes[0].Server.Gate.Open(epoch: 1);
         return nodes;
     }

@@ -15,7 +15,7 @@ public sealed class MuxDialerTests : IDisposable
     private readonly List<SilentSocket> _dialed = [];
     private readonly MuxDialer _dialer;
 
-    public MuxDialerTests() => _dialer = new(Dial, static () => true, _clock);
+    public MuxDialerTests() => _dialer = new(Dial, _clock);
 
     public void Dispose() => _dialer.Dispose();
 

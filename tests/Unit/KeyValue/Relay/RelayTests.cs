@@ -10,7 +10,7 @@ using Xunit;
 namespace Trefoil.Unit.KeyValue.Relay;
 
 /// <summary>The relay over real sockets, with scripted topologies.</summary>
-public abstract class RelayTests(bool isUpgraded) : IDisposable
+public sealed class RelayTests : IDisposable
 {
     private static readonly TimeSpan Deadline = StandaloneNodes.Deadline;
 
@@ -303,10 +303,10 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
         Assert.StartsWith("-MOVED", await later.CallAsync("GET", "k"));
     }
 
-    private protected Task<StandaloneNodes> StartAsync(RespTransport transport, Tls? tls = null, string secret = "") =>
-        StandaloneNodes.StartAsync(transport, tls, secret, isUpgraded);
+    private static Task<StandaloneNodes> StartAsync(RespTransport transport, Tls? tls = null, string secret = "") =>
+        StandaloneNodes.StartAsync(transport, tls, secret);
 
-    private protected static Task BlockedAsync(LoopbackServer node) => Eventually.True(
+    private static Task BlockedAsync(LoopbackServer node) => Eventually.True(
         "a client is blocked", () => node.Server.Clients.All.Any(client => client.Blocked is not null), Deadline);
 
     /// <summary>What a node thinks of the first one.</summary>
@@ -316,33 +316,3 @@ public abstract class RelayTests(bool isUpgraded) : IDisposable
         node.Cluster.Changed();
     }
 }
-
-/// <summary>At the first feature level, each client has a connection of its own to the primary.</summary>
-public sealed class OwnConnectionRelayTests() : RelayTests(isUpgraded: false)
-{
-    /// <summary>At later levels they move to the next primary.</summary>
-    [Theory]
-    [MemberData(nameof(Transports))]
-    internal async Task A_deposed_primary_closes_its_ordinary_connections_without_a_redirect(RespTransport transport)
-    {
-        await using var nodes = await StartAsync(transport);
-        using var busy = await nodes[0].ConnectAsync();
-        using var blocked = await nodes[0].ConnectAsync();
-        using var subscriber = await nodes[1].ConnectAsync();
-        using var local = await nodes[0].ConnectAsync();
-        await busy.CallAsync("PING");
-        await subscriber.CallAsync("SUBSCRIBE", "c");
-        await local.CallAsync("TREFOIL.LOCAL");
-        await blocked.SendAsync("BLPOP l 0\r\n");
-        await BlockedAsync(nodes[0]);
-
-        nodes.Promote(2, seenBy: 0);
-        await busy.SendAsync("GET k\r\n");
-
-        Assert.Equal(["", "", ""], await Task.WhenAll(new[] { busy, blocked, subscriber }.Select(each => each.ReadToEndAsync())));
-        Assert.StartsWith("-MOVED", await local.CallAsync("GET", "k"));
-    }
-}
-
-/// <summary>At the newest level, clients share one if the primary has epoll.</summary>
-public sealed class SharedConnectionRelayTests() : RelayTests(isUpgraded: true);

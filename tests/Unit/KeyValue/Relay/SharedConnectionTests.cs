@@ -11,12 +11,10 @@ namespace Trefoil.Unit.KeyValue.Relay;
 /// <summary>Relayed clients that share a connection to the primary must not notice each other.</summary>
 public sealed class SharedConnectionTests
 {
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Clients_of_an_event_loop_share_a_socket_only_at_the_new_feature_level(bool isUpgraded)
+    [Fact]
+    public async Task Clients_of_an_event_loop_share_a_socket()
     {
-        await using var nodes = await StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: isUpgraded);
+        await using var nodes = await StartAsync();
         var loops = nodes[1].Server.Threads.Count;
         var relayed = new List<LoopbackClient>();
         while (relayed.Count < 3 * loops)
@@ -27,7 +25,7 @@ public sealed class SharedConnectionTests
         var clients = nodes[0].Server.Clients.All;
 
         Assert.Equal(relayed.Count, clients.Count);
-        Assert.Equal(isUpgraded ? loops : relayed.Count, clients.DistinctBy(client => client.Descriptor).Count());
+        Assert.Equal(loops, clients.DistinctBy(client => client.Descriptor).Count());
         relayed.ForEach(client => client.Dispose());
     }
 
@@ -144,7 +142,7 @@ public sealed class SharedConnectionTests
     }
 
     private static Task<StandaloneNodes> StartAsync() =>
-        StandaloneNodes.StartAsync(RespTransport.Epoll, isUpgraded: true);
+        StandaloneNodes.StartAsync(RespTransport.Epoll);
 
     private static async Task<LoopbackClient> RelayedAsync(StandaloneNodes nodes)
     {

@@ -23,8 +23,7 @@ internal sealed class StandaloneNodes : IAsyncDisposable
 
     public LoopbackServer this[int index] => _nodes[index];
 
-    public static async Task<StandaloneNodes> StartAsync(
-        RespTransport transport, Tls? tls = null, string secret = "", bool isUpgraded = false)
+    public static async Task<StandaloneNodes> StartAsync(RespTransport transport, Tls? tls = null, string secret = "")
     {
         var nodes = new StandaloneNodes();
         for (var self = 0; self < 3; self++)
@@ -37,7 +36,7 @@ internal sealed class StandaloneNodes : IAsyncDisposable
                 cluster.Join(replica);
             }
 
-            cluster = isUpgraded ? cluster.Upgraded() : cluster;
+            cluster = cluster.Upgraded();
             var access = new AccessControl([secret], nodes.Audit.Enqueue, TimeProvider.System);
             var node = await LoopbackServer.StartAsync(transport, cluster, gate: ServingGate.AlwaysOpen(), tls: tls, access: access);
             node.Server.Primary.Patience = Deadline;

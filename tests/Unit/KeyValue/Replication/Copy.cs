@@ -156,6 +156,39 @@ internal sealed class Copy : IDisposable
         return input;
     }
 
+    /// <summary>Streams a snapshot as to a replica. The slots from that of {d} on are read after <c>meanwhile</c>.</summary>
+    public (ulong CoveredLsn, byte[] Bytes) Snapshot(Action? meanwhile = null)
+    {
+        var (log, bytes, hadThreads) = ((IRecoverableLog)Replica, new ByteWriter(), HasThreads);
+        var covered = log.BeginStream(1);
+        HasThreads = true;
+        lock (Keys.Table(HashSlot.Of("{d}"u8)))
+        {
+            log.Advance(1, 0);
+            meanwhile?.Invoke();
+        }
+
+        Assert.IsType<ReplicaInput.Appended>(Told());
+        HasThreads = false;
+        for (StreamExtent extent = new(0, 1); bytes.Length < extent.Length;)
+        {
+            extent = log.Advance(1, bytes.Length)!.Value;
+            while (bytes.Length < extent.Available)
+            {
+                Assert.True(Replica.ReadSnapshot(1, bytes.Length, 2000, bytes) > 0);
+            }
+        }
+
+        while (Inputs.TryTake(out var grown))
+        {
+            Assert.IsType<ReplicaInput.Appended>(grown);
+        }
+
+        Replica.DropSnapshot(1);
+        HasThreads = hadThreads;
+        return (covered, bytes.ToArray());
+    }
+
     public void Dispose()
     {
         Session.Dispose();

@@ -37,27 +37,22 @@ public sealed class InstallCrashTests
         using var primary = Copy.Open(new MemoryDisk());
         primary.Lead(Cluster, 2);
         Change(primary, random, 100);
-        primary.HasThreads = true;
-        lock (primary.Keys.Table(HashSlot.Of("{d}"u8)))
-        {
-            primary.Replica.MakeSnapshot(1);
-            Change(primary, random, 300);
-        }
-
-        var made = Assert.IsType<ReplicaInput.SnapshotMade>(primary.Told());
-        Assert.True(made.ConsistentLsn > made.CoveredLsn);
+        var made = primary.Snapshot(() => Change(primary, random, 300));
+        ulong consistentLsn;
         var disk = new MemoryDisk();
         using (var replica = Copy.Open(disk))
         {
-            replica.Replica.Receive(1, 0, Read(primary, made));
+            replica.Replica.Receive(1, 0, made.Bytes);
             replica.Replica.Install(1);
             Assert.Equal(new ReplicaInput.Installed(1, true), replica.Told());
+            consistentLsn = replica.Replica.ConsistentLsn;
+            Assert.InRange(consistentLsn, made.CoveredLsn + 1, primary.Replica.LastLsn);
             Assert.False(replica.Storage.Snapshots.TryStart(isRewrite: false, out _));
         }
 
         disk.Crash(random, CrashMode.LoseAll);
         using var again = Copy.Open(disk);
-        Assert.Equal((made.CoveredLsn, made.ConsistentLsn), (again.Replica.LastLsn, again.Replica.ConsistentLsn));
+        Assert.Equal((made.CoveredLsn, consistentLsn), (again.Replica.LastLsn, again.Replica.ConsistentLsn));
         new Pipe(random) { IsBad = false }.CatchUp(primary, again);
         Assert.Equal(primary.Contents(), again.Contents());
         Assert.True(again.Storage.Snapshots.TryStart(isRewrite: false, out var saved));
@@ -207,7 +202,7 @@ public sealed class InstallCrashTests
         var disk = new MemoryDisk();
         using var replica = Diverged(disk, random, appendOnly);
         var before = (replica.Contents(), replica.Replica.LastLsn, replica.Replica.History.ToString());
-        var (made, parts) = Snapshot(primary);
+        var (coveredLsn, parts) = primary.Snapshot();
         replica.Replica.Receive(1, 0, parts);
         var calls = disk.Calls;
         disk.FailAt(call, stays: true);
@@ -219,7 +214,7 @@ public sealed class InstallCrashTests
         var after = (again.Contents(), again.Replica.LastLsn, again.Replica.History.ToString());
         isNew = after.Item3 != before.Item3;
         Assert.True(isNew || !isDone);
-        Assert.Equal(isNew ? (primary.Contents(), made.CoveredLsn, primary.Replica.History.ToString()) : before, after);
+        Assert.Equal(isNew ? (primary.Contents(), coveredLsn, primary.Replica.History.ToString()) : before, after);
         var pipe = new Pipe(random) { IsBad = false };
         pipe.CatchUp(primary, again);
         Assert.Equal(primary.Contents(), again.Contents());
@@ -261,16 +256,9 @@ public sealed class InstallCrashTests
     {
         primary.Lead(Cluster, 2);
         Change(primary, random, 100);
-        primary.HasThreads = true;
-        lock (primary.Keys.Table(HashSlot.Of("{d}"u8)))
-        {
-            primary.Replica.MakeSnapshot(1);
-            Change(primary, random, 300);
-        }
-
-        var made = Assert.IsType<ReplicaInput.SnapshotMade>(primary.Told());
+        var made = primary.Snapshot(() => Change(primary, random, 300));
         var half = Copy.Open(disk, appendOnly: appendOnly);
-        half.Replica.Receive(1, 0, Read(primary, made));
+        half.Replica.Receive(1, 0, made.Bytes);
         half.Replica.Install(1);
         Assert.False(half.Log.IsConsistent);
         Assert.NotEqual("", half.Contents());
@@ -285,21 +273,5 @@ public sealed class InstallCrashTests
         {
             copy.Change(random);
         }
-    }
-
-    private static (ReplicaInput.SnapshotMade Made, byte[] Bytes) Snapshot(Copy primary)
-    {
-        primary.Replica.MakeSnapshot(1);
-        var made = Assert.IsType<ReplicaInput.SnapshotMade>(primary.Told());
-        var bytes = Read(primary, made);
-        return (made, bytes);
-    }
-
-    private static byte[] Read(Copy primary, ReplicaInput.SnapshotMade made)
-    {
-        var bytes = new ByteWriter();
-        Assert.Equal(made.Length, primary.Replica.ReadSnapshot(1, 0, (int)made.Length + 1, bytes));
-        primary.Replica.DropSnapshot(1);
-        return bytes.ToArray();
     }
 }

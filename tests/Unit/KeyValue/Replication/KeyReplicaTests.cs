@@ -54,10 +54,7 @@ public sealed class KeyReplicaTests
         using var replica = Copy.Open(new MemoryDisk());
         primary.Lead(Cluster, 1);
         primary.Session.Call("SET", "a", "1");
-        primary.Replica.MakeSnapshot(1);
-        var snapshot = new ByteWriter();
-        primary.Replica.ReadSnapshot(1, 0, 1 << 20, snapshot);
-        replica.Replica.Receive(1, 0, snapshot.Written);
+        replica.Replica.Receive(1, 0, primary.Snapshot().Bytes);
         replica.HasThreads = true;
         var (disk, wasInstalling) = (replica.Storage.Disk, true);
         var stopping = new Thread(() =>

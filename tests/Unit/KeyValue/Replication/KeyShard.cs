@@ -17,11 +17,11 @@ internal sealed class KeyShard : IDisposable
     private readonly Prng _random = new(1);
     private int _written;
 
-    public KeyShard(Func<KeyStorageOptions, KeyStorageOptions>? adjust = null, bool hasRecovery = true)
+    public KeyShard(Func<KeyStorageOptions, KeyStorageOptions>? adjust = null)
     {
         _open = disk => Copy.Open(disk, backlogBytes: 40_000, adjust: options =>
             (adjust?.Invoke(options) ?? options) with { SegmentBytes = SegmentBytes });
-        var settings = new ReplicaInput.Settings(AckKind.Received) { HasRecovery = hasRecovery };
+        var settings = new ReplicaInput.Settings(AckKind.Received);
         Copies = [.. Enumerable.Range(0, 3).Select(_ => _open(new MemoryDisk()))];
         Bench = new ReplicaBench(3, new() { UsesPromises = true }, node => Copies[node].Replica, settings) { Loses = Carry };
         Bench.Commit(view => view with { MinCopies = 2 });

@@ -113,8 +113,7 @@ public sealed class LoadedKeysTests
         using var replica = Copy.Open(new MemoryDisk(), adjust: options => options with { MemoryRoom = 100_000 });
         var (warnings, bytes) = (new List<string>(), new ByteWriter());
         replica.Server.Warn = warnings.Add;
-        primary.Replica.MakeSnapshot(1);
-        primary.Replica.ReadSnapshot(1, 0, 1 << 20, bytes);
+        bytes.Raw(primary.Snapshot().Bytes);
 
         using (var heap = new HeapWatch())
         {
@@ -150,10 +149,7 @@ public sealed class LoadedKeysTests
     private static MemoryDisk Backup()
     {
         using var source = Filled(new MemoryDisk(), keys: 200);
-        var bytes = new ByteWriter();
-        source.Replica.MakeSnapshot(1);
-        source.Replica.ReadSnapshot(1, 0, 1 << 20, bytes);
-        return WithSnapshot(bytes.Written);
+        return WithSnapshot(source.Snapshot().Bytes);
     }
 
     private static MemoryDisk WithSnapshot(ReadOnlySpan<byte> bytes)

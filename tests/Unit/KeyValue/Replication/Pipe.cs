@@ -93,30 +93,25 @@ internal sealed class Pipe(Prng random)
     {
         var transfer = ++_transfer;
         var before = (replica.Contents(), replica.Replica.LastLsn, replica.Replica.History.ToString());
-        var made = Make(primary, transfer);
-        Assert.True(made.Ok);
-        var parts = new ByteWriter();
+        var (coveredLsn, bytes) = primary.Snapshot(random.Below(2) == 0 ? null : () => Change(primary));
         var isDamaged = false;
-        for (var offset = 0L; offset < made.Length; offset += parts.Length)
+        for (var offset = 0; offset < bytes.Length;)
         {
-            parts.Clear();
-            Assert.InRange(primary.Replica.ReadSnapshot(transfer, offset, 1 + random.Below(2000), parts), 1, 2000);
-            var part = parts.ToArray();
-            if (IsBad && !isDamaged && random.Chance(Damaged / (1 + (made.Length / 1000))))
+            var part = bytes[offset..Math.Min(bytes.Length, offset + 1 + random.Below(2000))];
+            if (IsBad && !isDamaged && random.Chance(Damaged / (1 + (bytes.Length / 1000))))
             {
                 isDamaged = true;
                 part[random.Below(part.Length)] ^= (byte)(1 + random.Below(255));
             }
 
             replica.Replica.Receive(transfer, offset, part);
-            if (IsBad && random.Chance(Cut / (1 + (made.Length / 1000))))
+            offset += part.Length;
+            if (IsBad && random.Chance(Cut / (1 + (bytes.Length / 1000))))
             {
-                primary.Replica.DropSnapshot(transfer);
                 return;
             }
         }
 
-        primary.Replica.DropSnapshot(transfer);
         replica.Replica.Install(transfer);
         Assert.Equal(new ReplicaInput.Installed(transfer, !isDamaged), replica.Told());
         if (isDamaged)
@@ -127,32 +122,18 @@ internal sealed class Pipe(Prng random)
         else
         {
             Installed++;
-            Assert.Equal(made.CoveredLsn, replica.Replica.LastLsn);
-            Assert.Equal(made.ConsistentLsn, replica.Replica.ConsistentLsn);
+            Assert.Equal(coveredLsn, replica.Replica.LastLsn);
+            Assert.InRange(replica.Replica.ConsistentLsn, coveredLsn, primary.Replica.LastLsn);
         }
     }
 
-    /// <summary>Now and then commands run while it is written: its slots are then of different moments.</summary>
-    private ReplicaInput.SnapshotMade Make(Copy primary, ulong transfer)
+    /// <summary>If commands run while a snapshot is written, its slots are of different moments.</summary>
+    private void Change(Copy primary)
     {
-        if (random.Below(2) == 0)
+        for (var changes = 50; changes > 0; changes--)
         {
-            primary.Replica.MakeSnapshot(transfer);
-            return (ReplicaInput.SnapshotMade)primary.Told();
+            primary.Change(random);
         }
-
-        primary.HasThreads = true;
-        lock (primary.Keys.Table(HashSlot.Of("{d}"u8)))
-        {
-            primary.Replica.MakeSnapshot(transfer);
-            for (var changes = 50; changes > 0; changes--)
-            {
-                primary.Change(random);
-            }
-        }
-
-        primary.HasThreads = false;
-        return (ReplicaInput.SnapshotMade)primary.Told();
     }
 
     private static int Length(List<byte> arrived) => BinaryPrimitives.ReadInt32LittleEndian(arrived.GetRange(0, sizeof(uint)).ToArray());

@@ -12,17 +12,15 @@ public sealed class RecoveryTests
 {
     private const int Keys = 2000;
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_diverged_tail_costs_only_the_missed_records_once_the_feature_level_allows(bool hasRecovery)
+    [Fact]
+    public void A_diverged_tail_costs_only_the_missed_records()
     {
-        using var shard = Filled(new KeyShard(hasRecovery: hasRecovery));
+        using var shard = Filled(new KeyShard());
         Diverge(shard);
 
         Assert.Equal(3UL, shard[0].DroppedRecords);
-        Assert.Equal(hasRecovery ? 0 : 1, shard[1].Syncs.Full);
-        Assert.Equal(hasRecovery, shard.Received[0] < 12 * ValueBytes);
+        Assert.Equal(0, shard[1].Syncs.Full);
+        Assert.True(shard.Received[0] < 12 * ValueBytes);
         shard.AssertLevel(0);
     }
 

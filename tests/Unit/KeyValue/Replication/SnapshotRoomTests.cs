@@ -35,17 +35,6 @@ public sealed class SnapshotRoomTests
         Assert.Equal("the disk is full", primary.Storage.Snapshots.LastError);
     }
 
-    [Fact]
-    public void A_file_for_a_replica_that_would_use_up_the_reserve_is_not_made()
-    {
-        using var primary = Filled();
-        Measure(primary);
-
-        primary.Replica.MakeSnapshot(1);
-
-        Assert.False(Assert.Single(primary.Inputs.OfType<ReplicaInput.SnapshotMade>()).Ok);
-    }
-
     private static void Measure(Copy copy) => copy.Storage.Room.Measure(ForRewrites + (Reserve / 4), Reserve);
 
     /// <summary>Its snapshot is about twice as long as <see cref="ForRewrites"/>.</summary>

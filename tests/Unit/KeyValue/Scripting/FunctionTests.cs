@@ -81,15 +81,6 @@ public sealed class FunctionTests
         Assert.Equal($"*4\r\n$1\r\na\r\n:1\r\n+OK\r\n{NotFound}", session.Call("EXEC"));
     }
 
-    [Fact]
-    public void Below_feature_level_2_only_what_writes_nothing_is_accepted()
-    {
-        using var session = new RespSession();
-
-        Assert.Contains("trefoil cluster upgrade", session.Call("FUNCTION", "LOAD", Library("a", "f", 1)), StringComparison.Ordinal);
-        Assert.Equal("+OK\r\n+OK\r\n", session.Call("FUNCTION FLUSH") + session.Call("FUNCTION", "RESTORE", Sealed([])));
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -200,6 +200,7 @@ public sealed class ScriptRuleTests
     {
         var node = Copy.Open(new MemoryDisk(), cluster: cluster, adjust: options => options with { MemoryRoom = memoryRoom });
         node.Lead(cluster.Topology.ClusterId, 1);
+        node.Replica.HasPeers = false; // With peers, a script's text is a record too.
         return node;
     }
 

@@ -71,18 +71,13 @@ public sealed class RewrittenSettingsTests
     }
 
     [Fact]
-    public void At_feature_level_1_what_release_0_1_0_would_refuse_is_hidden_from_it_and_still_holds()
+    public void A_setting_that_an_earlier_release_hid_from_0_1_0_still_holds()
     {
-        using var first = Started();
-        first.Call("CONFIG SET acllog-max-len 7 timeout 77 loglevel nothing busy-reply-threshold 9");
-        first.Call("CONFIG SET hash-max-listpack-entries 5000000000");
-        Rewrite(first);
+        using (var file = _disk.Open(RewrittenSettings.Path, create: true))
+        {
+            file.Write(0, "#\n#newer acllog-max-len = '7'\n#newer hash-max-listpack-entries = '5000000000'\n"u8);
+        }
 
-        using var file = _disk.Open(RewrittenSettings.Path, create: false);
-        var bytes = new byte[file.Length];
-        file.Read(0, bytes);
-        var read = Assert.IsType<TomlResult.Parsed>(TomlTable.Parse(Encoding.UTF8.GetString(bytes)));
-        Assert.Equal(["busy-reply-threshold", "timeout"], read.Root.Entries.Select(entry => entry.Key).Order());
         using var second = Started();
         Assert.EndsWith("$1\r\n7\r\n", second.Call("CONFIG GET acllog-max-len"));
         Assert.Equal("5000000000", RewrittenSettings.ValueOf(_disk, "hash-max-listpack-entries"));

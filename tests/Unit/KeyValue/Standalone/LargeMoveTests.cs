@@ -34,9 +34,10 @@ public sealed class LargeMoveTests
     public void It_is_one_short_record_with_the_outcome_of_a_copy_on_replicas_and_after_a_restart(string add, string move)
     {
         var disk = new MemoryDisk();
-        using Copy primary = Primary(disk, FeatureLevel.Newest), older = Primary(new MemoryDisk(), level: 4);
+        using Copy primary = Primary(disk), copying = Primary(new MemoryDisk());
+        copying.Keys.SliceLimits = Tiny with { LargeBytes = int.MaxValue };
         using var replica = Open(new MemoryDisk());
-        foreach (var copy in new[] { primary, older })
+        foreach (var copy in new[] { primary, copying })
         {
             Fill(copy, add);
             copy.Session.Run("SET b old; EXPIRE a 1000");
@@ -44,11 +45,11 @@ public sealed class LargeMoveTests
 
         var lsn = primary.Log.LastLsn;
         Assert.InRange(Logged(primary, move), 1, FewBytes);
-        Assert.True(Logged(older, move) > Elements * Padding.Length);
+        Assert.True(Logged(copying, move) > Elements * Padding.Length);
 
         var client = primary.Session.Client;
         Assert.Equal((lsn + 1, lsn + 1, lsn + 1), (primary.Log.LastLsn, client.NeededLsn, client.WrittenLsn));
-        Assert.Equal(Contents(older), Contents(primary));
+        Assert.Equal(Contents(copying), Contents(primary));
         new Pipe(new Prng(1)).CatchUp(primary, replica);
         Assert.Equal(Contents(primary), Contents(replica));
         AssertRestarts(primary);
@@ -57,7 +58,7 @@ public sealed class LargeMoveTests
     [Fact]
     public void While_standalone_mode_ends_the_value_is_logged()
     {
-        var cluster = StandaloneCluster.OfOne(FeatureLevel.Newest);
+        var cluster = StandaloneCluster.OfOne();
         using var primary = Copy.Open(new MemoryDisk(), cluster: cluster);
         primary.Lead(new ClusterId(7, 7), 1);
         Fill(primary, "RPUSH a #");
@@ -71,7 +72,7 @@ public sealed class LargeMoveTests
     public void Watches_waiters_expiry_and_accounting_follow_the_value()
     {
         var clock = new FakeClock();
-        using var primary = Copy.Open(new MemoryDisk(), clock, cluster: StandaloneCluster.OfOne(FeatureLevel.Newest));
+        using var primary = Copy.Open(new MemoryDisk(), clock, cluster: StandaloneCluster.OfOne());
         primary.Lead(new ClusterId(7, 7), 1);
         using var source = primary.Session.Another();
         using var target = primary.Session.Another();
@@ -103,7 +104,7 @@ public sealed class LargeMoveTests
     [InlineData("b", "a", true)]
     public void A_snapshot_that_is_between_the_two_tables_keeps_the_value_once(string from, string to, bool onReplica)
     {
-        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        using var primary = Primary(new MemoryDisk());
         using var replica = Open(new MemoryDisk());
         var (pipe, saving, step) = (new Pipe(new Prng(1)), onReplica ? replica : primary, 0);
         Fill(primary, $"RPUSH {from} #");
@@ -127,7 +128,7 @@ public sealed class LargeMoveTests
     [InlineData("RPUSH {b}other once")]
     public void A_snapshot_gets_no_table_from_the_middle_of_a_transaction(string earlier)
     {
-        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        using var primary = Primary(new MemoryDisk());
         var step = 0;
         Fill(primary, "RPUSH a #");
 
@@ -140,7 +141,7 @@ public sealed class LargeMoveTests
     [Fact]
     public void A_table_that_splits_its_record_logs_an_earlier_move_first()
     {
-        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        using var primary = Primary(new MemoryDisk());
         Fill(primary, "RPUSH a #");
         primary.Log.SplitBytes = Padding.Length;
 
@@ -152,7 +153,7 @@ public sealed class LargeMoveTests
     [Fact]
     public void A_replica_that_gets_a_snapshot_from_across_a_move_gets_the_value()
     {
-        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        using var primary = Primary(new MemoryDisk());
         Fill(primary, "RPUSH a #");
         var (disk, file) = (new MemoryDisk(), new ByteWriter());
         using var stream = new StreamedSnapshot(
@@ -190,7 +191,7 @@ public sealed class LargeMoveTests
     public void Any_moves_during_snapshots_give_the_same_databases_on_all_copies(ulong seed, bool splitsRecords)
     {
         var random = new Prng(seed);
-        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        using var primary = Primary(new MemoryDisk());
         using var replica = Open(new MemoryDisk());
         primary.Keys.SliceLimits = replica.Keys.SliceLimits = Tiny;
         primary.Log.SplitBytes = splitsRecords ? 60 : primary.Log.SplitBytes;
@@ -216,7 +217,7 @@ public sealed class LargeMoveTests
     public void A_saved_snapshot_has_each_value_where_it_was_at_its_instant()
     {
         var (random, disk) = (new Prng(4), new MemoryDisk());
-        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        using var primary = Primary(new MemoryDisk());
         primary.Keys.SliceLimits = Tiny;
         Shuffle(primary, random, times: 200);
         var before = Contents(primary);
@@ -241,7 +242,7 @@ public sealed class LargeMoveTests
     [InlineData("SADD b #", "FLUSHALL", 20, 1)]
     public void A_snapshot_follows_a_value_that_moves_and_changes(string add, string change, int firstSlice, int moves)
     {
-        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        using var primary = Primary(new MemoryDisk());
         primary.Keys.SliceLimits = Tiny;
         Fill(primary, add);
         var (disk, before, member) = (new MemoryDisk(), Contents(primary), MemberOf("b"));
@@ -274,7 +275,7 @@ public sealed class LargeMoveTests
     [Fact]
     public async Task Snapshots_on_another_thread_keep_a_value_that_moves_all_the_time()
     {
-        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        using var primary = Primary(new MemoryDisk());
         primary.Keys.SliceLimits = Tiny;
         Logged(primary, "RPUSH key0 a b c d e f g h");
         for (var (round, hop) = (0, 0); round < 6; round++)
@@ -301,7 +302,7 @@ public sealed class LargeMoveTests
         for (var seed = 1UL; seed <= 12; seed++)
         {
             var random = new Prng(seed);
-            using var copy = Primary(new MemoryDisk(), FeatureLevel.Newest);
+            using var copy = Primary(new MemoryDisk());
             copy.Keys.SliceLimits = Tiny;
             Shuffle(copy, random, times: 60);
             Snapshot(copy, copy.Disk, isOfOneLsn: false, () => { });
@@ -321,7 +322,7 @@ public sealed class LargeMoveTests
     [InlineData(30)]
     public void A_rewind_rebuilds_a_value_that_came_through_other_tables(int hops)
     {
-        using var copy = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        using var copy = Primary(new MemoryDisk());
         Fill(copy, "RPUSH key0 #");
         for (var hop = 0; hop < hops; hop++)
         {
@@ -339,7 +340,7 @@ public sealed class LargeMoveTests
     [Fact]
     public void A_start_that_evicts_the_source_leaves_no_part_of_the_value()
     {
-        using var primary = Primary(new MemoryDisk(), FeatureLevel.Newest);
+        using var primary = Primary(new MemoryDisk());
         Fill(primary, "RPUSH a #");
         Logged(primary, "RENAME a b; RPUSH b last");
         primary.Log.WaitUntilDurable();
@@ -351,7 +352,7 @@ public sealed class LargeMoveTests
         AssertRestarts(small);
     }
 
-    private static Copy Open(MemoryDisk disk) => Copy.Open(disk, cluster: StandaloneCluster.OfOne(FeatureLevel.Newest));
+    private static Copy Open(MemoryDisk disk) => Copy.Open(disk, cluster: StandaloneCluster.OfOne());
 
     private static void Fill(Copy primary, string add)
     {

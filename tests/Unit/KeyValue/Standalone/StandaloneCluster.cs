@@ -7,10 +7,10 @@ namespace Trefoil.Unit.KeyValue.Standalone;
 /// <summary>Scripted clusters in standalone mode.</summary>
 internal static class StandaloneCluster
 {
-    public static ScriptedCluster OfOne(int level = FeatureLevel.Standalone)
+    public static ScriptedCluster OfOne()
     {
         var cluster = RespSession.Whole();
-        cluster.Set(FeatureLevel.Key, FeatureLevel.Text(level));
+        cluster.Set(FeatureLevel.Key, FeatureLevel.Text(FeatureLevel.Newest));
         cluster.Set(PlacementSettings.StandaloneKey, "true");
         return cluster;
     }

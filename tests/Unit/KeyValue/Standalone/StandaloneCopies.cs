@@ -16,9 +16,9 @@ internal static class StandaloneCopies
 {
     private static readonly ClusterId Cluster = new(7, 7);
 
-    public static Copy Primary(MemoryDisk disk, int level = FeatureLevel.Standalone)
+    public static Copy Primary(MemoryDisk disk)
     {
-        var copy = Copy.Open(disk, cluster: StandaloneCluster.OfOne(level));
+        var copy = Copy.Open(disk, cluster: StandaloneCluster.OfOne());
         copy.Lead(Cluster, 1);
         return copy;
     }

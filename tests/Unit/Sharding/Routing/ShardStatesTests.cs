@@ -107,13 +107,12 @@ public sealed class ShardStatesTests
     }
 
     [Theory]
-    [InlineData(2, false, "offline:0", "need feature level 2: run `trefoil cluster upgrade`")]
-    [InlineData(1, true, "offline:0", "only where several nodes keep time series")]
-    [InlineData(2, true, "offline:0", "only where several nodes keep time series")]
-    [InlineData(2, true, "closed:0", "such as 'readonly:0-3,7 offline:5'")]
-    public void States_that_nodes_would_ignore_are_refused(int nodes, bool isUpgraded, string states, string error)
+    [InlineData(1, "offline:0", "only where several nodes keep time series")]
+    [InlineData(2, "offline:0", "only where several nodes keep time series")]
+    [InlineData(2, "closed:0", "such as 'readonly:0-3,7 offline:5'")]
+    public void States_that_nodes_would_ignore_are_refused(int nodes, string states, string error)
     {
-        var cluster = isUpgraded ? new ScriptedCluster(nodes).Upgraded() : new ScriptedCluster(nodes);
+        var cluster = new ScriptedCluster(nodes).Upgraded();
         using var session = new RespSession(cluster);
 
         Assert.Contains(error, session.Call("CONFIG", "SET", "timeseries-shard-states", states), StringComparison.Ordinal);

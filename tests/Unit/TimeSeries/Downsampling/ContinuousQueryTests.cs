@@ -322,17 +322,6 @@ public sealed class ContinuousQueryTests
         Assert.Same(results[^1], Assert.Single(results.OfType<ChangeResult.Refused>()));
     }
 
-    [Fact]
-    public async Task Below_the_feature_level_nothing_is_recorded()
-    {
-        await using var node = new ContinuousNode(Sharded);
-        node.Service.Queries.ContinuousProblem = () => "upgrade";
-
-        Assert.Equal("error: upgrade", node.Ask(Create));
-        Assert.Equal("", node.Ask("DROP CONTINUOUS QUERY q ON d"));
-        Assert.DoesNotContain(node.Service.Store.Agreed!.Records, record => record.IsOfQuery);
-    }
-
     /// <summary>A point for each minute in a policy that expires, beside a policy "long" that does not.</summary>
     private static Task KeepMinutesAsync(ContinuousNode node, string duration, int minutes)
     {

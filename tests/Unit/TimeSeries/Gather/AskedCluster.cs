@@ -36,8 +36,6 @@ internal sealed class AskedCluster : IDisposable
             var router = Router(node);
             Gatherer Gather() => new(() => router, () => _stores[node].HasCaughtUp, Open, TimeProvider.System)
             {
-                StreamsPoints = () => StreamsPoints,
-                HasQueryControl = () => StreamsPoints,
                 PrefersSelf = prefersSelf,
                 IsCutOff = CutOff.Contains,
             };
@@ -57,9 +55,6 @@ internal sealed class AskedCluster : IDisposable
 
     /// <summary>Nodes to which the others' links are broken.</summary>
     public HashSet<NodeId> CutOff { get; } = [];
-
-    /// <summary>False at feature level 1.</summary>
-    public bool StreamsPoints { get; set; } = true;
 
     public AskedStore this[int node] => _stores[Nodes[node]];
 

@@ -80,17 +80,6 @@ public sealed class QueryControlTests : IDisposable
         Assert.Equal(["error: no such query id: 7; cannot ask node2: down"], _cluster[0].Ask("KILL QUERY 7"));
     }
 
-    [Fact]
-    public async Task At_feature_level_1_only_the_own_queries_are_known()
-    {
-        _cluster.StreamsPoints = false;
-        await using var running = await StartAsync(0);
-        _cluster.Said = (_, _, _) => throw new InvalidOperationException("No node may be asked.");
-
-        Assert.Contains("upgrade`", Row("node2"));
-        Assert.Empty(_cluster[0].Ask($"KILL QUERY {Row("node1")[0]}"));
-    }
-
     private string[] Row(string host) =>
         _cluster[0].Ask("SHOW QUERIES").Select(line => line.Split(' ')).First(row => row[^1] == host);
 

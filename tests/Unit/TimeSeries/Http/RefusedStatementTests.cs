@@ -19,12 +19,10 @@ public sealed class RefusedStatementTests
     [InlineData("DROP SERIES WHERE _name != 'm'", "name the measurements in FROM")]
     [InlineData("DELETE FROM db.autogen.m", "database not supported")]
     [InlineData("DELETE FROM none.m", "retention policy not found: none")]
-    [InlineData("DELETE FROM autogen.m", "needs feature level 4")]
     [InlineData("from(bucket: \"db\") |> range(start: -1h)", "Flux is not supported")]
     public async Task A_statement_is_refused(string statement, string error)
     {
         await using var store = await ServedStore.StartAsync();
-        store.Service.Queries.HasPolicyDeletions = () => false;
         await store.WriteAsync("m,h=a v=1,s=\"x\" 1");
 
         Assert.Contains(error, await store.QueryAsync(statement));

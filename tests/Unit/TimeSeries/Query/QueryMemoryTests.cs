@@ -117,12 +117,12 @@ public sealed class QueryMemoryTests
     }
 
     [Theory]
-    [InlineData("SELECT v FROM m", false)]
+    [InlineData("SELECT v FROM m LIMIT 1000000", false)]
     [InlineData("SELECT max(v) FROM m GROUP BY time(1ns) fill(none)", true)]
     public void The_coordinator_and_its_peers_keep_to_the_limit(string query, bool peerRefuses)
     {
         var placement = new ShardPlacement(new ShardingStrategy.BySeries(), 1);
-        using var cluster = new AskedCluster(placement, _ => [1], _limits) { StreamsPoints = false };
+        using var cluster = new AskedCluster(placement, _ => [1], _limits);
         cluster.Write(Lines.Concat(Lines.Take(10_000).Select(line => "m,more=1" + line[1..]))); // above 2 MiB of rows
         var refused = false;
         cluster.Said = (_, _, parts) => parts.Select(part =>

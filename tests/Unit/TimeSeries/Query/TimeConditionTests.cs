@@ -79,21 +79,10 @@ public sealed class TimeConditionTests : IDisposable
         Assert.Equal("8", Last("SELECT count(v) FROM o"));
     }
 
-    [Theory]
-    [InlineData($"SELECT v FROM o WHERE {Ends}")]
-    [InlineData("SHOW SERIES WHERE time > 70")]
-    public void Other_nodes_are_not_asked_such_a_question_at_feature_level_1(string query)
-    {
-        _cluster.StreamsPoints = false;
-
-        Assert.Contains("trefoil cluster upgrade", Assert.Single(_cluster[0].Ask(query)));
-    }
-
     [Fact]
-    public void Terms_that_all_have_one_range_work_at_feature_level_1_and_in_deletions()
+    public void Terms_that_all_have_one_range_work_in_queries_and_deletions()
     {
         const string Same = "(h = 'a' AND time > 60) OR (h = 'b' AND time > 60)";
-        _cluster.StreamsPoints = false;
 
         Assert.Equal("7 8", Last($"SELECT v FROM o WHERE {Same}"));
         Assert.Equal("8", Last("SELECT v FROM o WHERE time > 70 OR (h = 'a' AND time > 70)"));
