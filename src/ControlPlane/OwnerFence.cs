@@ -1,5 +1,4 @@
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.ControlPlane;

@@ -94,14 +94,8 @@ internal sealed class Batching(List<Follower> followers, TimeSpan roundTripPerBa
     private static bool IsTooSlowToWaitFor(Follower follower) =>
         !follower.IsTrailing && (follower.RoundTrip >= MaxDelay || follower.InFlightBytes >= LargeBytes);
 
-    private static void Release(Follower follower, ulong lsn, TimeSpan now)
-    {
-        if (lsn > follower.DueLsn)
-        {
-            follower.DueLsn = lsn;
-            follower.NextTurnAt = now + TrailingInterval;
-        }
-    }
+    private static void Release(Follower follower, ulong lsn, TimeSpan now) =>
+        follower.Release(lsn, now + TrailingInterval);
 
     /// <summary>A further batch needs its share of the records, which spreads batches over the round trip.</summary>
     /// <remarks>A limit on their number would send the first few with one record each. A timer is too coarse.</remarks>
@@ -142,7 +136,7 @@ internal sealed class Batching(List<Follower> followers, TimeSpan roundTripPerBa
         _raceEnd = null;
         foreach (var follower in followers)
         {
-            follower.IsTrailing = follower.Position(ack) < raceEnd;
+            follower.Raced(raceEnd, ack);
         }
     }
 }

@@ -42,7 +42,11 @@ internal sealed class Confirmation(List<Follower> followers)
         {
             if (follower.State == FollowerState.Online && (isLate || set.Contains(follower.Id)))
             {
-                follower.LastRoundTrip = isLate ? TimeSpan.MaxValue : follower.LastRoundTrip;
+                if (isLate)
+                {
+                    follower.MissedHeartbeat();
+                }
+
                 _asked.Add(follower);
             }
         }

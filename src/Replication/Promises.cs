@@ -37,8 +37,7 @@ internal sealed class Promises(NodeId self, TimeSpan start)
     {
         if (RoundTrip(stamp, now) is { } trip)
         {
-            var until = now - trip + FailoverTimes.Promise;
-            follower.PromisedUntil = until > follower.PromisedUntil ? until : follower.PromisedUntil;
+            follower.Promised(now - trip + FailoverTimes.Promise);
         }
     }
 

@@ -83,11 +83,6 @@ internal sealed partial class ReplicaNode
 
     private void UpdateFollowers(Leadership lead, ShardView view)
     {
-        foreach (var gone in lead.Followers.Where(follower => !view.Members.Contains(follower.Id)))
-        {
-            gone.Transfer = null;
-        }
-
         lead.Followers.RemoveAll(follower => !view.Members.Contains(follower.Id));
         foreach (var id in view.Members)
         {
@@ -97,7 +92,11 @@ internal sealed partial class ReplicaNode
             }
         }
 
-        lead.Followers.ForEach(follower => follower.HasReturned |= !view.ReplicaSet.Contains(follower.Id));
+        foreach (var outsider in lead.Followers.Where(follower => !view.ReplicaSet.Contains(follower.Id)))
+        {
+            outsider.WasOutsideSet();
+        }
+
         lead.Followers.Sort((left, right) => left.Id.CompareTo(right.Id));
     }
 
@@ -106,8 +105,7 @@ internal sealed partial class ReplicaNode
         if (message is ReplicaMessage.Refused refused && refused.Epoch > lead.Epoch)
         {
             // It knows of an epoch that we do not. Our own topology will say so; until then it takes nothing from us.
-            follower.State = FollowerState.Unknown;
-            follower.Session = 0;
+            follower.EndSession();
         }
 
         if (message.Epoch != lead.Epoch)
@@ -143,22 +141,13 @@ internal sealed partial class ReplicaNode
             // What it would continue from is not its log's end but the end of what its state already contains.
             var position = Math.Max(hello.LastLsn, hello.ConsistentLsn);
             var shared = _log.History.CommonPrefix(hello.History, _log.LastLsn, position);
-            follower.HasReturned |= follower.Session != 0 && follower.Session >> 32 != hello.Session >> 32;
-            follower.Session = hello.Session;
-            follower.RoundTrip = TimeSpan.MaxValue;
-
-            follower.Transfer = null;
-            follower.Probing = false;
-            follower.Shared = shared is { } lsn ? Math.Min(lsn, hello.LastLsn) + 1 : 0;
-            follower.Next = new LogCursor(hello.LastLsn + 1, 0);
-            follower.Rewind(follower.Next);
-            (follower.Received, follower.Durable, follower.Consistent) = (hello.LastLsn, 0, hello.ConsistentLsn);
             var takesRecords = !hello.WantsSnapshot && shared is { } end && Reaches(Math.Min(end, hello.LastLsn) + 1);
             var mayRewind = takesRecords && shared > 0 && shared >= hello.ConsistentLsn;
-            follower.RewindsTo = mayRewind && shared < position ? shared : null;
-            follower.State = takesRecords && shared == position ? FollowerState.Online
-                : follower.RewindsTo is null ? FollowerState.WaitSnapshot
+            var rewindsTo = mayRewind && shared < position ? shared : null;
+            var state = takesRecords && shared == position ? FollowerState.Online
+                : rewindsTo is null ? FollowerState.WaitSnapshot
                 : FollowerState.Unknown;
+            follower.BeginSession(hello, shared, state, rewindsTo);
             _syncs = follower.State switch
             {
                 FollowerState.Online => _syncs with { Resumed = _syncs.Resumed + 1 },
@@ -197,29 +186,7 @@ internal sealed partial class ReplicaNode
             return;
         }
 
-        follower.Received = Math.Max(follower.Received, Math.Min(ack.ReceivedLsn, _log.LastLsn));
-        follower.Durable = Math.Max(follower.Durable, Math.Min(ack.DurableLsn, _log.LastLsn));
-        follower.Consistent = ack.ConsistentLsn;
-        if (ack.Next <= follower.Next)
-        {
-            return;
-        }
-
-        follower.Next = ack.Next;
-        follower.ProgressAt = _now;
-        follower.Probing = false;
-        while (follower.InFlight.TryPeek(out var oldest) && oldest.End <= ack.Next)
-        {
-            follower.InFlightBytes -= oldest.Bytes;
-            follower.InFlight.Dequeue();
-            follower.Window.Acknowledged(oldest.Bytes, _now - oldest.SentAt, _config.CatchUpDelay);
-            follower.Measured(_now - oldest.SentAt);
-        }
-
-        if (follower.Sent < ack.Next)
-        {
-            follower.Rewind(ack.Next);
-        }
+        follower.AcknowledgedRecords(ack, _log.LastLsn, _now);
     }
 
     private void SettleLeading(Leadership lead, bool due, List<ReplicaEffect> effects)
@@ -291,20 +258,9 @@ internal sealed partial class ReplicaNode
 
             // Sending again what only waits in a queue would make the queue longer, and so on.
             var mayBeQueued = _promises.AreOn && !follower.IsOvertaken;
-            if (mayBeQueued || _now - follower.ProgressAt < _config.RewindAfter)
+            if (!mayBeQueued && _now - follower.ProgressAt >= _config.RewindAfter)
             {
-                continue;
-            }
-
-            if (follower.State == FollowerState.Online && follower.InFlight.Count > 0)
-            {
-                follower.Rewind(follower.Next);
-                (follower.Probing, follower.ProgressAt) = (true, _now);
-            }
-            else if (follower.State == FollowerState.SendSnapshot && follower.PartsSent > follower.PartsAcked)
-            {
-                follower.SendPartsFrom(follower.PartsAcked);
-                (follower.Probing, follower.ProgressAt) = (true, _now);
+                follower.Resend(_now);
             }
         }
     }
@@ -319,7 +275,7 @@ internal sealed partial class ReplicaNode
         if (!Reaches(follower.Sent.Lsn))
         {
             Note(ReplicaEvent.Snapshot, $"{follower.Id} at {follower.Next} is further behind than the log reaches", effects);
-            follower.State = FollowerState.WaitSnapshot;
+            follower.AwaitSnapshot();
             return;
         }
 
@@ -353,16 +309,9 @@ internal sealed partial class ReplicaNode
                 _shipped = (follower.Sent, to, WrittenSince(start)); // Followers at the same place share it.
             }
 
-            if (follower.InFlight.Count == 0)
-            {
-                follower.ProgressAt = _now;
-            }
-
             effects.Add(new ReplicaEffect.Send(
                 follower.Id, new ReplicaMessage.Records(lead.Epoch, follower.Session, follower.Sent, _shipped.Bytes)));
-            follower.InFlight.Enqueue((_shipped.To, _shipped.Bytes.Length, _now));
-            follower.InFlightBytes += _shipped.Bytes.Length;
-            follower.Sent = _shipped.To;
+            follower.SentRecords(_shipped.To, _shipped.Bytes.Length, _now);
         }
     }
 
@@ -372,8 +321,7 @@ internal sealed partial class ReplicaNode
         if (follower.Sent.Offset > 0)
         {
             Refuse($"{follower.Id} acknowledges {follower.Sent}, which is outside the record", effects);
-            follower.Next = new LogCursor(follower.Sent.Lsn, 0);
-            follower.Rewind(follower.Next);
+            follower.SendFrom(follower.Sent.Lsn);
         }
     }
 
@@ -427,7 +375,7 @@ internal sealed partial class ReplicaNode
     {
         if (_lead?.Find(node) is { } follower)
         {
-            follower.RefusedAt ??= _now;
+            follower.Unreachable(_now);
         }
         else if (_follow is { IsRefused: false } follow && follow.Primary == node)
         {

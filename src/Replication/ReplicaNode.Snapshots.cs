@@ -18,7 +18,8 @@ internal sealed partial class ReplicaNode
         {
             if (follower.Transfer is not null && _now - follower.LastHeard > _config.StreamTimeout)
             {
-                (follower.Transfer, follower.State, follower.Session) = (null, FollowerState.Unknown, 0);
+                follower.AwaitSnapshot();
+                follower.EndSession();
             }
 
             if (follower.State == FollowerState.WaitSnapshot && follower.Transfer is null && !IsInSomeSet(lead, follower.Id)
@@ -45,19 +46,12 @@ internal sealed partial class ReplicaNode
         lead.Transfers.Add(transfer);
         Note(ReplicaEvent.Snapshot, $"sending all keys to a replica, as of WAL record {transfer.CoveredLsn}", effects);
         _syncs = _syncs with { Full = _syncs.Full + 1 };
-        (follower.Transfer, follower.State) = (transfer, FollowerState.SendSnapshot);
-        follower.SendPartsFrom(0);
-        (follower.Probing, follower.ProgressAt) = (false, _now);
+        follower.BeginSnapshot(transfer, _now);
     }
 
     /// <summary>Takes a snapshot away from its follower, which waits for another.</summary>
-    private static void Release(Leadership lead, SnapshotTransfer transfer)
-    {
-        foreach (var follower in lead.Followers.Where(follower => follower.Transfer == transfer))
-        {
-            (follower.Transfer, follower.State) = (null, FollowerState.WaitSnapshot);
-        }
-    }
+    private static void Release(Leadership lead, SnapshotTransfer transfer) =>
+        lead.Followers.Find(follower => follower.Transfer == transfer)?.AwaitSnapshot();
 
     private void ShipParts(Leadership lead, Follower follower, List<ReplicaEffect> effects)
     {
@@ -84,16 +78,10 @@ internal sealed partial class ReplicaNode
                 return;
             }
 
-            if (follower.PartsSent == follower.PartsAcked)
-            {
-                follower.ProgressAt = _now;
-            }
-
             effects.Add(new ReplicaEffect.Send(follower.Id, new ReplicaMessage.SnapshotPart(
                 lead.Epoch, follower.Session, transfer.Id, transfer.Length, follower.Shared, follower.PartsSent, WrittenSince(start))
             { IsLengthEstimated = transfer.Available < transfer.Length }));
-            follower.PartsSent += count;
-            follower.PartsInFlight.Enqueue((follower.PartsSent, count, _now));
+            follower.SentPart(count, _now);
         }
     }
 
@@ -125,13 +113,6 @@ internal sealed partial class ReplicaNode
             return;
         }
 
-        (follower.PartsAcked, follower.ProgressAt, follower.Probing) = (ack.Offset, _now, false);
-        follower.PartsSent = Math.Max(follower.PartsSent, ack.Offset);
-        var allowance = LacksCopies(lead) ? _config.CatchUpDelay : _config.SnapshotDelay;
-        while (follower.PartsInFlight.TryPeek(out var oldest) && oldest.End <= ack.Offset)
-        {
-            follower.PartsInFlight.Dequeue();
-            follower.Window.Acknowledged(oldest.Bytes, _now - oldest.SentAt, allowance);
-        }
+        follower.AcknowledgedParts(ack.Offset, LacksCopies(lead) ? _config.CatchUpDelay : _config.SnapshotDelay, _now);
     }
 }

@@ -5,7 +5,6 @@ using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Reliability;
 using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
-using Trefoil.Sharding;
 
 namespace Trefoil.Assertions.Http;
 

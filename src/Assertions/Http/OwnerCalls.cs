@@ -3,7 +3,6 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Service;
 using Trefoil.Http;
-using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Http;

@@ -1,7 +1,6 @@
 using Trefoil.Assertions.Engine;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
-using Trefoil.Assertions.Reliability;
 using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
 using Trefoil.Http;

@@ -1,7 +1,6 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Relay;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 
 namespace Trefoil.Gateway.Keys;
 

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Trefoil.KeyValue.Relay;
 using Trefoil.Security;
-using Trefoil.Wire.Resp;
 
 namespace Trefoil.Gateway.Keys;
 

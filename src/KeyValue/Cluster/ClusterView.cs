@@ -4,7 +4,6 @@ using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Planning;
-using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Cluster;
 

@@ -4,7 +4,6 @@ using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Eviction;
 using Trefoil.Replication;
-using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Server;
 

@@ -5,7 +5,6 @@ using Trefoil.Assertions.Store;
 using Trefoil.Node.Context;
 using Trefoil.Node.Hints;
 using Trefoil.Node.Lifetime;
-using Trefoil.Sharding;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Assertions;

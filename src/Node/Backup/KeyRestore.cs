@@ -8,7 +8,6 @@ using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 
 namespace Trefoil.Node.Backup;
 
@@ -148,7 +147,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
             : entry.Key.StartsWith(Tables.FunctionPrefix));
 
     /// <summary>Every member must support the table, and only a standalone cluster has databases above 0.</summary>
-    private void RequireTable(int table, ClusterView view)
+    private static void RequireTable(int table, ClusterView view)
     {
         if (table > Tables.Catalog && view is not { IsStandalone: true, IsClosing: false })
         {

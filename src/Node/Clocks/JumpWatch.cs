@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
-using Trefoil.Assertions.Rpc;
 using Trefoil.ControlPlane;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Context;

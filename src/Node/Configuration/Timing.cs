@@ -1,7 +1,6 @@
 using Trefoil.Consensus;
 using Trefoil.Consensus.Membership;
 using Trefoil.ControlPlane;
-using Trefoil.Sharding;
 
 namespace Trefoil.Node.Configuration;
 

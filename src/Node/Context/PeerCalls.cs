@@ -6,7 +6,6 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Rpc.Barriers;
-using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Schema;

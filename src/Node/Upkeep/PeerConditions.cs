@@ -6,7 +6,6 @@ using Trefoil.Node.Upkeep.Messages;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
-using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Node.Upkeep;
 

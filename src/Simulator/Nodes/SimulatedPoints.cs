@@ -1,5 +1,4 @@
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.Simulator.Clients;

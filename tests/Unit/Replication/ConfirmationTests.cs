@@ -41,6 +41,11 @@ public sealed class ConfirmationTests
     private static Follower[] Ask(Confirmation confirmation, TimeSpan answered, TimeSpan now) =>
         [.. confirmation.Ask(Members, ReplicationMode.Quorum, answered, now)];
 
-    private static Follower Online(int index, TimeSpan roundTrip) =>
-        new(Members[index], TimeSpan.Zero, new()) { State = FollowerState.Online, LastRoundTrip = roundTrip };
+    private static Follower Online(int index, TimeSpan roundTrip)
+    {
+        var (follower, sentAt) = (new Follower(Members[index], TimeSpan.Zero, new()), Start / 2);
+        follower.BeginSession(new(1, 1, 0, 0, EpochHistory.Empty), 0, FollowerState.Online, rewindsTo: null);
+        follower.Answered(Promises.StampOf(sentAt), sentAt + roundTrip);
+        return follower;
+    }
 }

@@ -1,7 +1,6 @@
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.KeyValue.Engine.Store;
-using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 

@@ -3,7 +3,6 @@ using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.KeyValue.Engine.Streams;
 using Trefoil.KeyValue.Engine.Values;
-using Trefoil.Sharding;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Handlers.Streams;

@@ -5,7 +5,6 @@ using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.KeyValue.Engine.Store;
-using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Scripting.Functions;
 

@@ -1,5 +1,4 @@
 using Trefoil.KeyValue.Cluster;
-using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 
 namespace Trefoil.KeyValue.Server.Admin;

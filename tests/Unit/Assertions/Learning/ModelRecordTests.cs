@@ -5,7 +5,6 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Storage.Files;
-using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Assertions.Store;
 using Trefoil.Unit.Assertions.Sync;
 using Trefoil.Wire.Grpc;

@@ -3,7 +3,6 @@ using Trefoil.KeyValue.Engine.Backup;
 using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.KeyValue.Engine.Slices;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.Unit.KeyValue.Slices;
 using Xunit;
 

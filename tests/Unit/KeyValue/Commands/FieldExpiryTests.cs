@@ -3,7 +3,6 @@ using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Replication;
-using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.SlotMigration;
 using Trefoil.Unit.KeyValue.Standalone;
 using Trefoil.Unit.Testing;

@@ -4,7 +4,6 @@ using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Unit.KeyValue.Engine.Store;
-using Trefoil.Unit.KeyValue.Engine.Streams;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Wire.Rdb;
 using Xunit;

@@ -1,7 +1,6 @@
 using System.Text;
 using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
-using Trefoil.Primitives;
 using Trefoil.Storage.Files;
 using Xunit;
 

@@ -2,7 +2,6 @@ using System.Text;
 using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Commands;
 using Trefoil.Unit.KeyValue.Engine.Values;
