@@ -14,6 +14,7 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
     private readonly Dictionary<HostPort, Task<(RespConnection? Connection, string? Failure)>> _shared = []; // under _lock
     private readonly Dictionary<HostPort, Stack<RespConnection>> _idle = []; // under _lock
     private readonly HashSet<RespConnection> _watched = []; // under _lock
+    private bool _isClosed; // under _lock
 
     /// <summary>The node's shared connection if it is open now.</summary>
     public RespConnection? OpenTo(HostPort node)
@@ -29,6 +30,11 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
     {
         lock (_lock)
         {
+            if (_isClosed)
+            {
+                return Task.FromResult<(RespConnection?, string?)>((null, "the client is disposed"));
+            }
+
             return _shared.TryGetValue(node, out var known) && (!known.IsCompleted || IsOpen(known))
                 ? known
                 : _shared[node] = OpenPooledAsync(node, isShared: true, _closing.Token);
@@ -80,7 +86,7 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
                 _idle[connection.Address] = stack = new Stack<RespConnection>();
             }
 
-            if (connection.IsOpen && stack.Count < MostIdle)
+            if (!_isClosed && connection.IsOpen && stack.Count < MostIdle)
             {
                 stack.Push(connection);
                 return;
@@ -134,6 +140,7 @@ internal sealed class ConnectionPool(ClusterClientOptions options, TimeProvider 
         List<RespConnection> idle;
         lock (_lock)
         {
+            _isClosed = true;
             shared = [.. _shared.Values];
             idle = [.. _idle.Values.SelectMany(stack => stack)];
             _shared.Clear();

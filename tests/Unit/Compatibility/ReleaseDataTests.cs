@@ -157,8 +157,10 @@ public sealed class ReleaseDataTests : IDisposable
         return string.Join(' ', (reply.Items ?? [reply]).Select(item => item.Text));
     }
 
+    /// <summary>The other member is absent, so no read can be confirmed.</summary>
     private async Task<JsonNode> GetAsync(int port, string path, HttpStatusCode status = HttpStatusCode.OK)
     {
+        path += path.Contains('?', StringComparison.Ordinal) ? "&stale=true" : "?stale=true";
         var cancellation = TestContext.Current.CancellationToken;
         using var response = await _http.GetAsync(new Uri($"http://{_config.Bind}:{port}/{path}"), cancellation);
         var body = await response.Content.ReadAsStringAsync(cancellation);

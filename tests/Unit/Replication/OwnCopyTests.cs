@@ -12,6 +12,7 @@ public sealed class OwnCopyTests
     public void Members_are_marked_while_unsynced_records_count()
     {
         _bench.Elect(0, 0, 1, 2);
+        _bench.Pass(200);
         Assert.All(_bench.Logs, log => Assert.Equal(AckMark.Unsynced, log.Mark));
 
         var lsn = _bench.Write(0);
@@ -67,6 +68,7 @@ public sealed class OwnCopyTests
     public void A_member_of_the_replica_set_whose_log_was_removed_is_incomplete()
     {
         _bench.Elect(0, 0, 1, 2);
+        _bench.Pass(200);
         _bench.Loses = (_, _, _) => true;
         _bench.Logs[2] = new ModelLog();
         _bench.Boot(2, _bench.Shown);
