@@ -17,6 +17,8 @@ public sealed partial class RespConnection : IAsyncDisposable
     private readonly RespSocket _socket;
     private readonly TimeProvider _time;
     private readonly IReplyReceiver? _unasked;
+
+    // It has no handle and is never disposed, since a thread that ends the connection may still release it.
     private readonly SemaphoreSlim _room = new(MostInFlight);
     private readonly Lock _lock = new();
     private readonly Queue<IReplyReceiver> _waiting = new(); // under _lock, in the order of _filling
@@ -191,7 +193,6 @@ public sealed partial class RespConnection : IAsyncDisposable
     {
         Lose("the connection was closed by its owner");
         await _reading;
-        _room.Dispose();
         _socket.Dispose();
     }
 

@@ -16,6 +16,7 @@ public sealed class ConnectionPoolTests
         await pool.ReturnAsync(lent);
 
         Assert.False(lent.IsOpen);
+        Assert.Contains("closed by its owner", (await lent.SendAsync("PING")).Text, StringComparison.Ordinal);
         Assert.Equal((null, "the client is disposed"), await pool.ShareAsync(node.Address));
     }
 }
