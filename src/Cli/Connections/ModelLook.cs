@@ -10,8 +10,7 @@ namespace Trefoil.Cli.Connections;
 /// <summary>Fetches what CLUSTER NODES omits: the owners of claims and points, and the state of the stores.</summary>
 internal static class ModelLook
 {
-    /// <summary>Completes a view. A static cluster has no ranges, so only its nodes' reports are added,
-    /// which they give from release 0.4.0 on.</summary>
+    /// <summary>Completes a view. A static cluster has no ranges, so only its nodes' reports are added.</summary>
     public static async Task<(ClusterView? View, CliFailure? Failure)> CompleteAsync(
         NodeCalls calls, ClusterView view, CancellationToken cancellation)
     {

@@ -50,7 +50,6 @@ internal sealed class ArchiveHolds(long budget, TimeProvider time)
     {
         var report = HoldReport.TryRead(request) ?? throw BackupRefusal.Malformed(
             "the body is not an archive's position of this version: use the node's version of trefoil");
-
         try
         {
             foreach (var (hold, (model, log)) in _holds)

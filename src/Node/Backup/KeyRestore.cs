@@ -110,7 +110,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         var reader = new CopyReader(record.Span);
         var collections = new Dictionary<byte[], EntryType>(ByteComparer.Instance);
         var types = collections.GetAlternateLookup<ReadOnlySpan<byte>>();
-        var (effects, hasStrings, hasFieldExpiries) = (0, false, false);
+        var (effects, hasStrings) = (0, false);
         var pendingBytes = 0L;
         for (ReadOnlySpan<byte> key = default; reader.Next(); effects++)
         {
@@ -124,7 +124,6 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
             key = reader.Key;
             pendingBytes += reader.Kind == EffectKind.SetConsumer ? reader.Bytes.Length : 0;
             hasStrings |= reader.Type == EntryType.String;
-            hasFieldExpiries |= reader.Kind == EffectKind.SetExpiringField;
             KeyCalls.Require(reader.Type is EntryType.String or EntryType.None
                 || types.TryAdd(key, reader.Type) || types[key] == reader.Type);
         }
@@ -137,7 +136,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
 
         var growth = effects == 1 && reader.Kind == EffectKind.ClearSlot ? 0
             : record.Length + ((long)effects * BytesPerEffect) + (pendingBytes * PendingGrowth);
-        return new Checked(record, reader.Slot, collections, growth, hasFieldExpiries);
+        return new Checked(record, reader.Slot, collections, growth);
     }
 
     private static bool IsCatalogEntry(CopyReader entry) =>
@@ -229,6 +228,5 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
     }
 
     private sealed record Checked(
-        ReadOnlyMemory<byte> Bytes, int Slot, Dictionary<byte[], EntryType> Collections, long Growth,
-        bool HasFieldExpiries);
+        ReadOnlyMemory<byte> Bytes, int Slot, Dictionary<byte[], EntryType> Collections, long Growth);
 }

@@ -144,12 +144,7 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
     }
 
     /// <summary>Encrypted gossip refuses a wrong clock, so peers that seem to be down may well answer.</summary>
-    private List<NodeRecord> Peers() =>
-    [
-        .. node.Cluster.Topology.Machines
-            .Where(peer => peer.Id != node.Cluster.Self)
-            .Where(peer => NeedsPeers || (node.Control is not null && node.Cluster.IsUp(peer.Id))),
-    ];
+    private List<NodeRecord> Peers() => [.. node.Cluster.Topology.Machines.Where(peer => peer.Id != node.Cluster.Self)];
 
     private List<NodeRecord> Next(int count)
     {

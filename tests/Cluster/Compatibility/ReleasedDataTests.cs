@@ -65,7 +65,7 @@ public sealed class ReleasedDataTests
 
         nodes[0].Start();
         await nodes[0].LogsAsync("is being upgraded");
-        Assert.Contains("is being upgraded", await nodes[0].CallAsync("GET", "old:string"), StringComparison.Ordinal);
+        Assert.StartsWith("CLUSTERDOWN", await nodes[0].CallAsync("GET", "old:string"), StringComparison.Ordinal);
         nodes[0].Dispose();
         if (recovers)
         {
