@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.ControlPlane;
-using Trefoil.Node.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Upkeep;

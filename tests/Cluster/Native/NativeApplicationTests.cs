@@ -59,7 +59,7 @@ public sealed class NativeApplicationTests(NativeSample sample) : IClassFixture<
 }
 
 public sealed class NativeSample() : PackedSamples(
-    "Native", "Claims", "Client", "Consensus", "Hosting", "Membership", "Primitives", "Security", "Sharding",
+    "Native", "Claims", "Client", "Consensus", "Hosting", "Primitives", "Security", "Sharding",
     "Storage.Files", "Wire")
 {
     public string Program => $"{Folder}/NativeService/out/NativeService";

@@ -149,5 +149,5 @@ public sealed class SampleTests(ToolkitSamples samples) : IClassFixture<ToolkitS
 }
 
 public sealed class ToolkitSamples() : PackedSamples(
-    "Toolkit", "Consensus", "Hosting", "Hosting.Testing", "Membership", "Primitives", "Security", "Storage.Files",
+    "Toolkit", "Consensus", "Hosting", "Hosting.Testing", "Primitives", "Security", "Storage.Files",
     "Wire");
