@@ -117,7 +117,7 @@ public sealed class SwitchoverTests
     {
         Func<Task>[] faults =
         [
-            () => Task.FromResult(active.Archive()), () => Task.FromResult(standby.Follow(active)),
+            () => ConnectedAsync(active.Archive()), () => ConnectedAsync(standby.Follow(active)),
             () => RestartAsync(active.Site), () => RestartAsync(standby.Site),
         ];
         for (var round = 0; round < rounds; round++)
@@ -133,6 +133,10 @@ public sealed class SwitchoverTests
                 await history.GrowAsync();
             }
         }
+
+        // A verb knows only the node that it is given until it has reached it, and exits if that one dies before.
+        static Task ConnectedAsync(BackgroundVerb verb) =>
+            Eventually.True("the verb's first line", () => verb.Errors.Length > 0, Site.Deadline);
 
         // The standby must stay current while one node hangs, also when the follower dies meanwhile.
         async Task OutliveHangAsync(Site site)
