@@ -27,4 +27,6 @@ internal static class BadSectors
     }
 
     public static async Task SpoilAsync(string path) => (await Tool.RunAsync("chmod", "+t", path)).Ok();
+
+    public static async Task MendAsync(string path) => (await Tool.RunAsync("chmod", "-t", path)).Ok();
 }

@@ -99,16 +99,32 @@ public sealed class SelfRepairTests
         await BadSectors.InstallAsync(nodes, node);
         var ledger = await FoundAsync(nodes, nodes.All);
         await FlushColdPointsAsync(node);
-        await AwaitWellAsync(nodes, ledger);
 
-        await BadSectors.SpoilAsync(LargestTable(node));
+        await Eventually.See("a read of the spoiled table", "500", ReadSpoiledAsync, status => status == 500, Deadline);
         Directory.Delete(Path.Combine(other.Data, "wal/assertions"), recursive: true);
 
-        var read = await NodeCalls.GetAsync($"{node.Influx}/query?db=d&local=true&q=SELECT+count(distinct(v))+FROM+cold");
-        Assert.Equal(500, read.Status);
         await Task.WhenAll(node.LogsAsync("store of points to"), other.LogsAsync("store of claims to"));
         await AwaitWellAsync(nodes, ledger);
         Assert.Contains(",20000]]", (await node.QueryAsync("SELECT count(v) FROM cold")).Body);
+
+        // Work in the background may have read the table into the cache since the start. Another start empties that.
+        async Task<int> ReadSpoiledAsync()
+        {
+            await AwaitWellAsync(nodes, ledger);
+            var table = LargestTable(node);
+            await BadSectors.SpoilAsync(table);
+            var query = "SELECT+count(distinct(v))+FROM+cold";
+            var read = await NodeCalls.GetAsync($"{node.Influx}/query?db=d&local=true&q={query}");
+            if (read.Status != 500)
+            {
+                Assert.Contains(",20000]]", read.Body);
+                await BadSectors.MendAsync(table);
+                await node.StopAsync();
+                await StartAsync(node);
+            }
+
+            return read.Status;
+        }
     }
 
     [Fact]
