@@ -176,8 +176,7 @@ internal sealed class ControlHosting(
         stops.Push(Shutdown.Step(() => swim.Stop(TimeSpan.FromSeconds(1))));
         health.Watch(swim);
         HasLeft = id => swim.Snapshot.Members.Any(member => member.Id == id && member.State == MemberState.Left);
-        var gossip = new SwimCommands(swim, Source);
-        control = new ControlDriver(core, store, transport, Address, CallbacksOf(gossip), new BootTime());
+        control = new ControlDriver(core, store, transport, Address, CallbacksOf(swim), new BootTime());
         health.Attach(input => control.Post(input));
         transport.Unreachable = address =>
         {
@@ -188,8 +187,6 @@ internal sealed class ControlHosting(
             }
         };
         Source.Attach(control, () => swim.Snapshot.Counters);
-        gossip.Join([.. core.Topology.Machines.Where(node => node.Id != identity.Node).Select(node => SwimAddress(node.Endpoints))]);
-        gossip.Expect(core.Topology);
         control.Start();
         stops.Push(Shutdown.Step(control.Dispose));
         (Control, Transport, Departure) = (control, transport, new(Source, control, time));
@@ -259,18 +256,17 @@ internal sealed class ControlHosting(
         StartedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
     };
 
-    private ControlCallbacks CallbacksOf(SwimCommands gossip) => new()
+    private ControlCallbacks CallbacksOf(SwimDriver swim) => new()
     {
         Published = topology =>
         {
             Chosen.Observe(topology);
             Source.Publish(topology);
-            gossip.Expect(topology);
         },
         Fence = Source.Fence,
-        Gossip = gossip.Perform,
-        Leased = static (_, _) => { },
-        MemberLeased = (lease, promised, until) =>
+        Rebased = Source.Rebase,
+        Gossip = swim.Post,
+        Leased = (lease, promised, until) =>
             (TakesLeases() ? Roles.GetValueOrDefault(lease.Member) : null)?.TakeLease(lease.Epoch, promised, until),
         Note = (what, detail) => ProtocolLog.Write(log, Source.Topology, what, detail),
         Refused = warning => NodeLog.RaftRefused(log, warning),

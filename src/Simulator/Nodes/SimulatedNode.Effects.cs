@@ -7,17 +7,116 @@ using Trefoil.Wire.Peer;
 
 namespace Trefoil.Simulator.Nodes;
 
-/// <summary>Performs effects in list order, as the drivers do. The process may crash between any two.</summary>
-internal sealed partial class SimulatedNode
+/// <summary>The world as a <see cref="ControlRound"/> sees it. The process may crash between any two effects.</summary>
+internal sealed partial class SimulatedNode : IControlPort
 {
+    /// <summary>When the next message leaves: each sync among a round's effects delays those after it.</summary>
+    private TimeSpan _departure;
+
+    void IControlPort.PostLater(ControlInput input) => Later(input);
+
+    /// <summary>A fenced member reports its log position via the core, or directly in a run without shards.</summary>
+    void IControlPort.Publish(Topology topology)
+    {
+        _world.Oracles.Published(this, topology);
+        if (_world.Options.Shards)
+        {
+            Members.Publish(topology);
+        }
+        else if (topology.ShardOf(_control!.Identity.Node) is { IsElecting: true } shard)
+        {
+            Later(new ControlInput.LogFenced(topology.ClusterId, shard.Epoch, new LogPosition(0, 0, IsUsable: true)));
+        }
+    }
+
+    void IControlPort.Answer(ControlEffect.Answer answer)
+    {
+        if (answer.Token >= SimulatedKeys.FirstToken)
+        {
+            Members.Answer(answer);
+        }
+        else
+        {
+            _world.Workload.Answered(this, answer);
+        }
+    }
+
+    long IControlPort.FenceWrites()
+    {
+        FenceKeys(true);
+        return _world.Options.Shards ? Keys.Store.CountSettled() : 0;
+    }
+
+    void IControlPort.AcceptWrites() => FenceKeys(false);
+
+    void IControlPort.Rebase(NodeId self) => _world.Oracles.Members.Begins(this);
+
+    bool IControlPort.Gossip(Action<Swim> change)
+    {
+        change(_swim!);
+        return true;
+    }
+
+    void IControlPort.Note(ControlEffect.Note note) => _world.Oracles.Noted(this, note);
+
+    void IControlPort.TakeLease(ControlEffect.Lease lease)
+    {
+        if (Members.Find(lease.Member) is not { } member || TimeCheck.Trust == ClockTrust.Doubted)
+        {
+            return;
+        }
+
+        _world.Oracles.Leases.CheckBegin(member, lease.Until);
+        _world.Oracles.Leases.Given(member, lease.Epoch, Clock.WorldAt(lease.Until), _world.Now);
+        if (_world.Options.Shards)
+        {
+            member.Replica.Lease(lease);
+        }
+
+        _world.Oracles.Leases.CheckPromised(member);
+    }
+
+    void IControlPort.Send(PeerIdentity from, HostPort address, ControlMessage wanted)
+    {
+        if (_world.Sabotage.Sent(this, wanted) is not { } message)
+        {
+            return;
+        }
+
+        _world.Oracles.Sent(this, from.Cluster, message);
+        var writer = new ByteWriter();
+        new PeerEnvelope(Identity.ClusterName, from.Cluster, from.Node, from.Address).Write(writer);
+        ControlCodec.Write(writer, message);
+        var frame = writer.ToArray();
+        if (_world.NodeAt(address.Host) is not { } to)
+        {
+            return;
+        }
+
+        _world.Note("send", Index, to.Index, Simulator.Trace.HashOf(frame), message);
+        var (life, sender) = (Life, this);
+        _world.Network.Send(_departure, Index, to.Index, frame, bytes =>
+        {
+            if (to.Up)
+            {
+                to.Receive(bytes.Span, sender.Index);
+            }
+            else if (sender.Up && sender.Life == life)
+            {
+                sender.Post(new ControlInput.Unreachable(to.ControlAddress));
+            }
+        });
+    }
+
     /// <summary>Returns false if the process ended meanwhile.</summary>
     private bool Perform(ControlEffect[] effects)
     {
-        var departure = _world.Now;
+        _departure = _world.Now;
         foreach (var (index, effect) in effects.Index())
         {
-            if (Hang.IsOn && effect is ControlEffect.Persist or ControlEffect.StartLog or ControlEffect.SaveIdentity
-                or ControlEffect.SaveTopology)
+            var isStored = effect is ControlEffect.Persist or ControlEffect.StartLog or ControlEffect.SaveIdentity
+                or ControlEffect.SaveTopology;
+            if (Hang.IsOn && isStored)
             {
                 Hang.Block(effects[index..]);
                 return true;
@@ -32,7 +131,12 @@ internal sealed partial class SimulatedNode
 
             try
             {
-                Perform(effect, ref departure);
+                NoteInTrace(effect);
+                _round!.Perform(effect);
+                if (isStored)
+                {
+                    Stored(effect);
+                }
             }
             catch (IOException)
             {
@@ -50,168 +154,43 @@ internal sealed partial class SimulatedNode
         return true;
     }
 
-    private void Perform(ControlEffect effect, ref TimeSpan departure)
+    private void NoteInTrace(ControlEffect effect)
     {
-        switch (effect)
+        (string? What, ulong Weight) entry = effect switch
         {
-            case ControlEffect.Send send:
-                SendControl(departure, send);
-                break;
-            case ControlEffect.Fence fence:
-                FenceKeys(fence.On);
-                break;
-            case ControlEffect.Answer { Token: >= SimulatedKeys.FirstToken } answer:
-                Members.Answer(answer);
-                break;
-            case ControlEffect.Answer answer:
-                _world.Note("answer", Index, -1, answer.Token, answer);
-                _world.Workload.Answered(this, answer);
-                break;
-            case ControlEffect.Publish publish:
-                _world.Note("publish", Index, -1, publish.Topology.Version, publish);
-                _world.Oracles.Published(this, publish.Topology);
-                _swim!.Expected.Set(MemberDirectory.SwimMembers(publish.Topology));
-                FollowShard(publish.Topology);
-                break;
-            case ControlEffect.Lease lease:
-                _world.Note("lease", Index, -1, lease.Epoch, lease);
-                TakeLease(lease);
-                break;
-            case ControlEffect.Note note:
-                _world.Note("note", Index, -1, (ulong)note.Event, note);
-                _world.Oracles.Noted(this, note);
-                break;
-            case ControlEffect.Evict or ControlEffect.Admit or ControlEffect.Rebase or ControlEffect.Join or ControlEffect.GossipVersion:
-                PerformGossip(effect);
-                break;
-            default:
-                Store(effect, ref departure);
-                break;
+            ControlEffect.Answer { Token: < SimulatedKeys.FirstToken } answer => ("answer", answer.Token),
+            ControlEffect.Publish publish => ("publish", publish.Topology.Version),
+            ControlEffect.Lease lease => ("lease", lease.Epoch),
+            ControlEffect.Note note => ("note", (ulong)note.Event),
+            ControlEffect.Evict evict => ("swim", evict.Node.Low),
+            ControlEffect.Admit admit => ("swim", admit.Node.Low),
+            ControlEffect.Rebase rebase => ("swim", rebase.Cluster.Low),
+            _ => default,
+        };
+        if (entry.What is not null)
+        {
+            _world.Note(entry.What, Index, -1, entry.Weight, effect);
         }
     }
 
-    /// <summary>A fenced member reports its log position via the core, or directly in a run without shards.</summary>
-    private void FollowShard(Topology topology)
-    {
-        if (_world.Options.Shards)
-        {
-            Members.Publish(topology);
-            return;
-        }
-
-        if (topology.ShardOf(_control!.Identity.Node) is { IsElecting: true } shard)
-        {
-            Later(new ControlInput.LogFenced(topology.ClusterId, shard.Epoch, new LogPosition(0, 0, IsUsable: true)));
-        }
-    }
-
-    private void TakeLease(ControlEffect.Lease lease)
-    {
-        if (Members.Find(lease.Member) is not { } member || TimeCheck.Trust == ClockTrust.Doubted)
-        {
-            return;
-        }
-
-        _world.Oracles.Leases.CheckBegin(member, lease.Until);
-        _world.Oracles.Leases.Given(member, lease.Epoch, Clock.WorldAt(lease.Until), _world.Now);
-        if (_world.Options.Shards)
-        {
-            member.Replica.Lease(lease);
-        }
-
-        _world.Oracles.Leases.CheckPromised(member);
-    }
-
-    /// <summary>Refuses writes, then reports the key count once the fence has taken effect.</summary>
     private void FenceKeys(bool on)
     {
         foreach (var member in _world.Options.Shards ? Members.Running : [])
         {
             member.Keys.Cluster.Fence(on);
         }
-
-        if (on)
-        {
-            Later(new ControlInput.Fenced(_world.Options.Shards ? Keys.Store.CountSettled() : 0));
-        }
     }
 
-    /// <summary>Durable on return. Later effects in the list are delayed by the time this takes.</summary>
-    private void Store(ControlEffect effect, ref TimeSpan departure)
+    private void Stored(ControlEffect effect)
     {
-        if (!_store!.Perform(effect))
-        {
-            throw new InvalidOperationException($"Nobody performs {effect.GetType().Name}.");
-        }
-
         _world.Note("store", Index, -1, 0, effect);
-        departure += SyncTime();
+        _departure += SyncTime();
         if (effect is ControlEffect.SaveIdentity save)
         {
             Identity = save.Identity;
         }
 
         _world.Oracles.Stored(this, effect);
-    }
-
-    private void PerformGossip(ControlEffect effect)
-    {
-        switch (effect)
-        {
-            case ControlEffect.Evict evict:
-                _world.Note("swim", Index, -1, evict.Node.Low, evict);
-                _swim!.Evict(evict.Node);
-                break;
-            case ControlEffect.Admit admit:
-                _world.Note("swim", Index, -1, admit.Node.Low, admit);
-                _swim!.Admit(admit.Node);
-                break;
-            case ControlEffect.Join join:
-                _swim!.Join(join.Seeds);
-                break;
-            case ControlEffect.GossipVersion gossip:
-                _swim!.SetVersion(gossip.Version);
-                break;
-            case ControlEffect.Rebase rebase:
-                _world.Note("swim", Index, -1, rebase.Cluster.Low, rebase);
-                _swim!.Rebase(rebase.Cluster, rebase.Self);
-                _world.Oracles.Members.Begins(this);
-                _swim.Join(rebase.Seeds);
-                break;
-        }
-    }
-
-    private void SendControl(TimeSpan departure, ControlEffect.Send send)
-    {
-        if (_world.Sabotage.Sent(this, send.Message) is not { } message)
-        {
-            return;
-        }
-
-        _world.Oracles.Sent(this, send.Cluster, message);
-        var writer = new ByteWriter();
-        var from = send.Member.IsNone ? _control!.Identity.Node : send.Member;
-        new PeerEnvelope(Identity.ClusterName, send.Cluster, from, ControlAddress).Write(writer);
-        ControlCodec.Write(writer, message);
-        var frame = writer.ToArray();
-        if (_world.NodeAt(send.To.Host) is not { } to)
-        {
-            return;
-        }
-
-        _world.Note("send", Index, to.Index, Simulator.Trace.HashOf(frame), message);
-        var (life, sender) = (Life, this);
-        _world.Network.Send(departure, Index, to.Index, frame, bytes =>
-        {
-            if (to.Up)
-            {
-                to.Receive(bytes.Span, sender.Index);
-            }
-            else if (sender.Up && sender.Life == life)
-            {
-                sender.Post(new ControlInput.Unreachable(to.ControlAddress));
-            }
-        });
     }
 
     private void Receive(ReadOnlySpan<byte> frame, int from)

@@ -25,6 +25,7 @@ internal sealed partial class SimulatedNode
     private readonly List<SwimEffect> _swimEffects = [];
     private ControlNode? _control;
     private ControlStore? _store;
+    private ControlRound? _round;
     private Swim? _swim;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private TimeSpan _pausedUntil;
@@ -173,8 +174,8 @@ internal sealed partial class SimulatedNode
         _swim = new Swim(
             lifecycle is { IsLarge: true } ? SwimConfig.Lan : SwimConfig.Local, Identity.Node, address,
             Simulation.ClusterName, Identity.Cluster, Identity.BootEpoch, _random.Fork());
-        _swim.Join(Seeds(_control.Topology));
-        _swim.Expected.Set(MemberDirectory.SwimMembers(_control.Topology));
+        _round = new ControlRound(_control, store, ControlAddress, this);
+        _round.Start();
         Up = true;
         _crashIn = null;
         _pausedUntil = TimeSpan.Zero;
@@ -404,7 +405,4 @@ internal sealed partial class SimulatedNode
         Array.ForEach(due.Inputs, Post);
         return true;
     }
-
-    private static List<HostPort> Seeds(Topology topology) =>
-        [.. topology.Machines.Select(node => new HostPort(node.Endpoints.Host, node.Endpoints.SwimPort))];
 }

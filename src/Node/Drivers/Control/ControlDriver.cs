@@ -1,3 +1,4 @@
+using Trefoil.Consensus.Membership;
 using Trefoil.ControlPlane;
 using Trefoil.Hosting.Threads;
 using Trefoil.Node.Drivers.Peers;
@@ -16,20 +17,20 @@ internal sealed record ControlCallbacks
     /// <summary>Refuse or accept writes; returns the number of keys once refusing has taken effect.</summary>
     public required Func<bool, long> Fence { get; init; }
 
-    /// <summary>Effects for SWIM: evict, admit, rebase, gossip a version.</summary>
-    public required Action<ControlEffect> Gossip { get; init; }
+    /// <inheritdoc cref="IControlPort.Rebase"/>
+    public required Action<NodeId> Rebased { get; init; }
 
-    /// <summary>A lease: its epoch, and until when it holds, as a timestamp of the driver's clock.</summary>
-    public required Action<ulong, long> Leased { get; init; }
+    /// <inheritdoc cref="IControlPort.Gossip"/>
+    public required Func<Action<Swim>, bool> Gossip { get; init; }
 
-    /// <summary>A lease of any key member, with such timestamps for the end of its promise and its own.</summary>
-    internal Action<ControlEffect.Lease, long, long> MemberLeased { get; init; } = static (_, _, _) => { };
+    /// <summary>A key member's lease, and the ends of its promise and of itself, on the driver's clock.</summary>
+    public required Action<ControlEffect.Lease, long, long> Leased { get; init; }
 
     /// <summary>An event for the log.</summary>
     public required Action<ControlEvent, string> Note { get; init; }
 
     /// <summary>A warning that peers have sent invalid Raft messages.</summary>
-    internal Action<string> Refused { get; init; } = static _ => { };
+    public required Action<string> Refused { get; init; }
 
     /// <summary>The disk failed, a committed entry is unknown or an invariant is broken. Must not return.</summary>
     public required Action<Exception> Fatal { get; init; }
@@ -39,12 +40,12 @@ internal sealed record ControlCallbacks
 }
 
 /// <summary>The thread that owns a <see cref="ControlNode"/>: one bounded inbox, one loop, effects performed in order.</summary>
-internal sealed class ControlDriver : IDisposable
+internal sealed class ControlDriver : IControlPort, IDisposable
 {
     private readonly ControlNode _node;
     private readonly ControlStore _store;
     private readonly PeerTransport _transport;
-    private readonly HostPort _self;
+    private readonly ControlRound _round;
     private readonly ControlCallbacks _callbacks;
     private readonly RaftThread<ControlInput> _thread;
     private readonly List<ControlEffect> _effects = [];
@@ -67,7 +68,7 @@ internal sealed class ControlDriver : IDisposable
         _node = node;
         _store = store;
         _transport = transport;
-        _self = self;
+        _round = new(node, store, self, this);
         _callbacks = callbacks;
         _thread = new("control", time)
         {
@@ -90,6 +91,7 @@ internal sealed class ControlDriver : IDisposable
     /// <summary>Starts the loop.</summary>
     public void Start()
     {
+        _round.Start();
         _answers.Start();
         _thread.Start();
     }
@@ -137,6 +139,31 @@ internal sealed class ControlDriver : IDisposable
         _answers.Dispose();
     }
 
+    void IControlPort.Send(PeerIdentity from, HostPort to, ControlMessage message)
+    {
+        var envelope = new PeerEnvelope(_node.Identity.ClusterName, from.Cluster, from.Node, from.Address);
+        _transport.Send(to, envelope, message);
+    }
+
+    void IControlPort.PostLater(ControlInput input) => Post(input);
+
+    void IControlPort.Publish(Topology topology) => _callbacks.Published(topology);
+
+    void IControlPort.Answer(ControlEffect.Answer answer) => Answer(answer.Token, answer.Result);
+
+    long IControlPort.FenceWrites() => _callbacks.Fence(true);
+
+    void IControlPort.AcceptWrites() => _callbacks.Fence(false);
+
+    void IControlPort.TakeLease(ControlEffect.Lease lease) =>
+        _callbacks.Leased(lease, _thread.TimestampOf(lease.Promised), _thread.TimestampOf(lease.Until));
+
+    void IControlPort.Rebase(NodeId self) => _callbacks.Rebased(self);
+
+    bool IControlPort.Gossip(Action<Swim> change) => _callbacks.Gossip(change);
+
+    void IControlPort.Note(ControlEffect.Note note) => _callbacks.Note(note.Event, note.Detail);
+
     private void Round(TimeSpan now, List<ControlInput> inputs)
     {
         foreach (var input in inputs)
@@ -145,58 +172,10 @@ internal sealed class ControlDriver : IDisposable
         }
 
         _node.Tick(now, _effects);
-        Perform(_effects);
+        _effects.ForEach(_round.Perform);
         _effects.Clear();
         Status = _node.Status();
         _firstRound.TrySetResult();
-    }
-
-    private void Perform(List<ControlEffect> effects)
-    {
-        foreach (var effect in effects)
-        {
-            switch (effect)
-            {
-                case ControlEffect.Send send:
-                    var sender = send.Member.IsNone ? _node.Identity.Node : send.Member;
-                    var envelope = new PeerEnvelope(_node.Identity.ClusterName, send.Cluster, sender, _self);
-                    _transport.Send(send.To, envelope, send.Message);
-                    break;
-                case ControlEffect.Publish publish:
-                    _callbacks.Published(publish.Topology);
-                    break;
-                case ControlEffect.Answer answer:
-                    Answer(answer.Token, answer.Result);
-                    break;
-                case ControlEffect.Fence fence:
-                    var keys = _callbacks.Fence(fence.On);
-                    if (fence.On)
-                    {
-                        Post(new ControlInput.Fenced(keys));
-                    }
-
-                    break;
-                case ControlEffect.Lease lease:
-                    var until = _thread.TimestampOf(lease.Until);
-                    _callbacks.MemberLeased(lease, _thread.TimestampOf(lease.Promised), until);
-                    if (lease.Member.IsNone)
-                    {
-                        _callbacks.Leased(lease.Epoch, until);
-                    }
-
-                    break;
-                case ControlEffect.Note note:
-                    _callbacks.Note(note.Event, note.Detail);
-                    break;
-                default:
-                    if (!_store.Perform(effect))
-                    {
-                        _callbacks.Gossip(effect);
-                    }
-
-                    break;
-            }
-        }
     }
 
     private void Answer(ulong token, CommandResult result)
