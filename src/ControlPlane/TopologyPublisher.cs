@@ -14,7 +14,8 @@ internal sealed class TopologyPublisher(LocalMember local)
     public bool IsBehind => !ReferenceEquals(_published, local.Topology);
 
     /// <summary>Read barriers rely on a node never returning to owners older than those that it has reported, and a
-    /// switchover on its never returning to an older role.</summary>
+    /// switchover on its never returning to an older role. A node that holds keys must not come back as one whose
+    /// cluster is still forming, which only a majority could end.</summary>
     public void Publish()
     {
         var topology = local.Topology;
@@ -24,7 +25,8 @@ internal sealed class TopologyPublisher(LocalMember local)
         var hasNewRole = ClusterRole.Of(topology).Generation != ClusterRole.Of(_published ?? Topology.Empty).Generation;
         var hasNewMark =
             topology.SettingOf(PortableSettings.RestoreKey) != _published?.SettingOf(PortableSettings.RestoreKey);
-        if (hasNewOwners || hasNewRole || hasNewMark)
+        var hasOpened = _published?.IsUnopened() == true && !topology.IsUnopened();
+        if (hasNewOwners || hasNewRole || hasNewMark || hasOpened)
         {
             local.SaveTopology(durable: true);
         }

@@ -37,6 +37,26 @@ public sealed class StoredTopologyTests
         Assert.Equal(bench[0].Core.Topology.Nodes[0].Endpoints, stored.Nodes[0].Endpoints);
     }
 
+    [Fact]
+    public void A_node_that_has_shown_its_cluster_open_never_restarts_as_forming()
+    {
+        var bench = ControlBench.Of(3);
+        bench.Await(
+            bench.Propose(0, id => new TopologyCommand.SetSetting(id, PlacementSettings.Key, PlacementSettings.Forming)), 0);
+        Assert.True(bench[0].Core.Topology.IsUnopened());
+
+        bench.Propose(0, id => new TopologyCommand.AssignSlots(id, ControlBench.IdOf(0), [new SlotRange(0, 16383)]));
+        bench.Run(TimeSpan.FromSeconds(2));
+
+        Assert.All([bench[0], bench[1], bench[2]], node =>
+        {
+            var shown = node.Performed.FindIndex(effect => effect is ControlEffect.Publish { Topology.AssignedSlots: > 0 });
+            var saved = new TopologyMachine();
+            Assert.True(saved.TryRestore(node.Performed[..shown].OfType<ControlEffect.SaveTopology>().Last().Snapshot));
+            Assert.NotEqual(0, saved.Topology.AssignedSlots);
+        });
+    }
+
     private static void SetColor(ControlBench bench, string value)
     {
         var token = bench.Propose(0, request => new TopologyCommand.SetSetting(request, "color", value));
