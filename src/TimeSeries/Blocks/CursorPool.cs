@@ -16,6 +16,7 @@ internal sealed class CursorPool(
     /// <summary>Bounds the memory of a reader, since each keeps a cursor and the blocks of a series.</summary>
     private const int MostShortSeries = 256;
 
+    private readonly List<BlockCursor> _all = [];
     private readonly Stack<BlockCursor> _ascending = new();
     private readonly Stack<BlockCursor> _descending = new();
     private readonly Dictionary<Partition, ShortSeries> _blocks = [];
@@ -26,8 +27,15 @@ internal sealed class CursorPool(
     public BlockLayout Layout => layout;
 
     /// <summary>A cursor that stands anywhere: seek first.</summary>
-    public BlockCursor Rent(bool descending) =>
-        Free(descending).TryPop(out var cursor) ? cursor : new BlockCursor(this, descending);
+    public BlockCursor Rent(bool descending)
+    {
+        if (!Free(descending).TryPop(out var cursor))
+        {
+            _all.Add(cursor = new BlockCursor(this, descending));
+        }
+
+        return cursor;
+    }
 
     public void Return(BlockCursor cursor) => Free(cursor.IsDescending).Push(cursor);
 
@@ -68,9 +76,10 @@ internal sealed class CursorPool(
         return reader?.Of(series);
     }
 
+    /// <summary>Also closes the cursors that a failed read has not returned, which would keep the store locked.</summary>
     public void Dispose()
     {
-        foreach (var cursor in _ascending.Concat<IDisposable>(_descending).Concat(_blocks.Values).Concat(_versions.Values))
+        foreach (var cursor in _all.Concat<IDisposable>(_blocks.Values).Concat(_versions.Values))
         {
             cursor.Dispose();
         }

@@ -112,32 +112,26 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
     {
         var cells = new Cell[request.References.Count];
         var columns = new FieldColumn?[cells.Length];
-        try
+        for (var i = 0; i < cells.Length; i++)
         {
-            for (var i = 0; i < cells.Length; i++)
+            var reference = request.References[i];
+            columns[i] = reference.Type == DataType.Tag ? null : Open(reference, windows);
+            if (columns[i] is null && reference.Type is DataType.Tag or DataType.Unknown)
             {
-                var reference = request.References[i];
-                columns[i] = reference.Type == DataType.Tag ? null : Open(reference, windows);
-                if (columns[i] is null && reference.Type is DataType.Tag or DataType.Unknown)
-                {
-                    // A tag that is missing shows as nothing, and compares as the empty text.
-                    var value = series[reference.Name];
-                    cells[i] = value.Length > 0 || i >= request.Width ? Cell.Of(value) : default;
-                }
-            }
-
-            if (!request.HasDriver || columns[0] is not null)
-            {
-                Read(request, cells, columns, maxRows, rows);
+                // A tag that is missing shows as nothing, and compares as the empty text.
+                var value = series[reference.Name];
+                cells[i] = value.Length > 0 || i >= request.Width ? Cell.Of(value) : default;
             }
         }
-        finally
+
+        if (!request.HasDriver || columns[0] is not null)
         {
-            // An open cursor would keep the store locked, also after it is closed for a repair.
-            foreach (var column in columns)
-            {
-                column?.Dispose();
-            }
+            Read(request, cells, columns, maxRows, rows);
+        }
+
+        foreach (var column in columns)
+        {
+            column?.Dispose();
         }
     }
 

@@ -1,6 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Blocks;
+using Trefoil.Unit.Storage.Ordered;
 using Xunit;
 
 namespace Trefoil.Unit.TimeSeries.Blocks;
@@ -55,6 +56,30 @@ public sealed class CursorPoolTests
         Assert.All(Enumerable.Range(0, 1000), series => Assert.True(pool.TryGet(1, Key(series, 1, 1), new())));
         Assert.Equal(gets, counted.Gets);
         Assert.InRange(counted.Seeks, 1, seeks);
+    }
+
+    [Fact]
+    public void A_cursor_that_a_failed_read_never_returns_does_not_keep_the_store_locked()
+    {
+        using var directory = new RocksDirectory();
+        var (store, batch) = (directory.Open(), new OrderedBatch());
+        for (var time = 0; time < 100; time++)
+        {
+            batch.Put(Key(1, 0, time), [1]);
+        }
+
+        store.Write(batch);
+        var pool = new CursorPool(store.Snapshot(), new([], []));
+        var cursor = pool.Rent(descending: false);
+        cursor.Seek(new(1, 1), 0, 0, 100);
+        Assert.True(cursor.MoveNext());
+
+        pool.Dispose();
+        store.Dispose();
+
+        using var reopened = directory.Open();
+        Assert.True(reopened.Contains(Key(1, 0, 0)));
+        GC.KeepAlive(cursor);
     }
 
     private static MemoryOrderedStore Filled(int count, Func<int, int> groups)
