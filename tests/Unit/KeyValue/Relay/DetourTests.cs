@@ -60,6 +60,7 @@ public sealed class DetourTests : IDisposable
         await client.SendAsync("INCR n\r\n");
         await Eventually.True("it was refused once", () => nodes[2].Server.Statistics.Connections.Value >= 2, Deadline);
         Assert.Equal(1, nodes[1].Server.Statistics.Connections.Value);
+        Assert.StartsWith("this node cannot reach the primary at 127.0.0.1:", nodes[1].Server.Primary.Obstacle);
 
         nodes[2].Cluster.Health.Clear();
         Assert.Equal((":1", ":2"), (await client.ReplyAsync(), await client.CallAsync("INCR", "n")));

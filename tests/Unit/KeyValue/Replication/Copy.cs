@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Trefoil.KeyValue.Cluster;
+using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.KeyValue.Engine.Log;
 using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.KeyValue.Engine.Store;
@@ -66,6 +67,9 @@ internal sealed class Copy : IDisposable
     public bool IsSyncDue { get; set; } = true;
 
     public KeyLog Log => Storage.Log;
+
+    /// <summary>The newest record that any slot has. After a snapshot, the log must reach it to be consistent.</summary>
+    public ulong NewestSlotLsn => Enumerable.Range(0, Tables.Count).Max(slot => Keys.ExistingTable(slot)?.LastLsn ?? 0);
 
     public static Copy Open(MemoryDisk disk, FakeClock? clock = null, bool appendOnly = true, long backlogBytes = 1 << 20, SyncPolicy policy = SyncPolicy.EverySecond,
         ScriptedCluster? cluster = null, Func<KeyStorageOptions, KeyStorageOptions>? adjust = null)

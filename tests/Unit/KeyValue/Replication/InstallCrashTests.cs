@@ -45,7 +45,8 @@ public sealed class InstallCrashTests
             replica.Replica.Receive(1, 0, made.Bytes);
             replica.Replica.Install(1);
             Assert.Equal(new ReplicaInput.Installed(1, true), replica.Told());
-            consistentLsn = replica.Replica.ConsistentLsn;
+            consistentLsn = replica.NewestSlotLsn;
+            Assert.Equal(consistentLsn, replica.Replica.ConsistentLsn);
             Assert.InRange(consistentLsn, made.CoveredLsn + 1, primary.Replica.LastLsn);
             Assert.False(replica.Storage.Snapshots.TryStart(isRewrite: false, out _));
         }

@@ -123,6 +123,7 @@ internal sealed class Pipe(Prng random)
         {
             Installed++;
             Assert.Equal(coveredLsn, replica.Replica.LastLsn);
+            Assert.Equal(Math.Max(coveredLsn, replica.NewestSlotLsn), replica.Replica.ConsistentLsn);
             Assert.InRange(replica.Replica.ConsistentLsn, coveredLsn, primary.Replica.LastLsn);
         }
     }
