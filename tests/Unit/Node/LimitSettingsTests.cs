@@ -127,7 +127,7 @@ public sealed class LimitSettingsTests : IDisposable
         var listing = SendAsync(node.LineProtocolPort, "/query?q=SHOW+QUERIES%3BSHOW+DATABASES");
         Assert.Contains("mean", (await SendAsync(node.LineProtocolPort, "/query?q=SHOW+QUERIES")).Body);
         Assert.Contains("no such query id", (await SendAsync(node.LineProtocolPort, "/query?q=KILL+QUERY+99")).Body);
-        await running.Content.CopyToAsync(Stream.Null, Cancellation);
+        running.Dispose(); // Reading it to its end could take longer than a query waits for its turn.
 
         Assert.Contains("SHOW QUERIES", (await listing).Body);
         Assert.DoesNotContain("mean", (await listing).Body);
