@@ -3,6 +3,7 @@ using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.KeyValue.Settings;
 using Trefoil.Security;
+using Trefoil.Sharding;
 using Trefoil.Wire.Resp;
 
 namespace Trefoil.KeyValue.Commands;
@@ -104,6 +105,12 @@ internal sealed partial class Connection
 
     /// <summary>The client sees a replica of that server.</summary>
     internal bool SeesReplica => (ScriptCaller ?? this).Route.State == RouteState.Replica;
+
+    /// <summary>The primary that ROLE, INFO and HELLO name; null if they show a primary.</summary>
+    /// <remarks>A former primary relays the clients of its data port. If they saw two primaries, they could choose that
+    /// node, and StackExchange.Redis would not always leave it when it stops.</remarks>
+    internal NodeRecord? ShownPrimary => _member.Cluster.Topology.Find(
+        IsRelayed && Route.IsFromDataPort ? _member.Cluster.Self : _member.View.Primary);
 
     /// <summary>The client sent READONLY, so replicas may serve its reads.</summary>
     public bool ReadOnly { get; internal set; }

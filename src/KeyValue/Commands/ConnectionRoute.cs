@@ -43,6 +43,9 @@ internal class ConnectionRoute
     /// <summary>The client expects a standalone Redis server, so it must never be redirected.</summary>
     public bool IsAtPrimary => _state is RouteState.Direct or RouteState.Incoming;
 
+    /// <summary>The client is relayed from the port that Sentinel names for another node.</summary>
+    public bool IsFromDataPort { get; protected set; }
+
     /// <summary>The relay at the other end is due to hear how far the log has come. Any thread may set it.</summary>
     public bool HasNews { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

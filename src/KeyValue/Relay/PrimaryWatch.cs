@@ -1,3 +1,4 @@
+using System.Net;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.Primitives;
@@ -83,6 +84,14 @@ internal sealed class PrimaryWatch(
         _ when member.Replication.Status is { LacksCopies: true } => $"it lacks a second copy. {Refusals.MissingNode}",
         _ => "a failover has not finished",
     };
+
+    /// <summary>Whether Sentinel names a node by the port of this address.</summary>
+    public bool IsDataPort(string address)
+    {
+        var topology = View.Topology;
+        var ports = topology.Machines.Select(node => NodeSettings.NumberOf(topology, NodeSettings.DataPort, node.Id));
+        return IPEndPoint.TryParse(address, out var dialed) && dialed.Port > 0 && ports.Contains(dialed.Port);
+    }
 
     /// <summary>Whether this node is still the primary, in the same term of its gate.</summary>
     public bool StillServes(int term)

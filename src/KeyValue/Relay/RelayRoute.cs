@@ -437,6 +437,7 @@ internal sealed class RelayRoute(
         }
 
         start += length;
+        IsFromDataPort = watch.IsDataPort(preamble.Dialed);
         return Serve(preamble.Keep);
     }
 

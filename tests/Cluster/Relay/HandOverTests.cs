@@ -128,10 +128,20 @@ public sealed class HandOverTests(HandOverTests.Zoned cluster) : IClassFixture<H
 
         using var promoted = await cluster.ConnectAsync(SentinelOf(nodes[1]) + 1);
         using var admin = await LocalAsync(nodes[1]);
+        using var former = await cluster.ConnectAsync(SentinelOf(nodes[0]) + 1);
+        using var plain = await cluster.ConnectAsync(nodes[0]);
         await promoted.CallAsync("SELECT 3");
+        await former.CallAsync("SELECT 3");
         Assert.Equal("OK", await admin.CallAsync("CLUSTER FAILOVER"));
         Assert.Equal("2", await promoted.CallAsync("INCR a"));
         Assert.StartsWith("master", await promoted.CallAsync("ROLE"));
+
+        // The former primary keeps its clients, but only the one at the RESP port may take it for the primary.
+        Assert.Equal("3", await former.CallAsync("INCR a"));
+        Assert.StartsWith($"slave 127.0.0.1 {nodes[1].Port} connected", await former.CallAsync("ROLE"));
+        Assert.Matches("(?s)role:slave.*master_link_status:up", await former.CallAsync("INFO replication"));
+        Assert.Contains("role replica", await former.CallAsync("HELLO 2"), StringComparison.Ordinal);
+        Assert.StartsWith("master", await plain.CallAsync("ROLE"));
     }
 
     [Fact]

@@ -139,7 +139,7 @@ internal sealed class ConnectionCommands(Guard guard)
         reply.Bulk("mode"u8);
         reply.Bulk(context.Client.SeesStandalone ? "standalone"u8 : "cluster"u8);
         reply.Bulk("role"u8);
-        reply.Bulk(context.Member.View.IsReplica ? "replica"u8 : "master"u8);
+        reply.Bulk(context.Client.ShownPrimary is null ? "master"u8 : "replica"u8);
         reply.Bulk("modules"u8);
         reply.Array(0);
         if (zone.Length > 0)

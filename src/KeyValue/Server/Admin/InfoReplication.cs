@@ -16,7 +16,7 @@ internal static class InfoReplication
         var shard = topology.ShardOf(server.Cluster.Self);
         var status = server.Replication.Status;
         var offset = ClusterReplies.OffsetHere(server.Member);
-        if (topology.Find(server.Member.View.Primary) is { } primary)
+        if (text.Primary is { } primary)
         {
             text.Add("role", "slave");
             Replica(text, server, primary, status, offset);
@@ -55,8 +55,9 @@ internal static class InfoReplication
 
     private static void Replica(InfoText text, KeyValueServer server, NodeRecord primary, ReplicaStatus? status, long offset)
     {
-        var silence = status?.LastHeard is { } heard ? server.Replication.SecondsSince(heard) : -1;
-        var isUp = status is { LinkUp: true, Syncing: false };
+        var isRelayed = primary.Id == server.Cluster.Self;
+        var silence = isRelayed ? 0 : status?.LastHeard is { } heard ? server.Replication.SecondsSince(heard) : -1;
+        var isUp = isRelayed || status is { LinkUp: true, Syncing: false };
         text.Add("master_host", primary.Endpoints.Host);
         text.Add("master_port", primary.Endpoints.RespPort);
         text.Add("master_link_status", isUp ? "up" : "down");

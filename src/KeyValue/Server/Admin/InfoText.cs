@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Trefoil.Sharding;
 
 namespace Trefoil.KeyValue.Server.Admin;
 
@@ -10,6 +11,9 @@ internal sealed class InfoText
 
     /// <summary>Whether the reply presents this node as a standalone Redis server.</summary>
     public bool IsStandalone { get; init; }
+
+    /// <inheritdoc cref="Commands.Connection.ShownPrimary"/>
+    public NodeRecord? Primary { get; init; }
 
     public void Begin(string section)
     {

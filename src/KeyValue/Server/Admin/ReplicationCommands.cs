@@ -40,13 +40,13 @@ internal static class ReplicationCommands
         var reply = context.Reply;
         var status = context.Server.Replication.Status;
         var topology = context.Cluster.Topology;
-        if (topology.Find(context.Server.Member.View.Primary) is { } primary)
+        if (context.Client.ShownPrimary is { } primary)
         {
             reply.Array(5);
             reply.Bulk("slave"u8);
             reply.Bulk(primary.Endpoints.Host);
             reply.Integer(primary.Endpoints.RespPort);
-            reply.Bulk(LinkState(status));
+            reply.Bulk(primary.Id == context.Cluster.Self ? "connected" : LinkState(status));
             reply.Integer(ClusterReplies.OffsetHere(context.Member));
             return;
         }
