@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 
 namespace Trefoil.Unit.Tidy;
 
@@ -22,7 +24,7 @@ internal static partial class FolderOrder
     public static IEnumerable<string> Violations(
         List<string[]> rows, string root, IEnumerable<(string Path, string Text)> files)
     {
-        var sources = files.Select(file => (file.Path, Code: CSharpText.Blank(file.Text)))
+        var sources = files.Select(file => (file.Path, Code: CodeOf(file.Text)))
             .Select(file => (file.Path, file.Code, Space: Namespace().Match(file.Code).Groups[1].Value,
                 Layer: LayerOf(LayerOf(file.Path) < 0 ? FolderOf(file.Path) : file.Path))).ToList();
 
@@ -51,6 +53,21 @@ internal static partial class FolderOrder
         });
 
         int LayerOf(string folder) => rows.FindIndex(row => row.Contains(folder));
+    }
+
+    /// <summary>The source with its comments and the text of its literals blanked out.</summary>
+    private static string CodeOf(string source)
+    {
+        var code = source.Select(each => each == '\n' ? each : ' ').ToArray();
+        foreach (var token in CSharpSyntaxTree.ParseText(source).GetRoot().DescendantTokens().Where(IsCode))
+        {
+            source.CopyTo(token.SpanStart, code, token.SpanStart, token.Span.Length);
+        }
+
+        return new(code);
+
+        static bool IsCode(SyntaxToken token) => token.IsKind(SyntaxKind.IdentifierToken) || token.IsKeyword()
+            || SyntaxFacts.IsPunctuation(token.Kind());
     }
 
     [GeneratedRegex(@"^\| Folder \| Contents \|\n\|---\|---\|\n(\| (?<row>[^|]+) \|.*\n)+", RegexOptions.Multiline)]

@@ -1,4 +1,7 @@
 using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Trefoil.Unit.Tidy;
 
@@ -16,9 +19,17 @@ internal static partial class TidyRules
         ["nuget" + ".org", "npmjs" + ".org", "npmjs" + ".com", "pypi" + ".org", "jf" + "rog", "arti" + "factory", "nexus" + ".", "pkgs." + "dev.azure"];
 
     public static IEnumerable<string> FunctionTooLong(string path, string text) =>
-        CSharpText.Members(text)
-            .Where(member => member.Lines > MaxFunctionLines)
-            .Select(member => $"{path}:{member.Line}: {member.Lines} lines, more than {MaxFunctionLines}: {member.Header}");
+        from function in Functions(text)
+        let span = function.GetLocation().GetLineSpan()
+        let lines = span.EndLinePosition.Line - span.StartLinePosition.Line + 1
+        where lines > MaxFunctionLines
+        select $"{path}:{span.StartLinePosition.Line + 1}: {lines} lines, more than {MaxFunctionLines}";
+
+    /// <summary>Methods, constructors and properties. One with an initializer is a table, and no function.</summary>
+    public static IEnumerable<SyntaxNode> Functions(string text) => CSharpSyntaxTree.ParseText(text).GetRoot()
+        .DescendantNodes(node => node is CompilationUnitSyntax or BaseNamespaceDeclarationSyntax or TypeDeclarationSyntax)
+        .Where(node => node is BaseMethodDeclarationSyntax or BasePropertyDeclarationSyntax)
+        .Where(node => node is not PropertyDeclarationSyntax { Initializer: not null });
 
     public static IEnumerable<string> BannedWord(string path, string text) =>
         BannedWords.Where(word => Regex.IsMatch(text, $@"\b{word}\b"))

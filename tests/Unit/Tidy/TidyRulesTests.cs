@@ -25,7 +25,7 @@ public sealed class TidyRulesTests
         var functions = string.Concat(Enumerable.Repeat("void M()\n{\nx();\n}\n\n", 50));
 
         Assert.Empty(TidyRules.FunctionTooLong("a.cs", $"class C\n{{\n{table}{records}{functions}}}\n"));
-        Assert.Equal(50, CSharpText.Members($"class C\n{{\n{functions}}}\n").Count());
+        Assert.Equal(50, TidyRules.Functions($"class C\n{{\n{functions}}}\n").Count());
     }
 
     [Theory]
