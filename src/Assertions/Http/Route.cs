@@ -51,6 +51,9 @@ internal sealed record Route(
     /// <inheritdoc cref="RouteRule.IsBulk"/>
     public bool IsBulk { get; init; }
 
+    /// <summary>The name in the pattern's braces; null if it has none.</summary>
+    public string? Variable => Pattern.Split('{', '}') is [_, var name, _] ? name : null;
+
     public Endpoint Endpoint { get; } = new(null, null, Pattern);
 
     /// <summary>Whether the path is one of this route's, and what stands for its variable.</summary>

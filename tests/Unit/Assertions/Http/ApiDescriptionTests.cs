@@ -20,6 +20,21 @@ public class ApiDescriptionTests
     }
 
     [Fact]
+    public void Every_written_part_of_the_description_belongs_to_a_route()
+    {
+        var (parts, routes) = (OpenApi.ReadParts(), RouteTable.Of(null, null, null, new ApiMetrics(), default));
+        foreach (var (name, operation) in parts["operations"]!.AsObject())
+        {
+            var route = Assert.Single(routes, route => $"{route.Method} {route.Pattern}" == name);
+            Assert.All(operation!["parameters"]?.AsObject() ?? [], own => Assert.True(Takes(route, own.Key), own.Key));
+        }
+
+        Assert.All(parts["parameters"]!.AsObject(), shared => Assert.Contains(routes, route => Takes(route, shared.Key)));
+
+        static bool Takes(Route route, string name) => route.Parameters.Contains(name) || route.Variable == name;
+    }
+
+    [Fact]
     public void The_description_names_every_parameter_of_every_route_and_no_other()
     {
         using var description = JsonDocument.Parse(OpenApi.Bytes);
