@@ -24,7 +24,7 @@ internal sealed class RelayedClient(KeyProxy proxy, SecureSocket client, Action 
     /// <param name="receive">The client's next bytes, valid until the next call; none at the end of its input.</param>
     public async Task<string?> RunAsync(Replay session, Func<ValueTask<ReadOnlyMemory<byte>>> receive)
     {
-        _cycle.Keep = KeepRequest.New(hasReceipts: true, session.Silent);
+        _cycle.Keep = KeepRequest.New(session.Silent);
         if (await LinkAsync(isUrgent: true) is { } refusal)
         {
             return refusal;

@@ -22,9 +22,9 @@ internal sealed class Arrival
     private Arrival(Connection client, Guard guard, KeepRequest keep, Outcome outcome, Terms terms)
     {
         (_client, _keep, _term) = (client, keep, terms.Term);
-        _input = new(keep.Once?.Origin ?? 0);
+        _input = new(keep.Progress.Origin);
         _logged = outcome as Outcome.Logged;
-        _journal = terms is { IsRelayed: true, WritesReceipts: true } && keep.Once is not null
+        _journal = terms is { IsRelayed: true, WritesReceipts: true }
             ? new(client, guard, keep, _input, _term)
             : null;
         _checkpoints = terms.IsRelayed ? new(client, guard, keep, _input, _journal) : null;
@@ -40,7 +40,7 @@ internal sealed class Arrival
     public bool IsResuming => _keep.Resumes && (!_isRebuilt || _logged is not null);
 
     /// <summary>How much of the input that was sent to an earlier primary has not run here yet.</summary>
-    public long DoubtfulBytes => _keep.Resumes ? _keep.Once!.Value.Doubtful - _input.Consumed : 0;
+    public long DoubtfulBytes => _keep.Resumes ? _keep.Progress.Doubtful - _input.Consumed : 0;
 
     /// <summary>A final checkpoint would say that the unanswered input has run nowhere. A relay can do without one.</summary>
     public bool MayLeave => !IsResuming && !(HasCheckpoints && DoubtfulBytes > 0);
@@ -92,7 +92,7 @@ internal sealed class Arrival
     {
         _input.Begin(from, to);
         _journal?.BeginCommand();
-        var isDoubtful = _keep.Resumes && _input.CommandEnd <= _keep.Once!.Value.Doubtful;
+        var isDoubtful = _keep.Resumes && _input.CommandEnd <= _keep.Progress.Doubtful;
         _client.Repetition = isDoubtful ? Repetition.Possible : Repetition.None;
         _client.Waited = _hasBegun ? default : _keep.Waited;
     }
@@ -137,7 +137,7 @@ internal sealed class Arrival
     private static Outcome OutcomeOf(KeepRequest keep, KeyLog? log, Terms terms)
     {
         var mayHaveLostRecords = !terms.WritesReceipts || terms.LossyEpoch > keep.After;
-        var (_, replied, delivered, lsn, _) = keep.Once!.Value;
+        var (_, replied, delivered, lsn, _) = keep.Progress;
         return log is null || mayHaveLostRecords
             ? new Outcome.Unknown()
             : log.OutcomeOf(Journal.IdOf(keep.Token), replied, delivered, lsn);

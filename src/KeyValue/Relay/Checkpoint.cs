@@ -33,10 +33,7 @@ internal enum CheckpointKind : byte
 internal readonly record struct Checkpoint(CheckpointKind Kind, long Answered, int Silent, int ScriptBytes)
 {
     public const int TokenBytes = 12;
-    public const int HeaderBytes = TokenBytes + 17;
-
-    /// <summary>On a link with receipts, the header ends with <see cref="Lsn"/> and <see cref="WaitedMs"/>.</summary>
-    public const int LongHeaderBytes = HeaderBytes + 12;
+    public const int HeaderBytes = TokenBytes + 29;
 
     /// <summary>All records of the input after <see cref="Answered"/> have a higher LSN; 0 if they get no receipts.</summary>
     public ulong Lsn { get; init; }
@@ -48,30 +45,25 @@ internal readonly record struct Checkpoint(CheckpointKind Kind, long Answered, i
     public static byte[] NewToken() =>
         Array.ConvertAll(RandomNumberGenerator.GetBytes(TokenBytes), static each => (byte)(each | 0x80));
 
-    /// <summary>The header is of either length, exactly.</summary>
-    public static Checkpoint Read(ReadOnlySpan<byte> header)
+    public static Checkpoint Read(ReadOnlySpan<byte> header) => new(
+        (CheckpointKind)header[TokenBytes], BinaryPrimitives.ReadInt64LittleEndian(header[(TokenBytes + 1)..]),
+        BinaryPrimitives.ReadInt32LittleEndian(header[(TokenBytes + 9)..]),
+        BinaryPrimitives.ReadInt32LittleEndian(header[(TokenBytes + 13)..]))
     {
-        var isLong = header.Length == LongHeaderBytes;
-        return new(
-            (CheckpointKind)header[TokenBytes], BinaryPrimitives.ReadInt64LittleEndian(header[(TokenBytes + 1)..]),
-            BinaryPrimitives.ReadInt32LittleEndian(header[(TokenBytes + 9)..]),
-            BinaryPrimitives.ReadInt32LittleEndian(header[(TokenBytes + 13)..]))
-        {
-            Lsn = isLong ? BinaryPrimitives.ReadUInt64LittleEndian(header[HeaderBytes..]) : 0,
-            WaitedMs = isLong ? BinaryPrimitives.ReadUInt32LittleEndian(header[(HeaderBytes + 8)..]) : 0,
-        };
-    }
+        Lsn = BinaryPrimitives.ReadUInt64LittleEndian(header[(TokenBytes + 17)..]),
+        WaitedMs = BinaryPrimitives.ReadUInt32LittleEndian(header[(TokenBytes + 25)..]),
+    };
 
-    public void Write(RespWriter output, ReadOnlySpan<byte> token, bool isLong = false)
+    public void Write(RespWriter output, ReadOnlySpan<byte> token)
     {
-        Span<byte> header = stackalloc byte[LongHeaderBytes];
+        Span<byte> header = stackalloc byte[HeaderBytes];
         token.CopyTo(header);
         header[TokenBytes] = (byte)Kind;
         BinaryPrimitives.WriteInt64LittleEndian(header[(TokenBytes + 1)..], Answered);
         BinaryPrimitives.WriteInt32LittleEndian(header[(TokenBytes + 9)..], Silent);
         BinaryPrimitives.WriteInt32LittleEndian(header[(TokenBytes + 13)..], ScriptBytes);
-        BinaryPrimitives.WriteUInt64LittleEndian(header[HeaderBytes..], Lsn);
-        BinaryPrimitives.WriteUInt32LittleEndian(header[(HeaderBytes + 8)..], WaitedMs);
-        output.Raw(isLong ? header : header[..HeaderBytes]);
+        BinaryPrimitives.WriteUInt64LittleEndian(header[(TokenBytes + 17)..], Lsn);
+        BinaryPrimitives.WriteUInt32LittleEndian(header[(TokenBytes + 25)..], WaitedMs);
+        output.Raw(header);
     }
 }

@@ -5,11 +5,9 @@ namespace Trefoil.KeyValue.Relay;
 /// <summary>Separates a primary's checkpoints from its replies, however the stream is cut into reads.</summary>
 /// <param name="token">Marks the checkpoints.</param>
 /// <param name="silent">The number of commands at the start of the input that get no reply.</param>
-/// <param name="isLong">The link has receipts, and so the longer header.</param>
-internal sealed class CheckpointReader(byte[] token, int silent = 0, bool isLong = false)
+internal sealed class CheckpointReader(byte[] token, int silent = 0)
 {
     private readonly ArrayBufferWriter<byte> _partial = new();
-    private readonly int _headerBytes = isLong ? Checkpoint.LongHeaderBytes : Checkpoint.HeaderBytes;
     private byte[] _script = [];
 
     /// <summary>The number of checkpoints so far, without those that only raise the LSN.</summary>
@@ -73,12 +71,12 @@ internal sealed class CheckpointReader(byte[] token, int silent = 0, bool isLong
 
     private bool TryRead(ref ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < _headerBytes)
+        if (bytes.Length < Checkpoint.HeaderBytes)
         {
             return false;
         }
 
-        var next = Checkpoint.Read(bytes[.._headerBytes]);
+        var next = Checkpoint.Read(bytes[..Checkpoint.HeaderBytes]);
         var isRefresh = next.Kind == CheckpointKind.Refresh;
         if (next is not { Kind: <= CheckpointKind.Refresh, Silent: >= 0, ScriptBytes: >= -1 }
             || (next.Answered < Newest.Answered && !isRefresh))
@@ -86,7 +84,7 @@ internal sealed class CheckpointReader(byte[] token, int silent = 0, bool isLong
             throw new InvalidDataException("The primary sent a malformed checkpoint.");
         }
 
-        var rest = bytes[_headerBytes..];
+        var rest = bytes[Checkpoint.HeaderBytes..];
         if (rest.Length < next.ScriptBytes)
         {
             return false;

@@ -12,7 +12,6 @@ namespace Trefoil.KeyValue.Relay;
 internal sealed class CheckpointWriter(
     Connection client, Guard guard, KeepRequest keep, InputPosition input, Journal? journal)
 {
-    private readonly bool _isLong = keep.Once is not null;
     private long _told = input.Origin;
     private long? _toldOfCommand;
     private Session? _session; // what the relay's script rebuilds, if it does nothing else
@@ -27,7 +26,7 @@ internal sealed class CheckpointWriter(
         }
 
         (_told, _toldOfCommand) = (input.Consumed, null);
-        var session = Session.Of(client, guard, _isLong);
+        var session = Session.Of(client, guard);
         journal?.Settle(isInCommand: false);
         if (client.Transaction is null)
         {
@@ -51,7 +50,7 @@ internal sealed class CheckpointWriter(
         }
 
         _toldOfCommand = input.CommandStart;
-        var (session, blocked) = (Session.Of(client, guard, _isLong), client.Blocked);
+        var (session, blocked) = (Session.Of(client, guard), client.Blocked);
         journal.Settle(isInCommand: true);
         if (blocked is { IsRewritten: true } && session is { } known)
         {
@@ -91,7 +90,7 @@ internal sealed class CheckpointWriter(
         }
 
         var mark = client.Output.Length;
-        new Checkpoint(CheckpointKind.Refresh, 0, 0, -1) { Lsn = journal.Lsn }.Write(client.Output, keep.Token, _isLong);
+        new Checkpoint(CheckpointKind.Refresh, 0, 0, -1) { Lsn = journal.Lsn }.Write(client.Output, keep.Token);
         journal.LeaveOut(mark);
         return true;
     }
@@ -114,7 +113,7 @@ internal sealed class CheckpointWriter(
             Lsn = journal?.Lsn ?? 0,
             WaitedMs = waited is { TotalMilliseconds: var ms } ? (uint)Math.Clamp(ms, 1, uint.MaxValue) : 0,
         };
-        checkpoint.Write(client.Output, keep.Token, _isLong);
+        checkpoint.Write(client.Output, keep.Token);
         client.Output.Raw(script?.Input);
         journal?.LeaveOut(mark);
         if (script is not null)

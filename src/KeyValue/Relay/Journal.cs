@@ -18,7 +18,7 @@ internal sealed class Journal(Connection client, Guard guard, KeepRequest keep, 
     public const int MaxReplyBytes = 256 << 10;
 
     private readonly ReceiptId _id = IdOf(keep.Token);
-    private readonly UnloggedReplies _replies = new(client, keep.Once!.Value.Delivered);
+    private readonly UnloggedReplies _replies = new(client, keep.Progress.Delivered);
     private Stage _stage;
     private (byte[]? Receipt, long Output) _beforeBlock; // the receipt up to the blocked command, if there can be one
     private byte[] _served = [];
@@ -141,10 +141,10 @@ internal sealed class Journal(Connection client, Guard guard, KeepRequest keep, 
     }
 
     /// <summary>The connection's session is the one that its relay has supplied.</summary>
-    public void Rebuilt() => (_told, _loginToldAt) = ((Session.Of(client, guard, isResumable: true), 0), 0);
+    public void Rebuilt() => (_told, _loginToldAt) = ((Session.Of(client, guard), 0), 0);
 
     /// <summary>The connection's session is the one in an earlier primary's receipt.</summary>
-    public void Restored() => _noted = Session.Of(client, guard, isResumable: true);
+    public void Restored() => _noted = Session.Of(client, guard);
 
     /// <summary>The short form, for the writes of a pipeline whose records follow each other.</summary>
     private bool TryContinue(ByteWriter note, ulong lsn)

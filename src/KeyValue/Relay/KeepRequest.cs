@@ -8,8 +8,8 @@ namespace Trefoil.KeyValue.Relay;
 /// <param name="After">An epoch whose primary ended the last link without a reason; 0 if there is none.</param>
 internal sealed record KeepRequest(byte[] Token, int Silent, ulong After)
 {
-    /// <summary>Asks for receipts and their longer checkpoints; null below feature level 4.</summary>
-    public Progress? Once { get; init; }
+    /// <summary>All zero for input of which nothing has run.</summary>
+    public Progress Progress { get; init; }
 
     /// <summary>When the first command that gets a reply began to block, on this process's clock; else null.</summary>
     public long? BlockedAt { get; init; }
@@ -18,20 +18,15 @@ internal sealed record KeepRequest(byte[] Token, int Silent, ulong After)
     public TimeSpan Waited { get; init; }
 
     /// <summary>Whether some of the input may have run at an earlier primary.</summary>
-    public bool Resumes => Once is { Doubtful: > 0 };
+    public bool Resumes => Progress.Doubtful > 0;
 
     public string Text => string.Create(
-        CultureInfo.InvariantCulture, $"{Convert.ToHexString(Token)} {Silent} {After}{OnceText}");
-
-    private string OnceText => Once is var (origin, replied, delivered, lsn, doubtful)
-        ? string.Create(
-            CultureInfo.InvariantCulture,
-            $" {(long)Waited.TotalMilliseconds} {origin} {replied} {delivered} {lsn} {doubtful}")
-        : "";
+        CultureInfo.InvariantCulture,
+        $"{Convert.ToHexString(Token)} {Silent} {After} {(long)Waited.TotalMilliseconds} {Progress.Origin} "
+        + $"{Progress.Replied} {Progress.Delivered} {Progress.Lsn} {Progress.Doubtful}");
 
     /// <summary>For input of which nothing has run.</summary>
-    public static KeepRequest New(bool hasReceipts, int silent = 0, ulong after = 0) =>
-        new(Checkpoint.NewToken(), silent, after) { Once = hasReceipts ? new Progress(0, 0, 0, 0, 0) : null };
+    public static KeepRequest New(int silent = 0, ulong after = 0) => new(Checkpoint.NewToken(), silent, after);
 
     /// <summary>Null if the words are malformed.</summary>
     public static KeepRequest? Parse(ReadOnlySpan<string> words)
@@ -50,22 +45,19 @@ internal sealed record KeepRequest(byte[] Token, int Silent, ulong After)
             }
         }
 
-        if (numbers is not [>= 0 and <= int.MaxValue and var silent, >= 0 and var after, .. var once])
+        if (numbers is not
+            [
+                >= 0 and <= int.MaxValue and var silent, >= 0 and var after, >= 0 and <= uint.MaxValue and var ms,
+                var origin, >= 0 and var replied, >= 0 and var delivered, >= 0 and var lsn, var doubtful,
+            ])
         {
             return null;
         }
 
-        var keep = new KeepRequest(Convert.FromHexString(token), (int)silent, (ulong)after);
-        return once switch
+        return new(Convert.FromHexString(token), (int)silent, (ulong)after)
         {
-            [] => keep,
-            [>= 0 and <= uint.MaxValue and var ms, var origin, >= 0 and var replied, >= 0 and var delivered,
-                >= 0 and var lsn, var doubtful] => keep with
-                {
-                    Once = new(origin, replied, delivered, (ulong)lsn, doubtful),
-                    Waited = TimeSpan.FromMilliseconds(ms),
-                },
-            _ => null,
+            Progress = new(origin, replied, delivered, (ulong)lsn, doubtful),
+            Waited = TimeSpan.FromMilliseconds(ms),
         };
     }
 

@@ -45,9 +45,7 @@ internal abstract record LinkEnd
 /// <param name="time">Dates the checkpoints of blocked commands.</param>
 internal sealed class RelayLedger(KeepRequest? keep, Acceptance accepted, TimeProvider time)
 {
-    private readonly CheckpointReader? _checkpoints =
-        keep is null ? null : new(keep.Token, keep.Silent, isLong: keep.Once is not null);
-
+    private readonly CheckpointReader? _checkpoints = keep is null ? null : new(keep.Token, keep.Silent);
     private readonly SentInput _sent = new();
     private long? _blockedAt = keep?.BlockedAt;
 
@@ -119,14 +117,13 @@ internal sealed class RelayLedger(KeepRequest? keep, Acceptance accepted, TimePr
             : new LinkEnd.Close();
     }
 
-    private KeepRequest Fresh(ulong after) =>
-        KeepRequest.New(hasReceipts: keep!.Once is not null, _checkpoints!.Newest.Silent, after);
+    private KeepRequest Fresh(ulong after) => KeepRequest.New(_checkpoints!.Newest.Silent, after);
 
     /// <summary>Asks a later primary for the connection's receipts; null if they cannot tell what has run.</summary>
     private KeepRequest? Resuming()
     {
-        var (checkpoints, newest) = (_checkpoints!, _checkpoints!.Newest);
-        if (keep!.Once is not { } start || newest.Kind == CheckpointKind.Pinned)
+        var (checkpoints, newest, start) = (_checkpoints!, _checkpoints!.Newest, keep!.Progress);
+        if (newest.Kind == CheckpointKind.Pinned)
         {
             return null;
         }
@@ -142,6 +139,6 @@ internal sealed class RelayLedger(KeepRequest? keep, Acceptance accepted, TimePr
         Invariant.Check(
             progress.Replied <= progress.Delivered, "the client has every reply before the checkpoint",
             progress.Replied, progress.Delivered);
-        return isCovered ? new KeepRequest(keep.Token, newest.Silent, accepted.Epoch) { Once = progress } : null;
+        return isCovered ? new KeepRequest(keep.Token, newest.Silent, accepted.Epoch) { Progress = progress } : null;
     }
 }

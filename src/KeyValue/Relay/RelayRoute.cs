@@ -198,7 +198,7 @@ internal sealed class RelayRoute(
         if (!_isReleased)
         {
             client.CatchUp();
-            var session = watch.KeepsConnections ? Session.Of(client, guard, isResumable: true) : null;
+            var session = watch.KeepsConnections ? Session.Of(client, guard) : null;
             var departure = new Departure(
                 State, MayKeep: session is not null && Arrival is not { MayLeave: false }, watch.WasHandedOver,
                 HasCheckpoints: Arrival is { HasCheckpoints: true });
@@ -225,14 +225,14 @@ internal sealed class RelayRoute(
     {
         var interrupted = client.Interrupted;
         var script = session.ToReplay(client.Transaction, interrupted?.Command);
-        var keep = KeepRequest.New(hasReceipts: true, script.Silent + client.SilentCommands) with
+        var keep = KeepRequest.New(script.Silent + client.SilentCommands) with
         {
             BlockedAt = time.GetTimestamp() - (long?)(interrupted?.Waited.TotalSeconds * time.TimestampFrequency),
         };
         if (Arrival is { DoubtfulBytes: > 0 and var doubtful })
         {
             var progress = new Progress(0, 0, 0, client.Context.Store.ReleasedLsn, script.Input.Length + doubtful);
-            keep = keep with { After = gate.Epoch, Once = progress };
+            keep = keep with { After = gate.Epoch, Progress = progress };
         }
 
         client.Sent(0); // A command that blocked has left no reply, so nothing depends on its term.
@@ -265,7 +265,7 @@ internal sealed class RelayRoute(
             return Moves == 0 || TryArrive(Cycle.Keep!.Now(time), isRelayed: false) ? null : LoopState.Closing;
         }
 
-        Cycle.Keep ??= watch.KeepsConnections ? KeepRequest.New(hasReceipts: true) : null;
+        Cycle.Keep ??= watch.KeepsConnections ? KeepRequest.New() : null;
         return Search(isIdle);
     }
 

@@ -23,11 +23,8 @@ internal readonly record struct Session(
     private static readonly byte[] HintChannelBytes = Encoding.ASCII.GetBytes(HintChannel);
 
     /// <summary>Null if the client has state that would be lost. An open transaction is left to the caller.</summary>
-    /// <remarks><paramref name="isResumable"/>: the next primary knows how to continue a watch or a wait.</remarks>
-    public static Session? Of(Connection client, Guard guard, bool isResumable) =>
-        client.Running is null && (isResumable || client is { WatchCount: 0, Interrupted: null })
-            ? AfterCommand(client, guard)
-            : null;
+    public static Session? Of(Connection client, Guard guard) =>
+        client.Running is null ? AfterCommand(client, guard) : null;
 
     /// <summary>The same, as it will be once an EXEC that has run all its commands has ended.</summary>
     public static Session? AfterCommand(Connection client, Guard guard) =>

@@ -11,6 +11,9 @@ namespace Trefoil.Simulator.Nodes;
 /// <summary>A relay's connection to another node, over the world's network.</summary>
 internal sealed class VirtualRelaySocket(SimulatedMember from) : IRelaySocket
 {
+    /// <summary>Room for a few short replies and their checkpoints.</summary>
+    private const int CutWithinBytes = 116;
+
     private readonly Simulation _world = from.Node.World;
     private readonly Queue<ReadOnlyMemory<byte>> _arrived = new();
     private readonly PreambleReply _reply = new();
@@ -102,7 +105,7 @@ internal sealed class VirtualRelaySocket(SimulatedMember from) : IRelaySocket
     /// <summary>The bytes may be cut anywhere, even inside a checkpoint.</summary>
     private void Arrive(byte[] bytes)
     {
-        var cut = (int)(_world.Now.Ticks % (4 * Checkpoint.HeaderBytes));
+        var cut = (int)(_world.Now.Ticks % CutWithinBytes);
         ReadOnlyMemory<byte>[] parts = cut < bytes.Length ? [bytes.AsMemory(0, cut), bytes.AsMemory(cut)] : [bytes];
         foreach (var part in parts.Where(part => !part.IsEmpty))
         {

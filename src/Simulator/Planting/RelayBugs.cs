@@ -16,12 +16,12 @@ internal static class RelayBugs
     {
         public override Func<byte[], byte[]> Relayed(SimulatedNode node, byte[] preamble)
         {
-            if (Preamble.Parse(preamble)?.Keep is not { Token: var token } keep)
+            if (Preamble.Parse(preamble)?.Keep is not { Token: var token })
             {
                 return base.Relayed(node, preamble);
             }
 
-            var checkpoints = new CheckpointReader(token, isLong: keep.Once is not null);
+            var checkpoints = new CheckpointReader(token);
             return bytes =>
             {
                 checkpoints.Take(bytes);
@@ -31,7 +31,7 @@ internal static class RelayBugs
                 }
 
                 using var forged = new RespWriter();
-                (last with { Kind = CheckpointKind.Final, ScriptBytes = -1 }).Write(forged, token, isLong: keep.Once is not null);
+                (last with { Kind = CheckpointKind.Final, ScriptBytes = -1 }).Write(forged, token);
                 return forged.Written.ToArray();
             };
         }

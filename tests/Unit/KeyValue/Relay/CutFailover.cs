@@ -43,7 +43,7 @@ internal sealed class CutFailover : IDisposable
 
         Lead();
         Replicate();
-        Assert.True(Connect(KeepRequest.New(hasReceipts: true)));
+        Assert.True(Connect(KeepRequest.New()));
     }
 
     public FakeClock Clock { get; } = new();
