@@ -34,7 +34,7 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
     /// <summary>The user of the handshake; empty for the default user.</summary>
     public string User { get; init; } = "";
 
-    /// <summary>Tried first, as a node's login. Nodes of release 0.1.0 refuse it, and get the usual handshake.</summary>
+    /// <summary>If set, the handshake logs in as a node, and ignores the user and the password.</summary>
     public string? NodePassword { get; init; }
 
     /// <summary>
@@ -94,18 +94,16 @@ internal sealed class RespSocket(TimeProvider time, TlsDialer? tls = null) : IDi
             return false;
         }
 
-        if (NodePassword is not null
-            && (reply = await CallAsync(Handshake(Security.User.NodeName, NodePassword, protocol)!)) is not { IsError: true })
-        {
-            return reply is not null;
-        }
-
-        if (Handshake(User, password, protocol) is not { } handshake)
+        var handshake = NodePassword is null
+            ? Handshake(User, password, protocol)
+            : Handshake(Security.User.NodeName, NodePassword, protocol);
+        if (handshake is null)
         {
             return true;
         }
 
-        if (reply is not null && password.Length > 0 && timeout != Timeout.InfiniteTimeSpan && timeout < LoginTimeout)
+        var mayHash = NodePassword is null && password.Length > 0;
+        if (reply is not null && mayHash && timeout != Timeout.InfiniteTimeSpan && timeout < LoginTimeout)
         {
             timeout = LoginTimeout;
         }

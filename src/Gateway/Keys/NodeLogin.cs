@@ -132,9 +132,9 @@ internal sealed class NodeLogin : IAsyncDisposable
                 return Verdict.Throttled;
             }
 
-            if (!reply.IsError || error.StartsWith("ERR unknown command", StringComparison.Ordinal))
+            if (reply.Items is [{ Text: { } name }, var proven, { Items: { } rules }])
             {
-                Accept(reply);
+                Accept(name, isProven: proven.Integer == 1, rules);
                 WasAccepted = true;
                 return Verdict.Accepted;
             }
@@ -162,17 +162,10 @@ internal sealed class NodeLogin : IAsyncDisposable
         Task<RespReply> SendAsync(RespCommand command) => _clusters[0].SendToAsync(node, command, deadline.Token);
     }
 
-    /// <summary>A node of release 0.1.0 does not know the command, and has only the default user with every right.</summary>
-    private void Accept(RespReply reply)
+    private void Accept(string name, bool isProven, IEnumerable<RespReply> items)
     {
-        if (reply.Items is not [{ Text: { } name }, var proven, { Items: { } items }])
-        {
-            (_rules, _rights) = ("", Permissions.Of(User.Default));
-            return;
-        }
-
         string[] rules = ["-@all", .. items.Select(rule => rule.Text ?? "")];
-        (Name, IsProven) = (name, proven.Integer == 1);
+        (Name, IsProven) = (name, isProven);
         if (string.Join(' ', rules) is var text && (text != _rules || _rights is null))
         {
             (_rules, _rights) = (text, Permissions.Of(UserRules.Apply(new(name), rules, out _) ?? new(name)));

@@ -31,16 +31,17 @@ public sealed class RespSocketTests
     }
 
     [Theory]
-    [InlineData(true, "secret", "AUTH @node n")]
-    [InlineData(false, "secret", "AUTH @node n,AUTH secret")]
-    [InlineData(false, "", "AUTH @node n")]
-    public async Task A_node_falls_back_to_the_password_if_its_own_login_is_unknown(bool isKnown, string password, string sent)
+    [InlineData("+OK", "")]
+    [InlineData("-WRONGPASS", "WRONGPASS")]
+    public async Task A_node_sends_its_own_login_and_never_the_password(string reply, string failure)
     {
-        await using var node = new ScriptedNode(command => isKnown || command[1] != "@node" ? "+OK\r\n" : "-WRONGPASS\r\n");
+        await using var node = new ScriptedNode(_ => reply + "\r\n");
         using var socket = new RespSocket(TimeProvider.System) { NodePassword = "n" };
 
-        Assert.True(await socket.DialAsync(node.Address, Long, Cancellation, password));
-        Assert.Equal(sent.Split(','), node.Heard);
+        var isOpen = await socket.DialAsync(node.Address, Long, Cancellation, "secret");
+
+        Assert.Equal((failure.Length == 0, failure), (isOpen, socket.Failure));
+        Assert.Equal(["AUTH @node n"], node.Heard);
     }
 
     [Fact]

@@ -10,6 +10,9 @@ namespace Trefoil.Unit.Client;
 /// <summary>A server that answers each command with the raw RESP its script gives; an empty answer hangs up.</summary>
 internal sealed class ScriptedNode : IAsyncDisposable
 {
+    /// <summary>What TREFOIL.RIGHTS answers for a default user without a password.</summary>
+    public const string AllRights = "*3\r\n+default\r\n:0\r\n*4\r\n+on\r\n+~*\r\n+&*\r\n++@all\r\n";
+
     private readonly TcpListener _listener = Loopback.Listen();
     private readonly Func<string[], string> _script;
     private readonly ConcurrentQueue<string> _heard = [];

@@ -300,7 +300,7 @@ public sealed class KeyProxyTests
         {
             "CLUSTER" => ScriptedNode.Slots((0, Middle - 1, Low.Address), (Middle, 16383, High.Address)),
             "AUTH" => "+OK\r\n",
-            "TREFOIL.RIGHTS" => "-ERR unknown command 'TREFOIL.RIGHTS'\r\n", // as in release 0.1.0
+            "TREFOIL.RIGHTS" => ScriptedNode.AllRights,
             _ => null,
         };
     }

@@ -19,7 +19,7 @@ public sealed class NodeLoginTests
                 clock.Advance(TimeSpan.FromSeconds(10));
             }
 
-            return "+OK\r\n";
+            return command[0] == "TREFOIL.RIGHTS" ? ScriptedNode.AllRights : "+OK\r\n";
         });
         await using var guide = new ClusterClient([node.Address], new(), clock);
         await using var login = new NodeLogin(
