@@ -11,9 +11,6 @@ internal sealed class Network(World world)
     /// <summary>The probability of each: loss, repetition and a long delay.</summary>
     public double Disorder { get; set; }
 
-    /// <summary>Until then, gossip shows the nodes as release 0.3.0.</summary>
-    public TimeSpan Level4From { get; set; }
-
     /// <summary>Directed links that carry nothing.</summary>
     public HashSet<(Node From, Node To)> Cuts { get; } = [];
 
@@ -45,6 +42,6 @@ internal sealed class Network(World world)
     public void Gossip() => Nodes.ForEach(node => node.Post(new MachineInput.Peers(
     [
         .. Nodes.Where(other => other != node && other.IsUp && !Cuts.Contains((other, node)))
-            .Select(other => (other.Id, other.Address, world.Now >= Level4From)),
+            .Select(other => (other.Id, other.Address, HasLevel4: true)),
     ])));
 }

@@ -34,6 +34,7 @@ internal sealed class Scenario
             CacheBytes = 256 << world.Random.Below(8),
             HandOverTimeout = TimeSpan.FromSeconds(2),
             KeepEntries = world.Random.Below(16),
+            FirstStage = !subject.IsUpgrade && world.Random.Chance(0.3) ? GroupStage.Level3 : GroupStage.Level4,
         };
         _network.Nodes.AddRange(Enumerable.Range(1, nodes).Select(number =>
             new Node($"node{number}", world, _network, _history, subject)
@@ -52,10 +53,6 @@ internal sealed class Scenario
         if (_subject.IsUpgrade)
         {
             Deploy(duration);
-        }
-        else if (_world.Random.Chance(0.3))
-        {
-            _network.Level4From = duration * _world.Random.Fraction();
         }
 
         Repeat(300, _network.Gossip);

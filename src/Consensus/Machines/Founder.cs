@@ -12,11 +12,10 @@ internal sealed class Founder(MachineContext node, Founding election, ApplyQueue
             return;
         }
 
-        if (election.Tick() is { } voters && !queue.IsCapturing)
+        if (election.Tick() is { } voters && !queue.IsCapturing && node.RefusedPeers.Count == 0)
         {
-            var stage = node.OldPeers.Count == 0 && voters.All(node.HasLevel4) ? GroupStage.Level4 : GroupStage.Level3;
             var members = voters.Select(id => (id, node.AddressOf(id) ?? node.Address));
-            queue.Capture(ReplicatedState.First(term: 1, stage, members));
+            queue.Capture(ReplicatedState.First(term: 1, node.Config.FirstStage, members));
         }
 
         node.Broadcast(election.Hello);

@@ -32,13 +32,8 @@ internal sealed class GroupChanges(MachineContext node, Reports reports)
             _heardAt[member] = node.Now;
         }
 
-        var needsLevel4 = node.State.Stage != GroupStage.Level3;
-        if (needsLevel4 && node.OldPeers.Contains(member))
-        {
-            node.Note($"{address} cannot join: it has Trefoil.Hosting 0.3.0, and this group needs 0.4.0", true);
-        }
-
-        var mayJoin = Members.Count < Configuration.MaxMembers && (!needsLevel4 || node.HasLevel4(member));
+        var isInGossip = member == node.Id || node.Peers.ContainsKey(member);
+        var mayJoin = Members.Count < Configuration.MaxMembers && isInGossip;
         if (IsSettled && known?.Address != address && (known is not null || mayJoin))
         {
             Propose(new MachineCommand.Admit(member, address), $"admitting {address}");
@@ -103,9 +98,9 @@ internal sealed class GroupChanges(MachineContext node, Reports reports)
 
     private void Step(Configuration now, IReadOnlyList<ProgressView> progress)
     {
-        if (node.State.Stage == GroupStage.Level3 && node.OldPeers.Count == 0 && Members.Keys.All(node.HasLevel4))
+        if (node.State.Stage == GroupStage.Level3)
         {
-            Propose(new MachineCommand.Raise(), "all members are upgraded, so the group moves to feature level 4");
+            Propose(new MachineCommand.Raise(), "the group moves to feature level 4");
         }
         else if (node.State.Stage == GroupStage.Forming && now.Incoming.Count >= node.Config.Voters)
         {
@@ -156,8 +151,8 @@ internal sealed class GroupChanges(MachineContext node, Reports reports)
     }
 
     /// <summary>A verdict needs the state machines of a majority, so a learner's must have caught up too.</summary>
-    private bool IsReady(ProgressView learner) => learner.Match >= _commitBefore
-        && (node.State.Stage == GroupStage.Level3 || reports.Of(learner.Id) is { Standing: not Standing.Busy });
+    private bool IsReady(ProgressView learner) =>
+        learner.Match >= _commitBefore && reports.Of(learner.Id) is { Standing: not Standing.Busy };
 
     private bool IsLeaving(ulong id) => _leavingUntil.TryGetValue(id, out var until) && node.Now < until;
 

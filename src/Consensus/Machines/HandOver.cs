@@ -74,11 +74,6 @@ internal sealed class HandOver(MachineContext node, Reports reports)
             return true;
         }
 
-        if (node.State.Stage == GroupStage.Level3)
-        {
-            return false;
-        }
-
         // The next version must find in the log which outcomes this one has served.
         var lacksVerdict = node.Trouble is null && node.State.Verdict.Index < _served?.Index;
         var hasHeir = group.IsVoter(node.Id) && node.Peers.Keys.Any(MayTakeVote);
@@ -97,6 +92,5 @@ internal sealed class HandOver(MachineContext node, Reports reports)
         .Where(each => each.Id != node.Id && !each.IsLearner && each.RecentlyActive && IsWilling(each.Id))
         .OrderByDescending(each => each.Match).Select(each => each.Id).FirstOrDefault();
 
-    private bool IsWilling(ulong id) => node.State.Stage == GroupStage.Level3
-        || reports.Of(id) is { Standing: Standing.Serving, Profile.IsStopping: false };
+    private bool IsWilling(ulong id) => reports.Of(id) is { Standing: Standing.Serving, Profile.IsStopping: false };
 }

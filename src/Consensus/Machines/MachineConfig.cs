@@ -20,6 +20,9 @@ internal sealed record MachineConfig
 
     public bool MayFound { get; init; } = true;
 
+    /// <summary>The stage of a new group. Only the simulation sets it, to begin with what 0.3.0 has stored.</summary>
+    public GroupStage FirstStage { get; init; } = GroupStage.Level4;
+
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>A learner that is silent for this long is removed, and such a voter is replaced by a learner.</summary>

@@ -43,8 +43,8 @@ internal sealed class MachineContext(MachineConfig config, MachineStart start, H
     /// <summary>The other live nodes, according to gossip.</summary>
     public SortedDictionary<ulong, HostPort> Peers { get; } = [];
 
-    /// <summary>Those of the peers that run release 0.3.0.</summary>
-    public SortedSet<ulong> OldPeers { get; } = [];
+    /// <summary>Those of the peers that run release 0.3.0. Their messages are dropped.</summary>
+    public SortedSet<ulong> RefusedPeers { get; } = [];
 
     public TimeSpan Now { get; set; }
 
@@ -58,7 +58,8 @@ internal sealed class MachineContext(MachineConfig config, MachineStart start, H
 
     /// <summary>Why this node cannot serve requests; null if it can.</summary>
     public string? Problem =>
-        Identity is { Group.IsNone: true, Pledge.Candidate: not 0 and var founder }
+        Raft.LeaderId == 0 && RefusedPeers.Count > 0 ? RefusalOf(RefusedPeers.Min)
+        : Identity is { Group.IsNone: true, Pledge.Candidate: not 0 and var founder }
             ? $"this node waits for the node that it elected to found the group, at {AddressOf(founder)}"
         : Identity.Group.IsNone ? $"this node is in no group yet, and sees {Peers.Count} others. "
             + (config.MayFound ? $"Founding one takes {config.Voters} nodes" : "It may not found one")
@@ -91,7 +92,8 @@ internal sealed class MachineContext(MachineConfig config, MachineStart start, H
 
     public bool IsStopping(ulong id) => State.Members.GetValueOrDefault(id)?.Profile is { IsStopping: true };
 
-    public bool HasLevel4(ulong id) => id == Id || (Peers.ContainsKey(id) && !OldPeers.Contains(id));
+    public string RefusalOf(ulong peer) =>
+        $"{AddressOf(peer)} has Trefoil.Hosting 0.3.0. Stop all processes, and start them with this release";
 
     public void Heard(ulong id, HostPort at) => _heard[id] = (at, Now);
 

@@ -174,14 +174,20 @@ internal sealed class MachineNode
     private void SetPeers(IReadOnlyList<(ulong Id, HostPort Address, bool HasLevel4)> alive)
     {
         var before = _node.Peers.Keys.ToList();
-        _node.OldPeers.Clear();
-        _node.OldPeers.UnionWith(alive.Where(peer => !peer.HasLevel4).Select(peer => peer.Id));
         _node.Peers.Clear();
         foreach (var (id, address, _) in alive)
         {
             _node.Peers[id] = address;
         }
 
+        var refused = alive.Where(peer => !peer.HasLevel4).Select(peer => peer.Id).ToList();
+        foreach (var id in refused.Except(_node.RefusedPeers))
+        {
+            _node.Note(_node.RefusalOf(id), isWarning: true);
+        }
+
+        _node.RefusedPeers.Clear();
+        _node.RefusedPeers.UnionWith(refused);
         if (!before.SequenceEqual(_node.Peers.Keys))
         {
             _founding.PeersChanged();
@@ -191,6 +197,11 @@ internal sealed class MachineNode
     private void HandlePeer(MachineInput.Peer peer)
     {
         var (from, group, address, message) = peer;
+        if (_node.RefusedPeers.Contains(from))
+        {
+            return;
+        }
+
         if (HasGroup && !group.IsNone && group != Identity.Group)
         {
             _node.Note($"{address} belongs to another group of this name. Empty the directories of one", true);

@@ -5,7 +5,7 @@ namespace Trefoil.Consensus.Machines;
 /// <summary>What a group may do. Stored in snapshots.</summary>
 internal enum GroupStage : byte
 {
-    /// <summary>A member may run 0.3.0, so the group uses only the formats and messages of that release.</summary>
+    /// <summary>What 0.3.0 has stored. Its commands have no verdicts, and the first leader raises it.</summary>
     Level3 = 0,
 
     /// <summary>Imported at level 4. It serves nothing until it has its voters.</summary>
