@@ -108,11 +108,6 @@ internal sealed class AssertClient : IDisposable
             return (await _link.OpenAsync("/v1/feed" + Query(parameters), cancellation), null, false);
         }
         catch (ClaimException error)
-            when (error.Code is "unknown_parameter" or "feature_level" && parameters is [.., ("strict", not null)])
-        {
-            return await OpenFeedAsync(parameters[..^1], cancellation); // Older nodes send more, and take longer.
-        }
-        catch (ClaimException error)
         {
             var failure = FailureOf(error);
             return (null, failure, error.Status == 503 || failure.ExitCode == ExitCodes.Unreachable);

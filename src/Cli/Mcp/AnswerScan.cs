@@ -5,7 +5,7 @@ using Trefoil.Cli.Output;
 namespace Trefoil.Cli.Mcp;
 
 /// <summary>The answers that matched in a bounded number of a query's pages, and where to go on.</summary>
-internal sealed record AnswerScan(List<JsonElement> Found, string? Cursor, bool IsDone)
+internal sealed record AnswerScan(List<JsonElement> Found, string? Cursor)
 {
     public const int LargestPage = 500;
 
@@ -32,10 +32,10 @@ internal sealed record AnswerScan(List<JsonElement> Found, string? Cursor, bool 
             found.AddRange(matches.Select(each => each.Item!.Value));
             if ((cursor = page.Text("next")) is null)
             {
-                return new(found, null, IsDone: true);
+                return new(found, null);
             }
         }
 
-        return new(found, cursor, IsDone: false);
+        return new(found, cursor);
     }
 }

@@ -100,7 +100,7 @@ internal sealed class ClaimTools(ClaimClient client)
         : ToolTime.Read(given, "valid_at")
             ?? ToolTime.Read(given, "as_of") ?? client.Link.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Asks with normalized values, unless the node is of a release without them.</summary>
+    /// <summary>Asks with normalized values.</summary>
     private async Task<JsonElement> ResolveAsync(
         JsonElement given, string? lens, long? validAt, (string, string?)[] more, CancellationToken ended)
     {
@@ -109,16 +109,7 @@ internal sealed class ClaimTools(ClaimClient client)
             .. more, ("lens", lens ?? "skeptic"), ("validAt", TextOf(validAt) ?? LensQuery.AnyTime),
             ("asOf", TextOf(ToolTime.Read(given, "as_of"))),
         ];
-        JsonElement page;
-        try
-        {
-            page = await GetAsync("/v1/query", given, [.. more, ("normalize", "on")], ended);
-        }
-        catch (ClaimException error) when (error.Code == "unknown_parameter")
-        {
-            page = await GetAsync("/v1/query", given, more, ended);
-        }
-
+        var page = await GetAsync("/v1/query", given, [.. more, ("normalize", "on")], ended);
         if (page.Flag("mayChange"))
         {
             ClaimTool.Warn(ReadVerbs.NotFinal);
@@ -143,49 +134,16 @@ internal sealed class ClaimTools(ClaimClient client)
         return Page(page.Each("answers"), next is null || validAt is null ? next : $"{validAt}.{next}");
     }
 
-    private async Task<JsonObject> ContestedAsync(JsonElement given, int limit, CancellationToken ended)
-    {
-        try
-        {
-            var listed = await ListedAsync(given, limit, latent: "true", ended);
-            return Page(listed.Found, listed.Cursor);
-        }
-        catch (ClaimException error) when (error.Code is "unknown_parameter" or "feature_level")
-        {
-            return await ListedThenScannedAsync(given, limit, ended);
-        }
-    }
-
-    /// <summary>Below feature level 5 the list lacks latent conflicts, so a scan of all claims follows it.</summary>
-    private async Task<JsonObject> ListedThenScannedAsync(JsonElement given, int limit, CancellationToken ended)
-    {
-        var scan = TimedCursor(given);
-        var (listed, next, _) = scan is null ? await ListedAsync(given, limit, latent: null, ended) : new([], null, true);
-        if (next is not null)
-        {
-            return Page(listed, next);
-        }
-
-        var (validAt, start) = scan ?? (ValidAtOf(given), null);
-        var unlisted = await AnswerScan.RunAsync(
-            paging => ResolveAsync(given, "skeptic", validAt, [("prefix", given.Said("prefix")), .. paging], ended),
-            async answer => IsContested(answer) && !await IsListedAsync(answer, ended) ? answer : null,
-            limit - listed.Count, AnswerScan.LargestPage, start);
-        return Page([.. listed, .. unlisted.Found], unlisted.IsDone ? null : $"{validAt}.{unlisted.Cursor}");
-    }
-
     private static bool IsContested(JsonElement answer) => answer.Text("verdict") == "Contested";
 
-    private async Task<bool> IsListedAsync(JsonElement answer, CancellationToken ended) =>
-        (await GetAsync("/v1/query", answer, [("lens", "skeptic")], ended)).Each("answers").Any(IsContested);
-
     /// <summary>The node's list ignores spelling, so each entry is resolved again.</summary>
-    private Task<AnswerScan> ListedAsync(JsonElement given, int limit, string? latent, CancellationToken ended)
+    private async Task<JsonObject> ContestedAsync(JsonElement given, int limit, CancellationToken ended)
     {
-        (string, string?)[] list = [("prefix", given.Text("prefix")), ("latent", latent)];
-        return AnswerScan.RunAsync(
+        (string, string?)[] list = [("prefix", given.Text("prefix")), ("latent", "true")];
+        var (found, cursor) = await AnswerScan.RunAsync(
             paging => GetAsync("/v1/contested", given, [.. list, .. paging], ended),
             ResolvedAsync, limit, ListPage, given.Text("cursor"));
+        return Page(found, cursor);
 
         async Task<JsonElement?> ResolvedAsync(JsonElement listed) => listed.Flag("tooManyClaims")
             ? listed
@@ -215,7 +173,7 @@ internal sealed class ClaimTools(ClaimClient client)
     {
         var text = given.Said("contains");
         (string, string?)[] atAnyTime = [("prefix", given.Said("prefix")), ("validAt", LensQuery.AnyTime)];
-        var (found, cursor, _) = await AnswerScan.RunAsync(
+        var (found, cursor) = await AnswerScan.RunAsync(
             paging => GetAsync("/v1/query", given, [.. atAnyTime, .. paging], ended),
             answer => Task.FromResult<JsonElement?>(answer.Said("candidates") != "0"
                 && answer.Said("subject").Contains(text, StringComparison.OrdinalIgnoreCase) ? answer : null),
