@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Trefoil.Cli.Processes;
-using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 using Trefoil.Security;
 
@@ -28,7 +27,7 @@ internal sealed class NodeDirectory(string root, int index, int basePort)
     public string Data => System.IO.Path.Combine(Root, "data");
 
     /// <summary>The pid of the running server; null if it does not run.</summary>
-    public int? RunningPid => PidLock.RunningPid(PidFile, ConfiguredData);
+    public int? RunningPid => PidLock.RunningPid(PidFile);
 
     /// <summary>Writes node.toml: ports, data directory, and what <c>--set</c> asked for, which wins.</summary>
     public void Write(IReadOnlyList<(string Key, string Value)> settings)
@@ -70,7 +69,4 @@ internal sealed class NodeDirectory(string root, int index, int basePort)
         var lines = reader.ReadToEnd().TrimEnd().Split('\n');
         return string.Join('\n', lines.TakeLast(LogTailLines).Select(l => "    " + l));
     }
-
-    private string ConfiguredData() => System.IO.Path.Combine(
-        Root, ConfigLoader.Load(Configuration, new Dictionary<string, string>(), [], out _)?.DataDir ?? Data);
 }

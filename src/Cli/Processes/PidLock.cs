@@ -22,24 +22,17 @@ internal static class PidLock
     }
 
     /// <summary>The pid in the file if that node still runs, otherwise null.</summary>
-    public static int? RunningPid(string pidFile, Func<string> dataDirectory)
+    public static int? RunningPid(string pidFile)
     {
         try
         {
-            return Parse(File.ReadAllText(pidFile)) is { } pid
-                && (IsLocked(pidFile + Suffix) || HoldsDataLock(pid, Path.Combine(dataDirectory(), "LOCK")))
-                    ? pid
-                    : null;
+            return Parse(File.ReadAllText(pidFile)) is { } pid && IsLocked(pidFile + Suffix) ? pid : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return null;
         }
     }
-
-    // Nodes started by version 0.1.0 hold only the lock of their data directory, which contains their pid.
-    private static bool HoldsDataLock(int pid, string path) =>
-        !OperatingSystem.IsWindows() && Parse(UnixProcess.ReadIgnoringLock(path)) == pid && IsLocked(path);
 
     private static bool IsLocked(string path)
     {

@@ -25,14 +25,6 @@ internal static class UnixProcess
     /// <summary>Sends a signal; false if there is no such process. Never addresses init or a process group.</summary>
     public static bool Signal(int pid, int signal) => pid > 1 && kill(pid, signal) == 0;
 
-    /// <summary>Reads a file that another process has locked, which the runtime refuses to open.</summary>
-    public static string ReadIgnoringLock(string path)
-    {
-        const int readOnly = 0;
-        using var reader = new StreamReader(new FileStream(Open(path, readOnly), FileAccess.Read));
-        return reader.ReadToEnd();
-    }
-
     private static SafeFileHandle Open(string path, int flags) =>
         open(Encoding.UTF8.GetBytes(path + '\0'), flags) is >= 0 and var descriptor
             ? new SafeFileHandle(descriptor, ownsHandle: true)

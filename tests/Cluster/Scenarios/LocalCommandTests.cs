@@ -89,29 +89,11 @@ public sealed class LocalCommandTests
         using var other = Tool.Start("cat");
         using var input = other.StandardInput;
         File.WriteAllText(Path.Combine(cluster.NodeDirectory(1), "pid"), $"{other.Id}\n");
-        File.WriteAllText(Path.Combine(cluster.NodeDirectory(1), "data", "LOCK"), $"{other.Id}\n");
 
         Assert.Equal("node 1 was not running\n", (await cluster.LocalAsync("kill", "1")).Ok().Output);
         (await cluster.LocalAsync("down")).Ok();
 
         Assert.False(other.HasExited);
-    }
-
-    [Fact]
-    public async Task A_node_without_a_pid_lock_is_identified_by_the_lock_of_its_data_directory()
-    {
-        await using var cluster = await LocalCluster.UpAsync(1, "--alone", "--set", "data_dir=elsewhere");
-        var (pid, pidFile) = (cluster.Pid(1), Path.Combine(cluster.NodeDirectory(1), "pid"));
-        File.Delete(pidFile + ".lock");
-        using var other = Tool.Start("cat");
-        using var input = other.StandardInput;
-
-        File.WriteAllText(pidFile, $"{other.Id}\n");
-        var wrongPid = await cluster.LocalAsync("kill", "1");
-        File.WriteAllText(pidFile, $"{pid}\n");
-
-        Assert.Equal("node 1 was not running\n", wrongPid.Output);
-        Assert.Equal("node 1 was killed\n", (await cluster.LocalAsync("kill", "1")).Ok().Output);
     }
 
     [Fact]
