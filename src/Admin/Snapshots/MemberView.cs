@@ -65,7 +65,7 @@ internal sealed record MemberView(NodeLine Line, NodeReport? Report, string? Fai
     /// <summary>What the member has yet to hand over; null unless it is being removed.</summary>
     public string? Unsent { get; init; }
 
-    /// <summary>The copies that the member's node lacks. Nodes before release 0.4.0 report none.</summary>
+    /// <summary>The copies that the member's node lacks.</summary>
     public IReadOnlyList<CopyProgress> Copies { get; init; } = [];
 
     public string Id => Line.Id;

@@ -40,7 +40,7 @@ internal sealed record NodeReport(
 
     public string Version => Info.GetValueOrDefault("trefoil_version") ?? Info.GetValueOrDefault("redis_version", "");
 
-    /// <summary>Null for releases before 0.3.0, as is <see cref="MaxLevel"/>.</summary>
+    /// <summary>Null for a Redis or Valkey server, as is <see cref="MaxLevel"/>.</summary>
     public string? Commit => Info.GetValueOrDefault(Build.CommitField);
 
     public int? MaxLevel =>
