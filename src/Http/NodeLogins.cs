@@ -97,7 +97,7 @@ internal static class NodeLogins
     {
         var given = Credentials.Read(text, isInflux);
         var pair = isInflux ? given?.AsPair() : null;
-        var mayNameUser = pair is not null && (access.Users.Find(pair.Name!) is not null || !access.HasUsers());
+        var mayNameUser = pair is not null && (access.Users.Find(pair.Name!) is not null || !access.Store.HasUsers);
         return mayNameUser ? pair : given;
     }
 

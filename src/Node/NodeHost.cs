@@ -229,8 +229,8 @@ public sealed class NodeHost : IAsyncDisposable
             return (null, failure);
         }
 
-        ClusterUsers.Attach(security.Access, control!.Source, control.Stored);
-        security.Access.HasUsers = () => control.Source.NotJoined is null;
+        security.ClusterUsers!.Follow(
+            security.Access, control!.Source, control.Stored, () => control.Source.NotJoined is null);
         return (new(config, log, time, stops, control.Source, control.Disk, control.Random)
         {
             Control = control,

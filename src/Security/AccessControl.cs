@@ -6,11 +6,6 @@ using System.Text;
 
 namespace Trefoil.Security;
 
-/// <summary>Stores one user, or deletes it if the edit gives neither a user nor a problem. Returns the problem.</summary>
-/// <remarks>The edit gets the stored user, if any, and may be called again after a concurrent change.</remarks>
-internal delegate Task<string?> UserWriter(
-    string name, Func<User?, (User? User, string? Problem)> edit, CancellationToken cancellation);
-
 /// <summary>A node's users, logins and audit log, for all its ports. Any thread.</summary>
 internal sealed class AccessControl
 {
@@ -21,6 +16,8 @@ internal sealed class AccessControl
     private const int MaxWaitingChecks = 256;
 
     private const int MaxRemembered = 1024;
+
+    private const string NoStore = "This server cannot store users";
 
     private readonly Lock _gate = new();
     private readonly byte[][] _nodeDigests;
@@ -35,10 +32,15 @@ internal sealed class AccessControl
     private int _waitingChecks;
 
     /// <param name="secrets">The cluster's secret, then others that are accepted; none if it has no secret.</param>
+    /// <param name="store">Takes the changes of users.</param>
+    /// <param name="commandProblem">See <see cref="CommandProblem"/>.</param>
     /// <param name="audit">Writes the audit log.</param>
     /// <param name="time">The clock.</param>
-    public AccessControl(IReadOnlyList<string> secrets, Action<AuditEvent> audit, TimeProvider time)
+    public AccessControl(
+        IReadOnlyList<string> secrets, IUserStore store, Func<User, string?> commandProblem, Action<AuditEvent> audit,
+        TimeProvider time)
     {
+        (Store, CommandProblem) = (store, commandProblem);
         string[] passwords = [.. secrets.Where(secret => secret.Length > 0).Select(NodePasswordOf)];
         NodePassword = secrets is [{ Length: > 0 }, ..] ? passwords[0] : null;
         _nodeDigests = [.. passwords.Select(password => SHA256.HashData(Encoding.UTF8.GetBytes(password)))];
@@ -65,19 +67,14 @@ internal sealed class AccessControl
     /// <summary>Marks an HTTP request as forwarded by a node or gateway of the cluster. It gives no rights.</summary>
     public string ForwardProof => _forwardProofs[0];
 
-    public UserWriter Writer { get; set; } = (_, _, _) => Task.FromResult<string?>("This server cannot store users");
-
-    /// <summary>True if <see cref="Writer"/> reaches all nodes, which it cannot in a static cluster.</summary>
-    public bool SharesUsers { get; set; }
-
-    /// <summary>False until the node has joined the cluster that stores its users.</summary>
-    public Func<bool> HasUsers { get; set; } = () => true;
+    public IUserStore Store { get; }
 
     /// <summary>Why a user's rules for Redis commands are wrong; null if they are right.</summary>
-    public Func<User, string?> CommandProblem { get; set; } = _ => null;
+    public Func<User, string?> CommandProblem { get; }
 
     /// <summary>For an engine that runs outside a node: only the default user, without a password.</summary>
-    public static AccessControl Open(TimeProvider time) => new([], _ => { }, time);
+    public static AccessControl Open(TimeProvider time) =>
+        new([], new FixedUsers(NoStore), static _ => NoStore, static _ => { }, time);
 
     public static string NodePasswordOf(string secret) =>
         Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), "trefoil node user"u8));
@@ -121,7 +118,7 @@ internal sealed class AccessControl
         }
 
         var needsUsers = name is null ? secret.StartsWith("tfl_"u8) : name is not (User.DefaultName or User.NodeName);
-        if (needsUsers && table.Stored.Count == 0 && !HasUsers())
+        if (needsUsers && table.Stored.Count == 0 && !Store.HasUsers)
         {
             return new(new Login(null) { IsEarly = true });
         }
@@ -153,7 +150,7 @@ internal sealed class AccessControl
         string name, Func<User?, User?> start, IReadOnlyList<string> rules, CancellationToken cancellation) =>
         EditProblem(name) is { } problem
             ? Task.FromResult<string?>(problem)
-            : Task.Run(() => Writer(name, stored =>
+            : Task.Run(() => Store.WriteAsync(name, stored =>
                 start(stored) is not { } user ? (null, stored is null ? "user not found" : "user already exists")
                 : UserRules.Apply(user, rules, out var wrong) is not { } next ? (null, wrong)
                 : (next, CommandProblem(next)), cancellation), cancellation);
@@ -178,7 +175,7 @@ internal sealed class AccessControl
     /// <summary>Removes a user from every node. Returns the problem, if any.</summary>
     public Task<string?> DeleteAsync(string name, CancellationToken cancellation) => name == User.DefaultName
         ? Task.FromResult<string?>("The 'default' user cannot be removed")
-        : Writer(name, stored => (null, stored is null ? "user not found" : null), cancellation);
+        : Store.WriteAsync(name, stored => (null, stored is null ? "user not found" : null), cancellation);
 
     private static bool AreEqual(string known, string given) => CryptographicOperations.FixedTimeEquals(
         MemoryMarshal.AsBytes(known.AsSpan()), MemoryMarshal.AsBytes(given.AsSpan()));

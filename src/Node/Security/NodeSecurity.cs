@@ -13,8 +13,14 @@ namespace Trefoil.Node.Security;
 /// <param name="Secrets">The secret in use, empty if there is none, followed by the others that are accepted.</param>
 internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyList<string> Secrets)
 {
+    private const string StaticRefusal =
+        "A static cluster reads its users from users_file. Edit it with 'trefoil user --file'";
+
     /// <summary>For <c>rpc_port</c> and <c>swim_port</c>.</summary>
     public required PeerSecurity Peers { get; init; }
+
+    /// <summary>Null in a static cluster.</summary>
+    public ClusterUsers? ClusterUsers { get; private init; }
 
     /// <summary>Null without <c>users_file</c>.</summary>
     public WatchedUsersFile? UsersFile { get; private init; }
@@ -82,12 +88,12 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
 
         var secrets = SecretsOf(config, tls, filed);
         var audit = logs.CreateLogger("trefoil.audit");
-        var access = new AccessControl(secrets, entry => SecurityLog.Write(audit, entry), time);
-        access.CommandProblem = Permissions.Problem;
+        var replicated = config.ClusterFile.Length == 0 ? new ClusterUsers() : null;
+        IUserStore store = replicated is not null ? replicated : new FixedUsers(StaticRefusal);
+        var access = new AccessControl(
+            secrets, store, Permissions.Problem, entry => SecurityLog.Write(audit, entry), time);
         access.SetRequirePass(config["requirepass"]);
         var users = settings.UsersFile.Length > 0 ? new WatchedUsersFile(settings.UsersFile, access, log) : null;
-        access.Writer = (_, _, _) => Task.FromResult<string?>(
-            "A static cluster reads its users from users_file. Edit it with 'trefoil user --file'");
         problem = tls is null && settings.TlsMode != TlsMode.Require ? "tls_mode needs certs_dir"
             : users is not null && config.ClusterFile.Length == 0
                 ? "users_file needs cluster_file. Other clusters replicate their users: use 'trefoil user'"
@@ -95,7 +101,8 @@ internal sealed record NodeSecurity(AccessControl Access, Tls? Tls, IReadOnlyLis
             : users?.Load(isFirst: true) ?? "";
         var refusals = new RepeatFilter(warning => SecurityLog.Warning(log, warning), time);
         var peers = new PeerSecurity(secrets) { Tls = tls, Warn = refusals.Warn };
-        return problem.Length > 0 ? null : new(access, tls, secrets) { UsersFile = users, Peers = peers };
+        return problem.Length > 0 ? null
+            : new(access, tls, secrets) { UsersFile = users, ClusterUsers = replicated, Peers = peers };
     }
 
     /// <summary>A cluster that had no secret gets the one in certs_dir in the same three steps as TLS.</summary>

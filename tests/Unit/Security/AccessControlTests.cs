@@ -17,7 +17,7 @@ public sealed class AccessControlTests
     private readonly ConcurrentQueue<AuditEvent> _audit = [];
     private readonly AccessControl _access;
 
-    public AccessControlTests() => _access = new(["new", "old"], _audit.Enqueue, _clock);
+    public AccessControlTests() => _access = new MemoryUsers(["new", "old"], _audit.Enqueue, _clock).Access;
 
     [Fact]
     public async Task Requirepass_closes_the_default_user_and_is_also_a_bearer_credential()
@@ -102,7 +102,7 @@ public sealed class AccessControlTests
         // A node vouches only for what it has hashed itself.
         async Task<(bool IsSpared, bool IsAccepted)> AtAsync(string[] secrets, User user, string password)
         {
-            var node = new AccessControl(secrets, _ => { }, _clock);
+            var node = new MemoryUsers(secrets, _ => { }, _clock).Access;
             node.SetStored([user]);
             var caller = (await node.LoginAsync("ann", Encoding.UTF8.GetBytes(password), null, voucher)).Caller;
             return (caller is not null && node.VoucherFor(caller) is null, caller is not null);

@@ -18,6 +18,15 @@ public sealed class StoredUsersTests : IDisposable
     public void Dispose() => _nodes.Dispose();
 
     [Fact]
+    public async Task A_node_that_follows_no_cluster_yet_neither_judges_a_login_nor_changes_a_user()
+    {
+        var access = NodeSecurity.Load(_nodes.Config("a"), _nodes, TimeProvider.System, out _)!.Access;
+
+        Assert.True((await access.LoginAsync("ann", "secret"u8, from: null)).IsEarly);
+        Assert.Equal(TopologyUsers.NotJoined, await access.ChangeAsync("ann", ["on"], Cancellation));
+    }
+
+    [Fact]
     public async Task Concurrent_edits_all_apply_and_a_stale_one_cannot_undo_a_revocation()
     {
         await using var host = await _nodes.StartAsync(_nodes.Config("a") with { Placement = "auto" });
@@ -124,8 +133,9 @@ public sealed class StoredUsersTests : IDisposable
 
     private static AccessControl Attach(Trefoil.KeyValue.Cluster.IClusterSource cluster)
     {
-        var access = AccessControl.Open(TimeProvider.System);
-        ClusterUsers.Attach(access, cluster, Topology.Empty);
+        var users = new ClusterUsers();
+        var access = new AccessControl([], users, _ => null, _ => { }, TimeProvider.System);
+        users.Follow(access, cluster, Topology.Empty, () => true);
         return access;
     }
 }

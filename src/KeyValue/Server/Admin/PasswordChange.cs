@@ -13,15 +13,15 @@ internal static class PasswordChange
 
     /// <summary>Nodes without a secret need the password in clear, and a configured one would stay valid.</summary>
     public static bool IsForAllNodes(KeyValueServer server) =>
-        server.Guard.Access is { SharesUsers: true, NodePassword: not null, Users.RequirePass: null };
+        server.Guard.Access is { Store.IsShared: true, NodePassword: not null, Users.RequirePass: null };
 
     /// <summary>Why the value is refused; null if it is not.</summary>
     public static string? Problem(KeyValueServer server, string value)
     {
         var access = server.Guard.Access;
-        var isLone = server.Cluster.Topology.Machines.Count <= 1 && access.HasUsers();
+        var isLone = server.Cluster.Topology.Machines.Count <= 1 && access.Store.HasUsers;
         return isLone || IsForAllNodes(server) || value == server.Settings.Password ? null
-            : !access.SharesUsers ? $"it would change only one node of this static cluster. {Remedy}"
+            : !access.Store.IsShared ? $"it would change only one node of this static cluster. {Remedy}"
             : access.Users.RequirePass is not null
                 ? $"the other nodes would keep the password that they were started with. {Remedy}"
             : $"nodes without a secret or certs_dir cannot share a password. {Remedy}";

@@ -5,6 +5,7 @@ using Trefoil.KeyValue.Settings;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;
+using Trefoil.Unit.Security;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Acl;
@@ -16,23 +17,15 @@ public sealed class AclTests : IDisposable
     private const string NoKey = "-NOPERM No permissions to access a key\r\n";
 
     private readonly List<AuditEvent> _audit = [];
+    private readonly MemoryUsers _users;
     private readonly AccessControl _access;
     private readonly KeyValueServer _server;
     private readonly RespSession _admin;
 
     public AclTests()
     {
-        _access = new(["secret"], _audit.Add, TimeProvider.System) { CommandProblem = Permissions.Problem };
-        _access.Writer = (name, edit, _) =>
-        {
-            var (user, problem) = edit(_access.Users.Stored.FirstOrDefault(stored => stored.Name == name));
-            if (problem is null)
-            {
-                _access.SetStored([.. _access.Users.Stored.Where(old => old.Name != name).Append(user).OfType<User>()]);
-            }
-
-            return Task.FromResult(problem);
-        };
+        _users = new(["secret"], _audit.Add, TimeProvider.System);
+        _access = _users.Access;
         _server = ServerOf(_access);
         _admin = Connect();
     }
@@ -364,7 +357,7 @@ public sealed class AclTests : IDisposable
     [InlineData(true, "old", "the other nodes would keep the password")]
     public void A_password_that_cannot_hold_for_all_nodes_is_refused(bool sharesUsers, string given, string reason)
     {
-        _access.SharesUsers = sharesUsers;
+        _users.IsShared = sharesUsers;
         var cluster = new ScriptedCluster(2);
         using var server = new KeyValueServer(
             new Keyspace(), cluster, TimeProvider.System, new() { Password = given, Access = _access }, new Prng(1));

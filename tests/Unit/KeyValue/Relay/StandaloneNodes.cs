@@ -6,6 +6,7 @@ using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Transport;
+using Trefoil.Unit.Security;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -37,7 +38,7 @@ internal sealed class StandaloneNodes : IAsyncDisposable
             }
 
             cluster = cluster.Upgraded();
-            var access = new AccessControl([secret], nodes.Audit.Enqueue, TimeProvider.System);
+            var access = new MemoryUsers([secret], nodes.Audit.Enqueue, TimeProvider.System).Access;
             var node = await LoopbackServer.StartAsync(transport, cluster, gate: ServingGate.AlwaysOpen(), tls: tls, access: access);
             node.Server.Primary.Patience = Deadline;
             nodes._nodes.Add(node);

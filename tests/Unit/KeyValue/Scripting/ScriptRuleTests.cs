@@ -3,12 +3,12 @@ using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Transport;
 using Trefoil.Primitives;
 using Trefoil.Replication;
-using Trefoil.Security;
 using Trefoil.Sharding;
 using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Replication;
 using Trefoil.Unit.KeyValue.Server;
 using Trefoil.Unit.KeyValue.Transport;
+using Trefoil.Unit.Security;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Scripting;
@@ -118,12 +118,7 @@ public sealed class ScriptRuleTests
     [Fact]
     public void The_callers_permissions_hold_inside()
     {
-        var access = AccessControl.Open(TimeProvider.System);
-        access.Writer = (_, edit, _) =>
-        {
-            access.SetStored([edit(null).Item1!]);
-            return Task.FromResult<string?>(null);
-        };
+        var access = new MemoryUsers([], _ => { }, TimeProvider.System).Access;
         var cluster = RespSession.Whole();
         using var server = new KeyValueServer(new Keyspace(), cluster, TimeProvider.System, new() { Access = access }, new Prng(1));
         using var session = new RespSession(cluster, server);
