@@ -6,12 +6,14 @@ using Trefoil.Gateway.Http;
 using Trefoil.Gateway.Keys;
 using Trefoil.Http;
 using Trefoil.Primitives;
+using Trefoil.Security;
 
 namespace Trefoil.Gateway;
 
 /// <summary>One gateway: it keeps nothing, so any number may run side by side, and one that is killed loses nothing.</summary>
-public sealed class GatewayHost : IAsyncDisposable
+public sealed class GatewayHost : IAsyncDisposable, IHttpGatewayHost
 {
+    private readonly GatewayConfig _config;
     private readonly ILogger _log;
     private readonly KeyProxy _keys;
     private readonly TopologyFollower _topology;
@@ -20,10 +22,27 @@ public sealed class GatewayHost : IAsyncDisposable
     private Func<Task> _linger = static () => Task.CompletedTask;
     private volatile bool _isStopping;
 
-    private GatewayHost(ILogger log, KeyProxy keys, TopologyFollower topology) => (_log, _keys, _topology) = (log, keys, topology);
+    private GatewayHost(GatewayConfig config, ILogger log, KeyProxy keys, TopologyFollower topology) =>
+        (_config, _log, _keys, _topology) = (config, log, keys, topology);
 
     /// <summary>Whether a node answered when the gateway last asked.</summary>
     internal bool IsConnected => _topology.IsAnswered;
+
+    SeenCluster IHttpGatewayHost.Cluster => _topology.Seen;
+
+    AccessControl IHttpGatewayHost.Access => _config.Access;
+
+    Tls? IHttpGatewayHost.Tls => _config.Tls;
+
+    IEnumerable<string> IHttpGatewayHost.OwnNames => _config.Seeds.Select(seed => seed.Host);
+
+    bool IHttpGatewayHost.IsOpen => _keys.Logins.AreNodesOpen;
+
+    bool IHttpGatewayHost.IsGuarded => _config.Password().Length > 0 || _config.Access.NodePassword is not null;
+
+    bool IHttpGatewayHost.IsStopping => _isStopping;
+
+    bool IHttpGatewayHost.ServesKeys => _topology.IsAnswered;
 
     /// <summary>Has sockets complete on the threads that poll them, which spares each request two changes of threads. For a process that is a gateway and nothing else, before its first socket.</summary>
     public static void ConfigureSockets() => Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
@@ -51,29 +70,13 @@ public sealed class GatewayHost : IAsyncDisposable
             return (null, $"port {config.RespPort} (resp_port) on {config.Bind} cannot be used: {failure}; choose another with --resp-port");
         }
 
-        var host = new GatewayHost(log, keys, topology);
+        var host = new GatewayHost(config, log, keys, topology);
         try
         {
             var http = new IPEndPoint(config.Bind, config.HttpPort);
             var drain = new ConnectionDrain();
-            var options = config.Http with
-            {
-                Limits = config.Http.Limits with { Drain = drain },
-                Tls = config.Tls,
-                Access = config.Access,
-                IsGuarded = () => config.Password().Length > 0 || config.Access.NodePassword is not null,
-                IsOpen = () => keys.Logins.AreNodesOpen,
-                OwnNames = () => config.Seeds.Select(seed => seed.Host),
-                IsStopping = () => host._isStopping,
-                ServesKeys = () => host._topology.IsAnswered,
-                MoreMetrics = metrics =>
-                {
-                    GatewayMetrics.Register(metrics, keys);
-                    ProcessMetrics.Register(metrics, () => config.Tls);
-                },
-            };
-            host._http = await HttpGateway.StartAsync(
-                http, () => host._topology.Seen, options, () => "", log, time, random);
+            var options = config.Http with { Limits = config.Http.Limits with { Drain = drain } };
+            host._http = await HttpGateway.StartAsync(http, host, options, log, time, random);
             host._export = OtlpExport.Start(
                 host._http.Metrics, config.Otlp, "trefoil-gateway", $"{Environment.MachineName}:{config.HttpPort}", log);
             host._linger = async () =>
@@ -110,5 +113,11 @@ public sealed class GatewayHost : IAsyncDisposable
 
         await _keys.DisposeAsync();
         await _topology.DisposeAsync();
+    }
+
+    void IHttpGatewayHost.AddMetrics(MetricRegistry metrics)
+    {
+        GatewayMetrics.Register(metrics, _keys);
+        ProcessMetrics.Register(metrics, () => _config.Tls);
     }
 }

@@ -1,8 +1,10 @@
 using Trefoil.Gateway;
 using Trefoil.Gateway.Http;
+using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Node.Security;
+using Trefoil.Security;
 
 namespace Trefoil.Node;
 
@@ -21,17 +23,8 @@ internal static class NodeGateway
         try
         {
             var gateway = await HttpGateway.StartAsync(
-                node.Endpoint(config.GatewayPort), new Sight(node.Cluster).Look,
-                OwnNames.AddedTo(config, node.Cluster) with
-                {
-                    Access = node.Security.Access,
-                    IsGuarded = () => node.Security.Access.Anonymous.User is not { IsAdmin: true },
-                    Limits = node.HttpLimits,
-                    Tls = node.Security.Tls,
-                    IsStopping = () => node.Status.IsStopping,
-                    MoreMetrics = node.Api.Metrics.Include,
-                },
-                () => "", node.Log, node.Time, node.Random.Fork());
+                node.Endpoint(config.GatewayPort), new Host(node), config.HttpGateway with { Limits = node.HttpLimits },
+                node.Log, node.Time, node.Random.Fork());
             node.Stops.Push(gateway.DisposeAsync);
             return null;
         }
@@ -39,6 +32,30 @@ internal static class NodeGateway
         {
             return node.PortFailure("gateway_port", config.GatewayPort, error, "gateway");
         }
+    }
+
+    private sealed class Host(NodeContext node) : IHttpGatewayHost
+    {
+        private readonly Sight _sight = new(node.Cluster);
+
+        public SeenCluster Cluster => _sight.Look();
+
+        public AccessControl Access => node.Security.Access;
+
+        public Tls? Tls => node.Security.Tls;
+
+        IEnumerable<string> IHttpGatewayHost.OwnNames => OwnNames.Of(node.Config, node.Cluster);
+
+        public bool IsOpen => Access.Users.IsOpen;
+
+        public bool IsGuarded => Access.Anonymous.User is not { IsAdmin: true };
+
+        public bool IsStopping => node.Status.IsStopping;
+
+        /// <summary>A node's gateway has no port for Redis clients.</summary>
+        public bool ServesKeys => false;
+
+        public void AddMetrics(MetricRegistry metrics) => node.Api.Metrics.Include(metrics);
     }
 
     /// <summary>The node's cached view of its cluster, rebuilt after a change.</summary>

@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Trefoil.Http;
 using Trefoil.Primitives;
-using Trefoil.Security;
 using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Gateway.Http;
@@ -21,8 +20,7 @@ internal sealed class HttpGateway : IAsyncDisposable, IHttpApi
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
-    private readonly Func<SeenCluster> _cluster;
-    private readonly Func<string> _moreMetrics;
+    private readonly IHttpGatewayHost _owner;
     private readonly ILogger _log;
     private readonly Prng _random; // under _lock
     private readonly HttpGuard _guard;
@@ -33,36 +31,37 @@ internal sealed class HttpGateway : IAsyncDisposable, IHttpApi
     private readonly Forwarder _timeSeries;
     private readonly ReadinessCheck _readiness;
     private readonly ActiveCheck _active;
-    private readonly Func<bool> _isStopping;
     private readonly MetricRegistry _metrics = new();
     private readonly RequestMetrics _requests;
     private readonly CancellationTokenSource _closing = new(); // has no timer, so it needs no disposal
     private HttpHost? _host;
 
-    private HttpGateway(Func<SeenCluster> cluster, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
+    private HttpGateway(IHttpGatewayHost owner, HttpGatewayOptions options, ILogger log, TimeProvider time, Prng random)
     {
-        (_cluster, _moreMetrics, _log, _random) = (cluster, moreMetrics, log, random);
+        (_owner, _log, _random) = (owner, log, random);
+        Func<SeenCluster> cluster = () => owner.Cluster;
         _logins = new(time);
-        _guard = new(options.Policy, options.Access ?? AccessControl.Open(time), AuthenticateAsync, time);
+        var policy = options.PolicyFor(() => owner.OwnNames) with { IsOpen = () => owner.IsOpen };
+        _guard = new(policy, owner.Access, AuthenticateAsync, time);
         _deadlines = new Deadlines(time);
         var (limits, memory) = (options.Limits, new BodyBudget(options.Limits.BodyMemory));
-        _assertions = new Forwarder(new AssertionRoute(limits), cluster, memory, random.Fork(), _deadlines, time, options.Tls?.Dialer);
-        _timeSeries = new Forwarder(new TimeSeriesRoute(limits), cluster, memory, random.Fork(), _deadlines, time, options.Tls?.Dialer);
-        (_readiness, _isStopping) = (new(_assertions, _timeSeries, options.ServesKeys), options.IsStopping);
+        var dialer = owner.Tls?.Dialer;
+        _assertions = new(new AssertionRoute(limits), cluster, memory, random.Fork(), _deadlines, time, dialer);
+        _timeSeries = new(new TimeSeriesRoute(limits), cluster, memory, random.Fork(), _deadlines, time, dialer);
+        _readiness = new(_assertions, _timeSeries, () => owner.ServesKeys);
         _active = new(_assertions);
         _requests = GatewayMetrics.Register(_metrics, [_assertions.Calls, _timeSeries.Calls], cluster);
-        options.MoreMetrics?.Invoke(_metrics);
-        _metricsCheck = new([_assertions, _timeSeries], cluster, options.IsGuarded);
+        owner.AddMetrics(_metrics);
+        _metricsCheck = new([_assertions, _timeSeries], cluster, () => owner.IsGuarded);
     }
 
-    /// <summary>Listens on <paramref name="endpoint"/> and logs failed requests. <paramref name="cluster"/> is called
-    /// from any thread for the current view, and must return the same object until that changes.
-    /// <paramref name="moreMetrics"/> supplies additional text for <c>/metrics</c>.</summary>
+    /// <summary>Listens on <paramref name="endpoint"/> and logs failed requests.</summary>
     /// <exception cref="IOException">The address is in use or not local.</exception>
     public static async Task<HttpGateway> StartAsync(
-        IPEndPoint endpoint, Func<SeenCluster> cluster, HttpGatewayOptions options, Func<string> moreMetrics, ILogger log, TimeProvider time, Prng random)
+        IPEndPoint endpoint, IHttpGatewayHost owner, HttpGatewayOptions options, ILogger log, TimeProvider time,
+        Prng random)
     {
-        var gateway = new HttpGateway(cluster, options, moreMetrics, log, time, random);
+        var gateway = new HttpGateway(owner, options, log, time, random);
 
         // Nothing blocks, so requests run on the reading thread. Each thread switch is 10% of a gateway's overhead.
         var host = HttpPipeline.For(
@@ -74,7 +73,7 @@ internal sealed class HttpGateway : IAsyncDisposable, IHttpApi
                 host with
                 {
                     Listen = listen => listen.Protocols = HttpProtocols.Http1,
-                    Tls = TlsGate.ForHttp(options.Tls),
+                    Tls = TlsGate.ForHttp(owner.Tls),
                     StopDeadline = StopDeadline,
                 },
                 CancellationToken.None);
@@ -159,16 +158,16 @@ internal sealed class HttpGateway : IAsyncDisposable, IHttpApi
             case "/healthz":
                 await TextAsync(context, 200, "ok\n");
                 return;
-            case "/health" when _isStopping():
+            case "/health" when _owner.IsStopping:
                 await TimeSeriesApi.HealthAsync(context, "the gateway is stopping");
                 return;
-            case "/readyz" or ActiveCheck.Path when _isStopping():
+            case "/readyz" or ActiveCheck.Path when _owner.IsStopping:
                 await Problem.Stopping.AnswerAsync(context, "the gateway is stopping");
                 return;
-            case "/readyz" or ActiveCheck.Path when _cluster().Topology.Nodes.Count == 0:
+            case "/readyz" or ActiveCheck.Path when _owner.Cluster.Topology.Nodes.Count == 0:
                 await Problem.NoNode.AnswerAsync(context, "the gateway has not received the topology from a seed yet");
                 return;
-            case "/readyz" when await _readiness.RunAsync(_cluster()) is { } reasons:
+            case "/readyz" when await _readiness.RunAsync(_owner.Cluster) is { } reasons:
                 await Problem.NotReady.AnswerAsync(context, reasons);
                 return;
             case "/readyz":
@@ -178,7 +177,7 @@ internal sealed class HttpGateway : IAsyncDisposable, IHttpApi
                 await AnswerActiveAsync(context);
                 return;
             case "/metrics":
-                await _metrics.AnswerAsync(context, _moreMetrics());
+                await _metrics.AnswerAsync(context);
                 return;
         }
 
@@ -211,7 +210,7 @@ internal sealed class HttpGateway : IAsyncDisposable, IHttpApi
     private async Task AnswerActiveAsync(HttpContext context)
     {
         context.Response.Headers.CacheControl = "no-store";
-        await (await _active.RunAsync(_cluster()) is { Status: { } status, Text: var body }
+        await (await _active.RunAsync(_owner.Cluster) is { Status: { } status, Text: var body }
             ? TextAsync(context, status, body, "application/json")
             : Problem.NotReady.AnswerAsync(context, "no node has named the cluster's role"));
     }

@@ -49,7 +49,7 @@ internal sealed record NodeContext(
 
     /// <summary>Shared by both HTTP ports, so that a client has one rate limit on the node.</summary>
     public HttpGuard Guard =>
-        field ??= new(OwnNames.AddedTo(Config, Cluster).Policy, Security.Access, NodeLogins.CheckAsync, Time);
+        field ??= new(OwnNames.PolicyOf(Config, Cluster), Security.Access, NodeLogins.CheckAsync, Time);
 
     /// <summary>For all HTTP ports, which drain together.</summary>
     public HttpLimits HttpLimits { get; } = Config.Limits.Http with { Drain = new() };

@@ -1,4 +1,4 @@
-using Trefoil.Gateway.Http;
+using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Sharding;
@@ -8,11 +8,11 @@ namespace Trefoil.Node.Security;
 /// <summary>The host names under which peers, gateways and tools call a node's HTTP ports.</summary>
 internal static class OwnNames
 {
-    /// <summary>The node's HTTP options, with those names.</summary>
-    public static HttpGatewayOptions AddedTo(NodeConfig config, IClusterSource cluster) =>
-        config.HttpGateway with { OwnNames = () => Of(config, cluster) };
+    /// <summary>The policy of the node's HTTP ports, with those names.</summary>
+    public static HttpPolicy PolicyOf(NodeConfig config, IClusterSource cluster) =>
+        config.HttpGateway.PolicyFor(() => Of(config, cluster));
 
-    private static IEnumerable<string> Of(NodeConfig config, IClusterSource cluster)
+    public static IEnumerable<string> Of(NodeConfig config, IClusterSource cluster)
     {
         var topology = cluster.Topology;
         var own = topology.Find(cluster.Self)?.Endpoints;

@@ -292,7 +292,7 @@ public sealed class HttpGatewayTests
     {
         var clock = new FakeClock();
         await using var node = new ScriptedApi(_ => null);
-        await using var gateway = await ServedGateway.StartAsync([node.Port], new() { IsGuarded = () => true }, clock);
+        await using var gateway = await ServedGateway.StartAsync([node.Port], time: clock, isGuarded: true);
         var scrape = gateway.GetAsync("/metrics", ("Authorization", "Bearer password"));
         await Eventually.True("the node is asked", () => node.Heard.Count == 1, TimeSpan.FromSeconds(20));
 

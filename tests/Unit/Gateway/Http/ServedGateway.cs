@@ -2,7 +2,9 @@ using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Gateway;
 using Trefoil.Gateway.Http;
+using Trefoil.Http;
 using Trefoil.Primitives;
+using Trefoil.Security;
 using Trefoil.Sharding;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -17,13 +19,18 @@ internal sealed record ServedGateway(HttpGateway Gateway, HttpClient Http) : IAs
     /// <param name="options">Whom it serves.</param>
     /// <param name="time">Its clock; null: the real one.</param>
     /// <param name="dead">The place of a node that the others think dead; -1: none.</param>
-    public static async Task<ServedGateway> StartAsync(int[] ports, HttpGatewayOptions? options = null, TimeProvider? time = null, int dead = -1)
+    /// <param name="isGuarded">Whether its host expects that the nodes need credentials.</param>
+    public static async Task<ServedGateway> StartAsync(
+        int[] ports, HttpGatewayOptions? options = null, TimeProvider? time = null, int dead = -1,
+        bool isGuarded = false)
     {
         var topology = TopologyOf(ports);
         var cluster = new SeenCluster(topology, [.. topology.Nodes.Where(node => dead >= 0 && node.Endpoints.ApiPort == ports[dead]).Select(node => node.Id)]);
         var port = Loopback.FreePort();
+        time ??= TimeProvider.System;
         var gateway = await HttpGateway.StartAsync(
-            new IPEndPoint(IPAddress.Loopback, port), () => cluster, options ?? new HttpGatewayOptions(), () => "", NullLogger.Instance, time ?? TimeProvider.System, new Prng(1));
+            new IPEndPoint(IPAddress.Loopback, port), new Host(cluster, AccessControl.Open(time), isGuarded),
+            options ?? new HttpGatewayOptions(), NullLogger.Instance, time, new Prng(1));
         var patient = new SocketsHttpHandler { Expect100ContinueTimeout = TimeSpan.FromMinutes(1) };
         return new ServedGateway(gateway, new HttpClient(patient) { BaseAddress = new Uri($"http://127.0.0.1:{port}") });
     }
@@ -55,5 +62,22 @@ internal sealed record ServedGateway(HttpGateway Gateway, HttpClient Http) : IAs
         var file = ClusterFile.Read(
             $"node_id = \"n0\"\nreplication_factor = 1\nshard_count = {ports.Length}\n{nodes}", "test");
         return Assert.IsType<ClusterFileResult.Loaded>(file).File.Topology;
+    }
+
+    private sealed record Host(SeenCluster Cluster, AccessControl Access, bool IsGuarded) : IHttpGatewayHost
+    {
+        public Tls? Tls => null;
+
+        public IEnumerable<string> OwnNames => [];
+
+        public bool IsOpen => true;
+
+        public bool IsStopping => false;
+
+        public bool ServesKeys => false;
+
+        public void AddMetrics(MetricRegistry metrics)
+        {
+        }
     }
 }
