@@ -16,7 +16,7 @@ internal sealed class PrimaryFollower : IPrimaryView
     public PrimaryFollower(KeyProxy proxy)
     {
         _proxy = proxy;
-        Paths = new(static () => NodeId.None, () => proxy.Seen.Topology, HealthOf);
+        Paths = new(static () => NodeId.None, () => proxy.Seen.Topology, HealthOf, diskHangs: static () => false);
     }
 
     public RelayPaths Paths { get; }

@@ -71,6 +71,9 @@ internal sealed class ShardMember : IDisposable
     /// <summary>For the RESP port and for connections to other nodes; null for plaintext.</summary>
     public Tls? Tls { get; set; }
 
+    /// <summary>Whether a write or sync on this node's disk has not returned for too long. Any thread.</summary>
+    public bool DiskHangs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>40 hex digits, new at every start.</summary>
     public string RunId { get; init; } = "";
 

@@ -36,7 +36,8 @@ internal sealed class PrimaryWatch(
     /// <summary>This node will found or join a cluster, which is assumed to be standalone until known.</summary>
     public bool ExpectsStandalone { get; set; }
 
-    public RelayPaths Paths { get; } = new(() => cluster.Self, () => member.View.Topology, cluster.HealthOf);
+    public RelayPaths Paths { get; } =
+        new(() => cluster.Self, () => member.View.Topology, cluster.HealthOf, () => member.DiskHangs);
 
     public SearchQueue Searches { get; } = new();
 
@@ -79,7 +80,7 @@ internal sealed class PrimaryWatch(
         _ when !cluster.HasMajority || Paths.IsIsolated => "this node cannot reach a majority of the cluster",
         _ when Paths.CutOffPrimary is { Endpoints: var at } =>
             $"this node cannot reach the primary at {new HostPort(at.Host, at.RespPort)}",
-        _ when Paths.DiskHangs() => "this node's disk hangs",
+        _ when Paths.DiskHangs => "this node's disk hangs",
         _ when member.Replication.Status is { LacksCopies: true } => $"it lacks a second copy. {Refusals.MissingNode}",
         _ => "a failover has not finished",
     };
@@ -131,7 +132,7 @@ internal sealed class PrimaryWatch(
         _shutAt = isShutPrimary ? _shutAt ?? now : null;
 
         // No lease will return soon, and no reply can be sent without one, so these connections get no grace period.
-        var isHopeless = _shutAt is not null && (Paths.DiskHangs() || (IsStandalone && Paths.IsIsolated));
+        var isHopeless = _shutAt is not null && (Paths.DiskHangs || (IsStandalone && Paths.IsIsolated));
         _isCutOff = isHopeless || (_shutAt is { } shutAt && time.GetElapsedTime(shutAt, now) > CutOffAfter);
         var seen = (View, gate.Term, _isCutOff);
         if (seen != _seen)

@@ -8,10 +8,11 @@ namespace Trefoil.KeyValue.Relay;
 internal sealed record Hop(NodeRecord Node, bool IsDetour);
 
 /// <summary>The paths from this node to the primary, given broken links and a hung disk. Thread-safe.</summary>
-internal sealed class RelayPaths(Func<NodeId> self, Func<Topology> current, Func<NodeId, NodeHealth> healthOf)
+internal sealed class RelayPaths(
+    Func<NodeId> self, Func<Topology> current, Func<NodeId, NodeHealth> healthOf, Func<bool> diskHangs)
 {
     /// <summary>Whether this node's disk hangs. It then cannot store a new topology, and keeps an old one.</summary>
-    public Func<bool> DiskHangs { get; set; } = static () => false;
+    public bool DiskHangs => diskHangs();
 
     /// <summary>Called for a node that did not accept a connection at once, so that its link is probed.</summary>
     public Action<NodeId> Doubt { get; set; } = static _ => { };
@@ -42,7 +43,7 @@ internal sealed class RelayPaths(Func<NodeId> self, Func<Topology> current, Func
     /// <summary>The primary, if the link to it is broken.</summary>
     public NodeRecord? CutOffPrimary => Primary is { } primary && IsCutOff(primary) ? primary : null;
 
-    public bool NeedsDetour => DiskHangs() || CutOffPrimary is not null;
+    public bool NeedsDetour => DiskHangs || CutOffPrimary is not null;
 
     /// <summary>This node is cut off from at least as many members as are on its side, itself included.</summary>
     public bool IsIsolated
@@ -60,7 +61,7 @@ internal sealed class RelayPaths(Func<NodeId> self, Func<Topology> current, Func
     {
         get
         {
-            var lacksDirectPath = DiskHangs() || (CutOffPrimary is { } primary && IsAlive(primary));
+            var lacksDirectPath = DiskHangs || (CutOffPrimary is { } primary && IsAlive(primary));
             return IsIsolated || (lacksDirectPath && Detour(0) is null);
         }
     }

@@ -290,6 +290,7 @@ internal sealed class KeyValueServer : IDisposable
     /// <summary>While the disk hangs, no I/O thread writes to it, and one that is stuck is replaced.</summary>
     internal void SetDiskStalled(bool isStalled)
     {
+        Member.DiskHangs = isStalled;
         Store.Log?.IsStalled = isStalled;
         if (isStalled)
         {

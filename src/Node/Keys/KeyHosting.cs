@@ -124,7 +124,6 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
     private void WatchPrimary(KeyMember own, ControlHosting hosting)
     {
         var server = own.Server;
-        server.Primary.Paths.DiskHangs = () => node.Status.Disk.Stall is not null;
         server.Primary.Paths.Doubt = hosting.Links.Doubt;
 
         // Without a Raft leader the primary loses its lease, and no topology change reports that.

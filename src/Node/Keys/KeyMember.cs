@@ -61,8 +61,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         server.Scripts.Log.Sink = (level, line) => KeyNotices.FromScript(log, level, line);
         server.Faulted += fault => Report(log, fault);
         stops.Push(Shutdown.Step(server.Dispose));
-        node.Status.Disk.Changed += server.SetDiskStalled;
-        stops.Push(Shutdown.Step(() => node.Status.Disk.Changed -= server.SetDiskStalled));
+        FollowDisk(node.Status.Disk, server, stops);
         node.Status.Clock.Register(server.Store);
 
         // All members have the same settings, so only the first warns of them.
@@ -89,6 +88,24 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         return (new(server, node.Control is null ? null : StartShard(node, server, start, stops)), null);
 
         void Warn(string warning) => KeyNotices.Warning(log, KeyNotices.About(server, warning));
+    }
+
+    /// <summary>Tells the server whether the disk hangs, also if that began before the server existed.</summary>
+    private static void FollowDisk(DiskWatch disk, KeyValueServer server, Stack<Func<ValueTask>> stops)
+    {
+        var telling = new Lock();
+        Action<bool> changed = _ => Tell();
+        disk.Changed += changed;
+        stops.Push(Shutdown.Step(() => disk.Changed -= changed));
+        Tell();
+
+        void Tell()
+        {
+            lock (telling)
+            {
+                server.SetDiskStalled(disk.Stall is not null);
+            }
+        }
     }
 
     private static WalHold? OpenHold(NodeContext node, IDisk disk, MemberStart start, Stack<Func<ValueTask>> stops)

@@ -124,7 +124,6 @@ internal sealed class SimulatedKeys(SimulatedMember member, Simulation world, Pr
         if (world.Lifecycle is { IsStandalone: true })
         {
             server.Primary.ExpectsStandalone = true;
-            server.Primary.Paths.DiskHangs = () => server.Store.Log!.IsStalled;
             Repeat(WatchLinksEvery, Cluster.WatchLinks);
         }
     }

@@ -75,7 +75,7 @@ public sealed class DetourTests : IDisposable
         using var before = await nodes[0].ConnectAsync();
         await before.CallAsync("PING");
 
-        nodes[0].Server.Primary.Paths.DiskHangs = () => true;
+        nodes[0].Server.Member.DiskHangs = true;
         nodes[0].Server.Gate.Lease(0);
 
         Assert.Equal("", await before.ReadToEndAsync());
@@ -94,7 +94,7 @@ public sealed class DetourTests : IDisposable
         using var before = await nodes[1].ConnectAsync();
         await before.CallAsync("PING");
 
-        nodes[1].Server.Primary.Paths.DiskHangs = () => true;
+        nodes[1].Server.Member.DiskHangs = true;
         nodes[1].Server.Gate.Lease(0);
         nodes[1].Server.Primary.Tick();
 
