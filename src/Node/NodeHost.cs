@@ -305,7 +305,8 @@ public sealed class NodeHost : IAsyncDisposable
         var (config, control) = (node.Config, node.Control);
         control?.Source.Report = node.PeerFields;
         (node.Cluster as StaticClusterSource)?.Report = node.PeerFields;
-        var (transport, failure) = control is null ? StaticNode.Listen(node) : (null, control.Start());
+        var (transport, failure) = control is null ? StaticNode.Listen(node)
+            : (null, control.Start(takesLeases: () => node.Status.Clock.BlockingDoubt is null));
         if (failure is not null)
         {
             return failure;

@@ -58,7 +58,6 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
     {
         clock.Trust(clock.OffsetMs);
         _status.Trust = NeedsPeers ? ClockTrust.Doubted : ClockTrust.Assumed;
-        node.Control?.TakesLeases = () => _status.BlockingDoubt is null;
         conditions.Asked += NoticeCaller;
         var woken = _wake.Reset();
         await CompareAsync(Peers().Count > 1 ? StartTimeout : Interval, cancellation);

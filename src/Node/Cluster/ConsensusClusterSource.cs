@@ -278,9 +278,6 @@ internal sealed class ConsensusClusterSource : IClusterSource
         _swim = swim;
     }
 
-    /// <summary>What the RESP ports of this cluster ask for; empty: nothing.</summary>
-    internal Func<string> Password { get; set; } = () => "";
-
     /// <summary>For the RESP ports of this cluster; null for plaintext.</summary>
     internal TlsDialer? Dialer { get; init; }
 

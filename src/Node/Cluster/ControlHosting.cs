@@ -31,6 +31,7 @@ internal sealed class ControlHosting(
         + "node finds nothing unavailable, start this node with a new, empty data_dir.";
 
     private readonly bool _startsEmpty = core.Identity.Cluster.IsNone;
+    private Func<bool>? _takesLeases;
 
     public required IDisk Disk { get; init; }
 
@@ -67,9 +68,6 @@ internal sealed class ControlHosting(
 
     /// <summary>Whether a member announced its shutdown, as opposed to being declared dead. Any thread.</summary>
     public Func<NodeId, bool> HasLeft { get; private set; } = static _ => false;
-
-    /// <summary>While false, no key member serves as a primary, or expires a key. Any thread.</summary>
-    public Func<bool> TakesLeases { get; set; } = static () => true;
 
     /// <summary>Locks the data directory and reads the control plane's state. Opens no socket.</summary>
     public static (ControlHosting? Hosting, StartFailure? Failure) Open(
@@ -114,17 +112,6 @@ internal sealed class ControlHosting(
                 + "Make sure that all other seeds are up, delete the file and start again."));
         }
 
-        var links = new ConnectionPool(
-            new()
-            {
-                Password = () => source.Password(),
-                NodePassword = security.Access.NodePassword,
-                Dialer = source.Dialer,
-                IsLocal = true,
-            },
-            time);
-        stops.Push(links.DisposeAsync);
-        source.TakeThrough(new SlotTaking(source, links, log, time));
         if (core.IsOffered)
         {
             source.Fence(true);
@@ -144,8 +131,10 @@ internal sealed class ControlHosting(
     }
 
     /// <summary>Binds every socket before any thread runs, so a port in use leaves no half-started node.</summary>
-    public StartFailure? Start()
+    /// <param name="takesLeases">While false, no key member serves as a primary, or expires a key. Any thread.</param>
+    public StartFailure? Start(Func<bool> takesLeases)
     {
+        _takesLeases = takesLeases;
         var bind = IPAddress.Parse(config.Bind);
         var (control, swim) = ((ControlDriver?)null, (SwimDriver?)null);
         var transport = PeerTransport.Listen(
@@ -212,6 +201,22 @@ internal sealed class ControlHosting(
         }
     }
 
+    /// <summary>Lets the node take slots from their owners. Call it before a RESP port opens.</summary>
+    /// <param name="password">What the RESP ports of this cluster ask for; empty if nothing.</param>
+    public void TakeSlotsWith(Func<string> password)
+    {
+        var login = new ClusterClientOptions
+        {
+            Password = password,
+            NodePassword = Security.Access.NodePassword,
+            Dialer = Source.Dialer,
+            IsLocal = true,
+        };
+        var links = new ConnectionPool(login, time);
+        stops.Push(links.DisposeAsync);
+        Source.TakeThrough(new SlotTaking(Source, links, log, time));
+    }
+
     /// <summary>Completes when a node that may found by itself has done so, or has begun to join a cluster, and when a
     /// lone node of an older release has raised its level.</summary>
     public async Task AwaitFoundingAsync(CancellationToken cancellation)
@@ -258,6 +263,8 @@ internal sealed class ControlHosting(
         Shards = config.Shards,
         StartedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
     };
+
+    private bool TakesLeases() => _takesLeases?.Invoke() == true;
 
     private ControlCallbacks CallbacksOf(SwimCommands gossip) => new()
     {

@@ -5,7 +5,8 @@ using Trefoil.Sharding;
 namespace Trefoil.Node.Cluster;
 
 /// <summary>The cluster as a hosted key member sees it: its node's view, under the member's own id.</summary>
-internal sealed class HostedClusterSource(ConsensusClusterSource node, NodeRecord member) : IClusterSource
+internal sealed class HostedClusterSource(
+    ConsensusClusterSource node, NodeRecord member, IReadOnlyDictionary<NodeId, IShardRole> roles) : IClusterSource
 {
     public event Action? TopologyChanged
     {
@@ -26,9 +27,6 @@ internal sealed class HostedClusterSource(ConsensusClusterSource node, NodeRecor
     public IReadOnlyList<KeyValuePair<string, string>> Consensus => node.Consensus;
 
     public bool HasMajority => node.HasMajority;
-
-    /// <summary>What CLUSTER FAILOVER asks on a replica. It is set before the member's port opens.</summary>
-    public Func<CancellationToken, ValueTask<CommandResult>> HandOver { get; set; } = null!;
 
     public NodeHealth HealthOf(NodeId id) => node.HealthOf(id);
 
@@ -52,7 +50,9 @@ internal sealed class HostedClusterSource(ConsensusClusterSource node, NodeRecor
     public ValueTask<CommandResult> ResetAsync(bool hard, CancellationToken cancellation) =>
         new(new CommandResult.Refused(KeyMemberRules.NotANode(Topology, member)));
 
-    public ValueTask<CommandResult> HandOverAsync(CancellationToken cancellation) => HandOver(cancellation);
+    /// <summary>The member has its role for as long as its port is open.</summary>
+    public ValueTask<CommandResult> HandOverAsync(CancellationToken cancellation) =>
+        roles[Self].TakeOverAsync(cancellation);
 
     /// <summary>Describes the node, so that any of its RESP ports can be a seed.</summary>
     public PeerDescription Describe() => node.Describe();

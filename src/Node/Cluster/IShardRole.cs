@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Sharding;
 
 namespace Trefoil.Node.Cluster;
 
@@ -21,4 +22,7 @@ internal interface IShardRole
 
     /// <summary>On a primary: hands the shard to a replica. Completes when that is done or refused.</summary>
     Task HandOverToAsync(NodeId successor);
+
+    /// <summary>CLUSTER FAILOVER on a replica.</summary>
+    ValueTask<CommandResult> TakeOverAsync(CancellationToken cancellation);
 }

@@ -145,7 +145,7 @@ internal sealed class HostedMembers(
             return problem;
         }
 
-        var (source, stops) = (new HostedClusterSource(Source, record), new Stack<Func<ValueTask>>());
+        var (source, stops) = (new HostedClusterSource(Source, record, control.Roles), new Stack<Func<ValueTask>>());
         var start = new MemberStart(source, new Keyspace(), topology, PortsOf(record.Ordinal)!.Value.Bound)
         {
             Hosted = record.Id,
@@ -160,7 +160,6 @@ internal sealed class HostedMembers(
                 return failure;
             }
 
-            source.HandOver = member.Replication!.TakeOverAsync;
             var listener = await RespListener.StartAsync(member.Server, node.Endpoint(start.Port), _stop.Token);
             stops.Push(listener.DisposeAsync);
             Publish([.. _running, new(record, member, stops)]);

@@ -67,7 +67,7 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
 
         if (control is not null)
         {
-            control.Source.Password = node.Password;
+            control.TakeSlotsWith(() => settings.PeerPassword);
             control.Source.HandOverThrough(own.Replication!.TakeOverAsync);
             WatchPrimary(own, control);
             var hosted = new HostedMembers(node, control, server, node.Random.Fork(), stopRequested);

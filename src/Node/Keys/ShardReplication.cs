@@ -99,7 +99,6 @@ internal sealed class ShardReplication(
 
     public Task HandOverToAsync(NodeId successor) => driver.HandOver(successor);
 
-    /// <summary>CLUSTER FAILOVER on a replica.</summary>
     public async ValueTask<CommandResult> TakeOverAsync(CancellationToken cancellation) =>
         await driver.HandOver(source.Self).WaitAsync(cancellation) is { } error
             ? new CommandResult.Refused("ERR " + error)

@@ -30,7 +30,8 @@ internal sealed class StoreRepair(ModelStore store, string dataDir, ILogger log,
         }
 
         NodeLog.StoreRepairing(log, store.Name);
-        if ((hosting.Start() ?? await AwaitReleaseAsync(hosting, cancellation)) is { } failure)
+        var refused = hosting.Start(takesLeases: static () => false);
+        if ((refused ?? await AwaitReleaseAsync(hosting, cancellation)) is { } failure)
         {
             return failure;
         }
