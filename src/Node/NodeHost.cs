@@ -303,8 +303,6 @@ public sealed class NodeHost : IAsyncDisposable
         NodeContext node, PeerConditions conditions, CancellationToken cancellation)
     {
         var (config, control) = (node.Config, node.Control);
-        control?.Source.Report = node.PeerFields;
-        (node.Cluster as StaticClusterSource)?.Report = node.PeerFields;
         var (transport, failure) = control is null ? StaticNode.Listen(node)
             : (null, control.Start(takesLeases: () => node.Status.Clock.BlockingDoubt is null));
         if (failure is not null)

@@ -71,6 +71,13 @@ internal sealed class ShardMember : IDisposable
     /// <summary>For the RESP port and for connections to other nodes; null for plaintext.</summary>
     public Tls? Tls { get; set; }
 
+    /// <summary>What the node adds to TREFOIL.PEER; null outside a node.</summary>
+    public Func<IEnumerable<KeyValuePair<string, string>>>? NodeFields { get; set; }
+
+    /// <summary>The fields of TREFOIL.PEER.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>> PeerFields =>
+        [.. Cluster.Describe().Fields, .. NodeFields?.Invoke() ?? []];
+
     /// <summary>Whether a write or sync on this node's disk has not returned for too long. Any thread.</summary>
     public bool DiskHangs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

@@ -83,9 +83,6 @@ internal sealed class StaticClusterSource(NodeId self, Topology topology) : IClu
         TopologyChanged?.Invoke();
     }
 
-    /// <summary>Further fields of TREFOIL.PEER.</summary>
-    internal Func<IEnumerable<KeyValuePair<string, string>>> Report { get; set; } = static () => [];
-
     /// <summary>Nobody votes on a static map.</summary>
     public bool HasMajority => true;
 
@@ -99,6 +96,5 @@ internal sealed class StaticClusterSource(NodeId self, Topology topology) : IClu
         new("api-port", (Topology.Find(Self)?.Endpoints.ApiPort ?? 0).ToString(CultureInfo.InvariantCulture)),
         new("line-port", (Topology.Find(Self)?.Endpoints.LineProtocolPort ?? 0).ToString(CultureInfo.InvariantCulture)),
         new(FeatureLevel.RespName, FeatureLevel.Text(FeatureLevel.Newest)),
-        .. Report(),
     ]);
 }

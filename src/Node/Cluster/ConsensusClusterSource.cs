@@ -75,9 +75,6 @@ internal sealed class ConsensusClusterSource : IClusterSource
     /// <summary>For members that were heard of: whether the last news was an orderly departure.</summary>
     internal ConcurrentDictionary<NodeId, bool> HasLeft { get; } = [];
 
-    /// <summary>Further fields of TREFOIL.PEER.</summary>
-    internal Func<IEnumerable<KeyValuePair<string, string>>> Report { get; set; } = static () => [];
-
     /// <summary>Whether this node is offered to another cluster.</summary>
     internal bool IsOffered => _offered;
 
@@ -236,7 +233,6 @@ internal sealed class ConsensusClusterSource : IClusterSource
             new("line-port", Invariant(_endpoints.LineProtocolPort)),
             new(FeatureLevel.RespName, Invariant(FeatureLevel.Newest)),
             .. founding,
-            .. Report(),
         ]);
     }
 

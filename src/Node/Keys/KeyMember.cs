@@ -56,6 +56,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
             DiskFailed = node.DiskFailed,
             Gate = node.Control is null ? ServingGate.AlwaysOpen() : new(),
             StopRequested = stopRequested,
+            Member = { NodeFields = node.PeerFields },
         };
         server.Member.HasSystemTimestamps = SteadyClock.WallOf(time) == TimeProvider.System;
         server.Scripts.Log.Sink = (level, line) => KeyNotices.FromScript(log, level, line);

@@ -140,7 +140,7 @@ internal sealed class ClusterCommands(Keyspace store, SlotHandover handover, Com
     {
         // Fields with a prefix can name databases and settings, so they need a login.
         var isKnown = guard.UserOf(context.Client) is not null;
-        var fields = context.Cluster.Describe().Fields.Where(field => isKnown || !field.Key.Contains(':')).ToList();
+        var fields = context.Member.PeerFields.Where(field => isKnown || !field.Key.Contains(':')).ToList();
         context.Reply.Array(fields.Count * 2);
         foreach (var (name, value) in fields)
         {
