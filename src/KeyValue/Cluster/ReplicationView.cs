@@ -20,9 +20,6 @@ internal sealed class ReplicationView(TimeProvider time)
     /// <summary>The last published status; null if this node does not run replication.</summary>
     public ReplicaStatus? Status => _published?.Status;
 
-    /// <summary>Gets the first LSN and the size of the retained backlog; null while there is none.</summary>
-    public Func<(ulong FirstLsn, long Bytes)?> Backlog { get; set; } = static () => null;
-
     /// <summary>Called when a client begins to wait for copies, unless one did a moment ago.</summary>
     internal Action Awaited { get; set; } = static () => { };
 

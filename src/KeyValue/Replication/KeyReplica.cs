@@ -49,9 +49,6 @@ internal sealed class KeyReplica : IReplicatedLog, IRecoverableLog, IDisposable
         set => _log.KeepsBacklog = value;
     }
 
-    /// <summary>The in-memory backlog for members that were unreachable; null if none is kept.</summary>
-    public (ulong FirstLsn, long Bytes)? Backlog => _log.KeepsBacklog ? (_log.FirstLsn, _log.BacklogBytes) : null;
-
     /// <summary>Whether records are written to disk. False with <c>appendonly no</c>.</summary>
     public bool IsLogged => _log.IsWritten;
 

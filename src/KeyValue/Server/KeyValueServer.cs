@@ -105,6 +105,10 @@ internal sealed class KeyValueServer : IDisposable
     /// <summary>The state of replication, which its driver publishes.</summary>
     public ReplicationView Replication => Member.Replication;
 
+    /// <summary>The first LSN and the size of the backlog for replicas; null while none is kept.</summary>
+    public (ulong FirstLsn, long Bytes)? Backlog =>
+        Store.Log is { KeepsBacklog: true } log ? (log.FirstLsn, log.BacklogBytes) : null;
+
     /// <summary>The state of slot migrations, which their driver publishes.</summary>
     public MigrationView Moves => Member.Moves;
 

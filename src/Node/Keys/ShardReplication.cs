@@ -89,7 +89,6 @@ internal sealed class ShardReplication(
             migrations.LogGrew();
         });
         server.Gate.Unconfirmed = driver.LogGrew;
-        server.Replication.Backlog = () => replica.Backlog;
         transport.ReplicaReceivers[hosted] = driver.Handle;
         source.TopologyChanged += replication.Look;
         replication.Look();

@@ -34,7 +34,7 @@ internal static class InfoReplication
         text.Add("master_replid2", NoReplicationId);
         text.Add("master_repl_offset", offset);
         text.Add("second_repl_offset", -1);
-        var backlog = server.Replication.Backlog();
+        var backlog = server.Backlog;
         text.Add("repl_backlog_active", backlog is null ? 0 : 1);
         text.Add("repl_backlog_size", server.Member.BacklogBytes);
         text.Add("repl_backlog_first_byte_offset", backlog?.FirstLsn ?? 0);

@@ -120,7 +120,7 @@ internal static class InfoSections
         AddExcess(text, "mem_fragmentation", Environment.WorkingSet, used);
         text.Add("mem_not_counted_for_evict", server.Memory.OutputBytes);
         text.Add("mem_clients_normal", server.Clients.All.Sum(MemoryLimit.CountedBuffersOf) + server.Memory.OutputBytes);
-        text.Add("mem_replication_backlog", server.Replication.Backlog()?.Bytes ?? 0);
+        text.Add("mem_replication_backlog", server.Backlog?.Bytes ?? 0);
         text.Add("mem_aof_buffer", server.Store.Log?.WaitingBytes ?? 0);
         text.Add("mem_allocator", "trefoil-slab");
         text.Add("active_defrag_running", server.Memory.Upkeep.IsDefragmenting ? 1 : 0);

@@ -69,7 +69,7 @@ internal static class MemoryCommands
         (string Name, double Value, bool IsWhole)[] fields =
         [
             ("peak.allocated", peak, true), ("total.allocated", used, true), ("startup.allocated", server.Store.OverheadBytes, true),
-            ("replication.backlog", server.Replication.Backlog()?.Bytes ?? 0, true), ("replicas.repl.buffer", 0, true),
+            ("replication.backlog", server.Backlog?.Bytes ?? 0, true), ("replicas.repl.buffer", 0, true),
             ("clients.slaves", 0, true), ("clients.normal", server.Memory.BufferBytes, true),
             ("cluster.links", 0, true), ("cluster.slot_import", 0, true), ("cluster.slot_export", 0, true),
             ("aof.buffer", server.Store.Log?.WaitingBytes ?? 0, true),
