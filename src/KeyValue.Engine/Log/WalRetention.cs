@@ -9,8 +9,8 @@ namespace Trefoil.KeyValue.Engine.Log;
 /// that the next snapshot needs.</remarks>
 /// <param name="segmentBytes">The length of a full segment.</param>
 /// <param name="keyBytes">The size of the keys in memory.</param>
-/// <param name="freeBytes">What is left of the disk. It may block.</param>
-internal sealed class WalRetention(long segmentBytes, Func<long> keyBytes, Func<long> freeBytes)
+/// <param name="room">Tells what is left of the disk.</param>
+internal sealed class WalRetention(long segmentBytes, Func<long> keyBytes, DiskRoom room)
 {
     private const int ConnectedTimesKeys = 4;
     private const int ReservedSegments = 2;
@@ -22,7 +22,9 @@ internal sealed class WalRetention(long segmentBytes, Func<long> keyBytes, Func<
     public void Measure()
     {
         _keyBytes = keyBytes();
-        var lacking = _keyBytes + (ReservedSegments * segmentBytes) - freeBytes();
+
+        // The spare bytes already leave out the next snapshot. They are the maximum until the disk is measured.
+        var lacking = (ReservedSegments * segmentBytes) - room.Spare;
         _lackingSegments = lacking > 0 ? (lacking / segmentBytes) + 1 : 0;
     }
 

@@ -192,7 +192,7 @@ internal sealed class KeyStorage : IDisposable
         {
             Policy = options.Sync,
             MaxWaitingBytes = Math.Clamp(options.MemoryRoom > 0 ? options.MemoryRoom / 16 : long.MaxValue, 4 << 20, 256 << 20),
-            Retention = new WalRetention(options.SegmentBytes, () => keys.Bytes, options.FreeBytes),
+            Retention = new WalRetention(options.SegmentBytes, () => keys.Bytes, options.Room),
             SavedLsn = snapshot.Lsn,
             Size = replay.Bytes,
             History = history,

@@ -50,8 +50,5 @@ internal sealed record KeyStorageOptions
     /// <summary>Keeps trimmed segments of the WAL for archives; null keeps none.</summary>
     internal Storage.Files.WalHold? Hold { get; init; }
 
-    /// <summary>The bytes of the disk that segments for other members and the next snapshot may take.</summary>
-    internal Func<long> FreeBytes { get; init; } = static () => long.MaxValue;
-
     internal Action<string> Warn { get; init; } = _ => { };
 }

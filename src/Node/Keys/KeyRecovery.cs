@@ -39,7 +39,6 @@ internal static class KeyRecovery
                 && !known.IsVolatile(),
             Room = node.Status.Room.Disk,
             Hold = hold,
-            FreeBytes = () => Math.Min(node.Status.Room.Disk.Spare, long.MaxValue / 2) + keys.Bytes,
             Warn = warning => KeyNotices.Warning(log, warning),
         };
 

@@ -1,6 +1,5 @@
 using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Replication;
-using Trefoil.Storage.Files;
 using Trefoil.Unit.Replication;
 using Xunit;
 using static Trefoil.Unit.KeyValue.Replication.KeyShard;
@@ -61,13 +60,15 @@ public sealed class RecoveryTests
     [InlineData(Keys / 2, 4_500_000, 600_000)]
     public void The_WAL_is_not_kept_once_it_outgrows_the_keys_or_the_disk(int records, long diskBytes, long mostKept)
     {
-        var disk = new MemoryDisk();
-        using var shard = new KeyShard(options => options with
-        {
-            FreeBytes = () => diskBytes - disk.DurableFiles().Sum(file => file.Length),
-        });
-        disk = shard.Copies[0].Disk;
-        Miss(Filled(shard), records, isGone: true);
+        using var shard = Filled(new KeyShard());
+        var (disk, room) = (shard.Copies[0].Disk, shard.Copies[0].Storage.Room);
+        Miss(shard, records, isGone: true);
+
+        // A snapshot may use the room that is kept for a compaction, but segments for other members may not.
+        const long ForCompaction = 10_000_000;
+        room.CompactionNeeds += () => ForCompaction;
+        room.Measure(free: ForCompaction + diskBytes - disk.DurableFiles().Sum(file => file.Length), reserve: 0);
+        shard.Save(0);
         Assert.InRange(disk.List(KeyStorageOptions.LogDirectory).Count * SegmentBytes, 0, mostKept);
 
         shard.CutOff.Clear();
