@@ -127,7 +127,10 @@ internal sealed class FrameTransport : IDisposable
         links.TryGetValue(to, out var link)
             ? link
             : links.GetOrAdd(
-                to, static (address, self) => new(address, self.Counters, self.OnUnreachable) { Security = self._security }, this);
+                to,
+                static (address, self) =>
+                    new(address, Dns.GetHostAddresses, self.Counters, self.OnUnreachable) { Security = self._security },
+                this);
 
     private void Accept()
     {

@@ -12,7 +12,9 @@ namespace Trefoil.Hosting.Peers;
 /// Only connecting, and a peer that does not read, move to a thread of the link's own; its queue is bounded, and what
 /// does not fit is dropped and counted, because every sender of these messages repeats what matters.
 /// </remarks>
-internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<HostPort> unreachable) : IDisposable
+internal sealed class PeerLink(
+    HostPort address, Func<string, IPAddress[]> resolve, PeerCounters counters, Action<HostPort> unreachable)
+    : IDisposable
 {
     private const int MaxQueuedBytes = 32 << 20;
     private const int ConnectTimeoutMs = 2000;
@@ -31,8 +33,6 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
     private long _checkedAtMs;
     private bool _working;
     private bool _disposed;
-
-    public Func<string, IPAddress[]> Resolve { get; init; } = Dns.GetHostAddresses;
 
     public PeerSecurity? Security { get; init; }
 
@@ -237,7 +237,7 @@ internal sealed class PeerLink(HostPort address, PeerCounters counters, Action<H
     private Socket Connect()
     {
         var failure = new SocketException((int)SocketError.HostNotFound);
-        foreach (var target in IPAddress.TryParse(address.Host, out var literal) ? [literal] : Resolve(address.Host))
+        foreach (var target in IPAddress.TryParse(address.Host, out var literal) ? [literal] : resolve(address.Host))
         {
             try
             {

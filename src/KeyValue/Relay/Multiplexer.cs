@@ -26,11 +26,16 @@ internal enum FrameKind : byte
     Endorsement,
 }
 
+/// <summary>What the accepting end of a <see cref="Multiplexer"/> does with the other end's frames.</summary>
+/// <param name="Accept">Gets each stream that the other end opens.</param>
+/// <param name="IsValid">Judges an endorsement as it arrives.</param>
+internal sealed record AcceptingEnd(Action<MuxStream> Accept, Func<Endorsement, bool> IsValid);
+
 /// <summary>One end of a connection that carries many streams, each of which behaves like a TCP connection.</summary>
 /// <remarks>Pure, and not thread-safe. A frame's header has the stream's id in four bytes, a number in three and the
 /// kind in one, all little-endian. Input is never refused, because each stream has a window of its own.</remarks>
-/// <param name="accept">Gets the streams that the other end opens; null if this end opens them.</param>
-internal sealed class Multiplexer(Action<MuxStream>? accept = null) : IDisposable
+/// <param name="accepting">Null if this end opens the streams.</param>
+internal sealed class Multiplexer(AcceptingEnd? accepting = null) : IDisposable
 {
     /// <summary>The line that asks a node for such a connection. Frames follow its reply.</summary>
     public const string Greeting = "TREFOIL.MUX\r\n";
@@ -64,9 +69,6 @@ internal sealed class Multiplexer(Action<MuxStream>? accept = null) : IDisposabl
 
     public bool HasEnded { get; private set; }
 
-    /// <summary>Judges an endorsement as it arrives.</summary>
-    public Func<Endorsement, bool> Accepts { get; init; } = static _ => false;
-
     /// <summary>How many endorsements it has accepted.</summary>
     public long Endorsements { get; private set; }
 
@@ -77,7 +79,7 @@ internal sealed class Multiplexer(Action<MuxStream>? accept = null) : IDisposabl
 
     public MuxStream Open()
     {
-        Invariant.Check(accept is null && !HasEnded, "only the dialing end of a live connection opens streams");
+        Invariant.Check(accepting is null && !HasEnded, "only the dialing end of a live connection opens streams");
         while (_streams.ContainsKey(++_lastId))
         {
             // The ids have wrapped around.
@@ -99,7 +101,7 @@ internal sealed class Multiplexer(Action<MuxStream>? accept = null) : IDisposabl
             bytes = bytes[(_dataLeft > 0 ? TakeData(bytes) : TakeHeader(bytes))..];
         }
 
-        if (accept is not null && _output.Length > MostOutput)
+        if (accepting is not null && _output.Length > MostOutput)
         {
             throw new InvalidDataException("it does not read its replies");
         }
@@ -211,8 +213,8 @@ internal sealed class Multiplexer(Action<MuxStream>? accept = null) : IDisposabl
             case FrameKind.Credit:
                 stream?.Credited(number);
                 break;
-            case FrameKind.Open when accept is not null && stream is null:
-                accept(Add(id));
+            case FrameKind.Open when accepting is not null && stream is null:
+                accepting.Accept(Add(id));
                 break;
             case FrameKind.End:
                 stream?.EndedByPeer();
@@ -222,7 +224,7 @@ internal sealed class Multiplexer(Action<MuxStream>? accept = null) : IDisposabl
                 stream?.ClosedByPeer();
                 break;
             case FrameKind.Endorsement:
-                Endorsements += Accepts(new(id, number)) ? 1 : 0;
+                Endorsements += accepting?.IsValid(new(id, number)) == true ? 1 : 0;
                 break;
             default:
                 throw new InvalidDataException($"stream {id} has an unexpected frame of kind {(int)kind}");

@@ -8,7 +8,8 @@ namespace Trefoil.KeyValue.Relay;
 /// <remarks>Used only on the connection's event loop, except <see cref="Sweep"/> and <see cref="Close"/>.</remarks>
 #pragma warning disable CA1001 // Close disposes the spare seat.
 internal sealed class RelayRoute(
-    Connection client, Guard guard, PrimaryWatch watch, ServingGate gate, RelayDialer dialer, TimeProvider time)
+    Connection client, Guard guard, PrimaryWatch watch, ServingGate gate, RelayDialer dialer, ISharedLinks? shared,
+    TimeProvider time)
     : ConnectionRoute, IRelayedClient
 #pragma warning restore CA1001
 {
@@ -38,9 +39,6 @@ internal sealed class RelayRoute(
 
     /// <summary>What <see cref="LoopState.Deferred"/> waits for.</summary>
     public Task Work { get; private set; } = Task.CompletedTask;
-
-    /// <summary>Whether the transport can let this connection carry the clients of a relay.</summary>
-    public Func<bool> MayBeShared { get; set; } = static () => false;
 
     long IRelayedClient.Pending => client.Pending;
 
@@ -177,7 +175,7 @@ internal sealed class RelayRoute(
             case Opening.Shared:
                 var waitsForReply = end - start == Multiplexer.Greeting.Length;
                 start = end;
-                return waitsForReply && MayBeShared() ? LoopState.Shared : Refuse(MuxDialer.Refusal);
+                return waitsForReply && shared is { HasRoom: true } ? LoopState.Shared : Refuse(MuxDialer.Refusal);
             case Opening.Ordinary when !watch.HasPort:
                 State = RouteState.Unrouted;
                 return null;

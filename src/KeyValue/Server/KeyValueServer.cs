@@ -270,11 +270,13 @@ internal sealed class KeyValueServer : IDisposable
     }
 
     /// <summary>Creates a client and its command loop. The caller adds it to <see cref="Clients"/>.</summary>
-    /// <remarks>If the client must be relayed, <paramref name="dialer"/> makes the socket; by default TCP.</remarks>
-    internal CommandLoop Open(string address, string localAddress, Action abort, RelayDialer? dialer = null)
+    /// <remarks>If the client must be relayed, <paramref name="dialer"/> makes the socket; by default TCP.
+    /// Without <paramref name="shared"/>, the connection cannot carry the clients of a relay.</remarks>
+    internal CommandLoop Open(
+        string address, string localAddress, Action abort, RelayDialer? dialer = null, ISharedLinks? shared = null)
     {
         var client = Connect(address, localAddress, abort);
-        var route = new RelayRoute(client, Guard, Primary, Gate, dialer ?? TcpDialer(), Time);
+        var route = new RelayRoute(client, Guard, Primary, Gate, dialer ?? TcpDialer(), shared, Time);
         client.Route = route;
         return new(client, Member, Guard, Statistics, Memory, Monitors, Busy, Dispatcher, route);
     }

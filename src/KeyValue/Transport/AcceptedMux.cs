@@ -17,7 +17,7 @@ internal sealed class AcceptedMux : IDisposable
         _socket = socket;
         Address = address;
         LocalAddress = localAddress;
-        _streams = new(stream => acceptor.Accept(this, stream)) { Accepts = acceptor.Gate.Accepts };
+        _streams = new(new(stream => acceptor.Accept(this, stream), acceptor.Gate.Accepts));
     }
 
     public int Descriptor => _socket.Descriptor;

@@ -28,14 +28,14 @@ internal sealed class EpollConnection : IDisposable
         ClientChannel channel, string address, string localAddress, KeyValueServer server, EpollLoop loop)
     {
         (_channel, _loop, _server) = (channel, loop, server);
-        _commands = server.Open(address, localAddress, Abort, loop.DialRelay);
+        var shared = channel is SocketChannel ? loop.Muxes : null;
+        _commands = server.Open(address, localAddress, Abort, loop.DialRelay, shared);
         Client = _commands.Client;
         (Client.Descriptor, Client.Loops, Client.Parking.Completions) =
             (Descriptor, loop.Lock, TaskCreationOptions.None);
         Client.Wake = () => loop.Post(this, Posted.Mail);
         if (channel is SocketChannel)
         {
-            _commands.Route.MayBeShared = loop.Muxes.HasRoom;
             _admission = server.Tls is { } tls
                 ? new(tls, Descriptor, loop, () => loop.Post(this, Posted.Handshake))
                 : null;

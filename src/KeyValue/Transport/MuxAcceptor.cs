@@ -8,7 +8,7 @@ namespace Trefoil.KeyValue.Transport;
 /// <summary>The shared connections that one event loop has accepted, and the clients in them.</summary>
 /// <remarks>Reading a connection only queues its streams, and the loop runs their commands afterwards. So a busy
 /// script never keeps the other clients of its relay from being read.</remarks>
-internal sealed class MuxAcceptor(KeyValueServer server, EpollLoop loop, int loopIndex)
+internal sealed class MuxAcceptor(KeyValueServer server, EpollLoop loop, int loopIndex) : ISharedLinks
 {
     /// <summary>These connections do not count as clients. A relay that is refused opens one for each client.</summary>
     private const int MostConnections = 1024;
@@ -26,7 +26,7 @@ internal sealed class MuxAcceptor(KeyValueServer server, EpollLoop loop, int loo
 
     public ServingGate Gate => server.Gate;
 
-    public bool HasRoom() => _connections.Count < MostConnections;
+    public bool HasRoom => _connections.Count < MostConnections;
 
     /// <summary>Takes over a socket that has sent the greeting.</summary>
     public void Add(SocketChannel socket, string address, string localAddress)

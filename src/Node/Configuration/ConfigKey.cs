@@ -156,15 +156,14 @@ internal abstract record ConfigKey(string Name, string Summary)
 
     /// <summary>A list of addresses: a string array in TOML, comma-separated elsewhere.</summary>
     public sealed record Addresses(
-        string Name, string Summary, Func<NodeConfig, IReadOnlyList<HostPort>, NodeConfig> With) : ConfigKey(Name, Summary)
+        string Name, string Summary, Func<NodeConfig, IReadOnlyList<HostPort>> Get,
+        Func<NodeConfig, IReadOnlyList<HostPort>, NodeConfig> With) : ConfigKey(Name, Summary)
     {
         private const string RedisScheme = "redis://";
 
         public override string Form => "host:port,...";
 
         public override string Default => "[]";
-
-        internal Func<NodeConfig, IReadOnlyList<HostPort>> Get { get; init; } = _ => [];
 
         internal override string ValueIn(NodeConfig config) => string.Join(',', Get(config));
 

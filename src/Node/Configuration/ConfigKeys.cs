@@ -129,7 +129,7 @@ internal static class ConfigKeys
         new Text("cluster_name", "Cluster name. Nodes with different names refuse each other. Fixed by the first start.",
             c => c.ClusterName, (c, v) => c with { ClusterName = v }),
         new Addresses("seeds", "RESP addresses of nodes to join. Founding a cluster needs all of them.",
-            (c, v) => c with { Seeds = v }) { Get = c => c.Seeds },
+            c => c.Seeds, (c, v) => c with { Seeds = v }),
         new Flagged("bootstrap", "Allow founding a cluster on an empty data directory (false = wait to join one).",
             c => c.Bootstrap, (c, v) => c with { Bootstrap = v }),
         new Text("secret", "Shared secret that authenticates nodes to each other (empty = none, or the one in certs_dir). "

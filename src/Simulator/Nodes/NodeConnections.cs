@@ -32,13 +32,13 @@ internal sealed class NodeConnections(EventQueue queue, Func<TimeSpan> now, Prng
     private bool _inRound;
 
     /// <summary>True if the process is paused. The action then runs when it resumes, unless it ends first.</summary>
-    public Func<Action, bool> PostponedWhilePaused { get; init; } = _ => false;
+    public required Func<Action, bool> PostponedWhilePaused { get; init; }
 
     /// <summary>Overrides how many reply bytes a connection may send.</summary>
-    public Func<Connection, int, int> Sendable { get; init; } = (_, bytes) => bytes;
+    public required Func<Connection, int, int> Sendable { get; init; }
 
     /// <summary>Makes the sockets of relayed clients.</summary>
-    public RelayDialer Dialer { get; init; } = static _ => null;
+    public required RelayDialer Dialer { get; init; }
 
     public int Count => _connections.Count;
 

@@ -114,7 +114,8 @@ public sealed class PeerTlsTests : IDisposable
         const int FrameBytes = 1 << 20;
         using var listener = Loopback.Listen();
         var counters = new PeerCounters();
-        using var link = new PeerLink(new("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port), counters, _ => { })
+        using var link = new PeerLink(
+            new("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port), Dns.GetHostAddresses, counters, _ => { })
         {
             Security = _certificates.Node(),
         };

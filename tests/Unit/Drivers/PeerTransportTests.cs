@@ -79,7 +79,7 @@ public sealed class PeerTransportTests : IDisposable
         using var proxy = new TcpListener(IPAddress.Loopback, 0);
         proxy.Start();
         var (address, reports) = (new HostPort("127.0.0.1", ((IPEndPoint)proxy.LocalEndpoint).Port), 0);
-        using var link = new PeerLink(address, new PeerCounters(), _ => reports++);
+        using var link = new PeerLink(address, Dns.GetHostAddresses, new PeerCounters(), _ => reports++);
         using var stop = new CancellationTokenSource();
         var closing = Task.Run(CloseAllAsync, TestContext.Current.CancellationToken);
 
@@ -112,10 +112,8 @@ public sealed class PeerTransportTests : IDisposable
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var address = new HostPort("peer", ((IPEndPoint)listener.LocalEndpoint).Port);
-        using var link = new PeerLink(address, new PeerCounters(), _ => { })
-        {
-            Resolve = _ => [IPAddress.IPv6Loopback, IPAddress.Loopback],
-        };
+        using var link = new PeerLink(
+            address, _ => [IPAddress.IPv6Loopback, IPAddress.Loopback], new PeerCounters(), _ => { });
 
         link.Send([7]);
 

@@ -12,7 +12,7 @@ internal sealed record ReplicaCallbacks : IServedKeys
     public required Action<ShardView?> Viewed { get; init; }
 
     /// <inheritdoc cref="IServedKeys.AckChanged"/>
-    internal Action<AckKind> AckChanged { get; init; } = static _ => { };
+    public required Action<AckKind> AckChanged { get; init; }
 
     /// <summary>After every round: where the core stands, and when, on <see cref="ReplicaDriver.Now"/>'s clock.</summary>
     public required Action<ReplicaStatus, TimeSpan> Reported { get; init; }
@@ -21,19 +21,19 @@ internal sealed record ReplicaCallbacks : IServedKeys
     public required Action<ulong> Acked { get; init; }
 
     /// <summary>After a round, outside its lock, and so on several threads at once.</summary>
-    internal Action RoundEnded { get; init; } = static () => { };
+    public required Action RoundEnded { get; init; }
 
     /// <summary>Replies made before this timestamp of the driver's clock are fresh; the maximum: all.</summary>
-    internal Action<long> Promised { get; init; } = static _ => { };
+    public required Action<long> Promised { get; init; }
 
     /// <inheritdoc cref="IServedKeys.AwaitsConfirmation"/>
-    internal Func<bool> IsUnconfirmed { get; init; } = static () => false;
+    public required Func<bool> IsUnconfirmed { get; init; }
 
     /// <inheritdoc cref="IServedKeys.PartnersChanged"/>
-    internal Action<IReadOnlyList<NodeId>> PartnersChanged { get; init; } = static _ => { };
+    public required Action<IReadOnlyList<NodeId>> PartnersChanged { get; init; }
 
     /// <summary>The replies made so far may leave even after <see cref="Deposed"/>.</summary>
-    internal Action Drained { get; init; } = static () => { };
+    public required Action Drained { get; init; }
 
     /// <summary>Commands may run, in this epoch.</summary>
     public required Action<ulong> Opened { get; init; }

@@ -12,7 +12,7 @@ public sealed class MultiplexerTests : IDisposable
     private readonly Multiplexer _relay = new();
     private readonly Multiplexer _primary;
 
-    public MultiplexerTests() => _primary = new(_accepted.Add);
+    public MultiplexerTests() => _primary = new(new(_accepted.Add, _ => false));
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 20)];
 
@@ -119,10 +119,8 @@ public sealed class MultiplexerTests : IDisposable
     public void Only_an_accepted_endorsement_counts_and_only_for_the_data_before_it()
     {
         MuxStream? accepted = null;
-        using var primary = new Multiplexer(stream => accepted = stream)
-        {
-            Accepts = endorsement => endorsement == new Endorsement(7, 0xABCDEF),
-        };
+        using var primary = new Multiplexer(
+            new(stream => accepted = stream, endorsement => endorsement == new Endorsement(7, 0xABCDEF)));
         var client = _relay.Open();
 
         Assert.Equal([false, true, false], [Send(new(6, 0xABCDEF)), Send(new(7, 0xABCDEF)), Send(null)]);
@@ -143,11 +141,13 @@ public sealed class MultiplexerTests : IDisposable
     [Fact]
     public void A_peer_that_keeps_asking_and_never_reads_is_refused()
     {
-        using var answering = new Multiplexer(stream =>
-        {
-            stream.Write(new byte[1000]);
-            stream.Dispose();
-        });
+        using var answering = new Multiplexer(new(
+            stream =>
+            {
+                stream.Write(new byte[1000]);
+                stream.Dispose();
+            },
+            _ => false));
 
         Assert.Throws<InvalidDataException>(() =>
         {

@@ -25,7 +25,12 @@ internal sealed class ClientRig : IDisposable
     public ClientRig(SyncPolicy policy = SyncPolicy.Always, bool follows = false, ScriptedCluster? cluster = null)
     {
         Cluster = cluster ?? RespSession.Whole();
-        Connections = new NodeConnections(_queue, () => Now, new Prng(3));
+        Connections = new NodeConnections(_queue, () => Now, new Prng(3))
+        {
+            PostponedWhilePaused = _ => false,
+            Sendable = (_, bytes) => bytes,
+            Dialer = _ => null,
+        };
         Start(policy, follows);
     }
 
