@@ -229,8 +229,8 @@ public sealed class NodeHost : IAsyncDisposable
             return (null, failure);
         }
 
-        ClusterUsers.Attach(security.Access, control!.Source, control.Stored);
-        security.Access.HasUsers = () => control.Source.NotJoined is null;
+        security.ClusterUsers!.Follow(
+            security.Access, control!.Source, control.Stored, () => control.Source.NotJoined is null);
         return (new(config, log, time, stops, control.Source, control.Disk, control.Random)
         {
             Control = control,
@@ -303,9 +303,8 @@ public sealed class NodeHost : IAsyncDisposable
         NodeContext node, PeerConditions conditions, CancellationToken cancellation)
     {
         var (config, control) = (node.Config, node.Control);
-        control?.Source.Report = node.PeerFields;
-        (node.Cluster as StaticClusterSource)?.Report = node.PeerFields;
-        var (transport, failure) = control is null ? StaticNode.Listen(node) : (null, control.Start());
+        var (transport, failure) = control is null ? StaticNode.Listen(node)
+            : (null, control.Start(takesLeases: () => node.Status.Clock.BlockingDoubt is null));
         if (failure is not null)
         {
             return failure;

@@ -8,7 +8,8 @@ namespace Trefoil.KeyValue.Relay;
 /// <remarks>Used only on the connection's event loop, except <see cref="Sweep"/> and <see cref="Close"/>.</remarks>
 #pragma warning disable CA1001 // Close disposes the spare seat.
 internal sealed class RelayRoute(
-    Connection client, Guard guard, PrimaryWatch watch, ServingGate gate, RelayDialer dialer, TimeProvider time)
+    Connection client, Guard guard, PrimaryWatch watch, ServingGate gate, RelayDialer dialer, ISharedLinks? shared,
+    TimeProvider time)
     : ConnectionRoute, IRelayedClient
 #pragma warning restore CA1001
 {
@@ -38,9 +39,6 @@ internal sealed class RelayRoute(
 
     /// <summary>What <see cref="LoopState.Deferred"/> waits for.</summary>
     public Task Work { get; private set; } = Task.CompletedTask;
-
-    /// <summary>Whether the transport can let this connection carry the clients of a relay.</summary>
-    public Func<bool> MayBeShared { get; set; } = static () => false;
 
     long IRelayedClient.Pending => client.Pending;
 
@@ -177,7 +175,7 @@ internal sealed class RelayRoute(
             case Opening.Shared:
                 var waitsForReply = end - start == Multiplexer.Greeting.Length;
                 start = end;
-                return waitsForReply && MayBeShared() ? LoopState.Shared : Refuse(MuxDialer.Refusal);
+                return waitsForReply && shared is { HasRoom: true } ? LoopState.Shared : Refuse(MuxDialer.Refusal);
             case Opening.Ordinary when !watch.HasPort:
                 State = RouteState.Unrouted;
                 return null;
@@ -198,7 +196,7 @@ internal sealed class RelayRoute(
         if (!_isReleased)
         {
             client.CatchUp();
-            var session = watch.KeepsConnections ? Session.Of(client, guard, isResumable: true) : null;
+            var session = watch.KeepsConnections ? Session.Of(client, guard) : null;
             var departure = new Departure(
                 State, MayKeep: session is not null && Arrival is not { MayLeave: false }, watch.WasHandedOver,
                 HasCheckpoints: Arrival is { HasCheckpoints: true });
@@ -225,14 +223,14 @@ internal sealed class RelayRoute(
     {
         var interrupted = client.Interrupted;
         var script = session.ToReplay(client.Transaction, interrupted?.Command);
-        var keep = KeepRequest.New(hasReceipts: true, script.Silent + client.SilentCommands) with
+        var keep = KeepRequest.New(script.Silent + client.SilentCommands) with
         {
             BlockedAt = time.GetTimestamp() - (long?)(interrupted?.Waited.TotalSeconds * time.TimestampFrequency),
         };
         if (Arrival is { DoubtfulBytes: > 0 and var doubtful })
         {
             var progress = new Progress(0, 0, 0, client.Context.Store.ReleasedLsn, script.Input.Length + doubtful);
-            keep = keep with { After = gate.Epoch, Once = progress };
+            keep = keep with { After = gate.Epoch, Progress = progress };
         }
 
         client.Sent(0); // A command that blocked has left no reply, so nothing depends on its term.
@@ -265,7 +263,7 @@ internal sealed class RelayRoute(
             return Moves == 0 || TryArrive(Cycle.Keep!.Now(time), isRelayed: false) ? null : LoopState.Closing;
         }
 
-        Cycle.Keep ??= watch.KeepsConnections ? KeepRequest.New(hasReceipts: true) : null;
+        Cycle.Keep ??= watch.KeepsConnections ? KeepRequest.New() : null;
         return Search(isIdle);
     }
 

@@ -105,6 +105,10 @@ internal sealed class KeyValueServer : IDisposable
     /// <summary>The state of replication, which its driver publishes.</summary>
     public ReplicationView Replication => Member.Replication;
 
+    /// <summary>The first LSN and the size of the backlog for replicas; null while none is kept.</summary>
+    public (ulong FirstLsn, long Bytes)? Backlog =>
+        Store.Log is { KeepsBacklog: true } log ? (log.FirstLsn, log.BacklogBytes) : null;
+
     /// <summary>The state of slot migrations, which their driver publishes.</summary>
     public MigrationView Moves => Member.Moves;
 
@@ -266,11 +270,13 @@ internal sealed class KeyValueServer : IDisposable
     }
 
     /// <summary>Creates a client and its command loop. The caller adds it to <see cref="Clients"/>.</summary>
-    /// <remarks>If the client must be relayed, <paramref name="dialer"/> makes the socket; by default TCP.</remarks>
-    internal CommandLoop Open(string address, string localAddress, Action abort, RelayDialer? dialer = null)
+    /// <remarks>If the client must be relayed, <paramref name="dialer"/> makes the socket; by default TCP.
+    /// Without <paramref name="shared"/>, the connection cannot carry the clients of a relay.</remarks>
+    internal CommandLoop Open(
+        string address, string localAddress, Action abort, RelayDialer? dialer = null, ISharedLinks? shared = null)
     {
         var client = Connect(address, localAddress, abort);
-        var route = new RelayRoute(client, Guard, Primary, Gate, dialer ?? TcpDialer(), Time);
+        var route = new RelayRoute(client, Guard, Primary, Gate, dialer ?? TcpDialer(), shared, Time);
         client.Route = route;
         return new(client, Member, Guard, Statistics, Memory, Monitors, Busy, Dispatcher, route);
     }
@@ -290,6 +296,7 @@ internal sealed class KeyValueServer : IDisposable
     /// <summary>While the disk hangs, no I/O thread writes to it, and one that is stuck is replaced.</summary>
     internal void SetDiskStalled(bool isStalled)
     {
+        Member.DiskHangs = isStalled;
         Store.Log?.IsStalled = isStalled;
         if (isStalled)
         {

@@ -68,9 +68,6 @@ internal sealed class ControlHosting(
     /// <summary>Whether a member announced its shutdown, as opposed to being declared dead. Any thread.</summary>
     public Func<NodeId, bool> HasLeft { get; private set; } = static _ => false;
 
-    /// <summary>While false, no key member serves as a primary, or expires a key. Any thread.</summary>
-    public Func<bool> TakesLeases { get; set; } = static () => true;
-
     /// <summary>Locks the data directory and reads the control plane's state. Opens no socket.</summary>
     public static (ControlHosting? Hosting, StartFailure? Failure) Open(
         NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops)
@@ -114,17 +111,6 @@ internal sealed class ControlHosting(
                 + "Make sure that all other seeds are up, delete the file and start again."));
         }
 
-        var links = new ConnectionPool(
-            new()
-            {
-                Password = () => source.Password(),
-                NodePassword = security.Access.NodePassword,
-                Dialer = source.Dialer,
-                IsLocal = true,
-            },
-            time);
-        stops.Push(links.DisposeAsync);
-        source.TakeThrough(new SlotTaking(source, links, log, time));
         if (core.IsOffered)
         {
             source.Fence(true);
@@ -144,7 +130,8 @@ internal sealed class ControlHosting(
     }
 
     /// <summary>Binds every socket before any thread runs, so a port in use leaves no half-started node.</summary>
-    public StartFailure? Start()
+    /// <param name="takesLeases">While false, no key member serves as a primary, or expires a key. Any thread.</param>
+    public StartFailure? Start(Func<bool> takesLeases)
     {
         var bind = IPAddress.Parse(config.Bind);
         var (control, swim) = ((ControlDriver?)null, (SwimDriver?)null);
@@ -176,7 +163,7 @@ internal sealed class ControlHosting(
         stops.Push(Shutdown.Step(() => swim.Stop(TimeSpan.FromSeconds(1))));
         health.Watch(swim);
         HasLeft = id => swim.Snapshot.Members.Any(member => member.Id == id && member.State == MemberState.Left);
-        control = new ControlDriver(core, store, transport, Address, CallbacksOf(swim), new BootTime());
+        control = new ControlDriver(core, store, transport, Address, CallbacksOf(swim, takesLeases), new BootTime());
         health.Attach(input => control.Post(input));
         transport.Unreachable = address =>
         {
@@ -207,6 +194,22 @@ internal sealed class ControlHosting(
                 swim?.Post(membership => membership.Reach(member.Id, SwimAddress(member.Endpoints)));
             }
         }
+    }
+
+    /// <summary>Lets the node take slots from their owners. Call it before a RESP port opens.</summary>
+    /// <param name="password">What the RESP ports of this cluster ask for; empty if nothing.</param>
+    public void TakeSlotsWith(Func<string> password)
+    {
+        var login = new ClusterClientOptions
+        {
+            Password = password,
+            NodePassword = Security.Access.NodePassword,
+            Dialer = Source.Dialer,
+            IsLocal = true,
+        };
+        var links = new ConnectionPool(login, time);
+        stops.Push(links.DisposeAsync);
+        Source.TakeThrough(new SlotTaking(Source, links, log, time));
     }
 
     /// <summary>Completes when a node that may found by itself has done so, or has begun to join a cluster, and when a
@@ -256,7 +259,7 @@ internal sealed class ControlHosting(
         StartedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
     };
 
-    private ControlCallbacks CallbacksOf(SwimDriver swim) => new()
+    private ControlCallbacks CallbacksOf(SwimDriver swim, Func<bool> takesLeases) => new()
     {
         Published = topology =>
         {
@@ -267,7 +270,7 @@ internal sealed class ControlHosting(
         Rebased = Source.Rebase,
         Gossip = swim.Post,
         Leased = (lease, promised, until) =>
-            (TakesLeases() ? Roles.GetValueOrDefault(lease.Member) : null)?.TakeLease(lease.Epoch, promised, until),
+            (takesLeases() ? Roles.GetValueOrDefault(lease.Member) : null)?.TakeLease(lease.Epoch, promised, until),
         Note = (what, detail) => ProtocolLog.Write(log, Source.Topology, what, detail),
         Refused = warning => NodeLog.RaftRefused(log, warning),
         Late = late => NodeLog.Late(log, late.TotalMilliseconds),

@@ -89,7 +89,6 @@ internal sealed class ShardReplication(
             migrations.LogGrew();
         });
         server.Gate.Unconfirmed = driver.LogGrew;
-        server.Replication.Backlog = () => replica.Backlog;
         transport.ReplicaReceivers[hosted] = driver.Handle;
         source.TopologyChanged += replication.Look;
         replication.Look();
@@ -99,7 +98,6 @@ internal sealed class ShardReplication(
 
     public Task HandOverToAsync(NodeId successor) => driver.HandOver(successor);
 
-    /// <summary>CLUSTER FAILOVER on a replica.</summary>
     public async ValueTask<CommandResult> TakeOverAsync(CancellationToken cancellation) =>
         await driver.HandOver(source.Self).WaitAsync(cancellation) is { } error
             ? new CommandResult.Refused("ERR " + error)
