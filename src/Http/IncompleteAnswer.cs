@@ -28,9 +28,6 @@ internal static class IncompleteAnswer
     /// <summary>For a read that cannot take a marked answer.</summary>
     public const string Refusal = $"{Unconfirmed}: {Remedy}";
 
-    public const string NeedsLevel =
-        "quorum=true needs feature level 5: upgrade all nodes, then run 'trefoil cluster upgrade'";
-
     public const string Contradiction = "quorum=true and stale=true exclude each other: pass one of them";
 
     private const string Unconfirmed = "no majority of the owners has confirmed that the data is complete";

@@ -35,13 +35,8 @@ internal sealed class ReadOracle(Simulation world)
     /// </summary>
     public void Exempt(RangeKind kind, int shard) => _exempt.Add((kind, shard));
 
-    public void Acknowledged(RangeKind kind, Ownership sentBy, PromisedWrite write)
-    {
-        if (sentBy.HasBarriers)
-        {
-            PromisedIn(kind, sentBy.Cluster).Add(write);
-        }
-    }
+    public void Acknowledged(RangeKind kind, Ownership sentBy, PromisedWrite write) =>
+        PromisedIn(kind, sentBy.Cluster).Add(write);
 
     public JudgedRead Begin(RangeKind kind, ClusterId cluster)
     {

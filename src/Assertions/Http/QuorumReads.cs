@@ -16,8 +16,6 @@ internal sealed class QuorumReads(AssertionCluster cluster)
 {
     public static readonly Invalid NoQuorum = new(ProblemCodes.OwnersUnreachable, "", IncompleteAnswer.Refusal);
 
-    private static readonly Invalid NeedsLevel = new(ProblemCodes.FeatureLevel, "?quorum", IncompleteAnswer.NeedsLevel);
-
     /// <summary>
     /// Runs a read, and again with other readers if one fails or a range moves before the answer begins.
     /// </summary>
@@ -45,14 +43,9 @@ internal sealed class QuorumReads(AssertionCluster cluster)
     public async Task<Invalid?> FindReadersAsync(Exchange exchange, ReadRule? rule, List<NodeId>? failed = null)
     {
         var map = exchange.Map = cluster.Map;
-        if (map.IsAlone)
+        if (map.IsAlone || cluster.Barriers is not { } barriers)
         {
             return null;
-        }
-
-        if (cluster.Barriers is not { } barriers || !map.Ownership.HasBarriers)
-        {
-            return rule == ReadRule.Quorum ? NeedsLevel : null;
         }
 
         var isStrict = rule?.AllowsMark(barriers.AllowsStaleReads) != true;

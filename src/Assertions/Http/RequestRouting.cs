@@ -229,8 +229,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
     private async Task<PeerAnswer?> AskWriterAsync(Exchange exchange, Route route, ClusterPeer writer)
     {
         var target = exchange.Target;
-        var canConfirm = exchange.Map.Ownership.HasBarriers || exchange.Rule == ReadRule.Quorum;
-        if (!route.IsRead || !canConfirm)
+        if (!route.IsRead)
         {
             return await AskAsync(target.Raw);
         }

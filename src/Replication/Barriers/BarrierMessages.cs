@@ -14,7 +14,7 @@ internal sealed record JournalPoll(NodeId From, ulong Epoch, ulong Position, ulo
 /// <param name="Node">The node that answers, which may have taken over another's address.</param>
 /// <param name="Cluster">Its cluster.</param>
 /// <param name="Version">Its <see cref="Ownership.Version"/>.</param>
-/// <param name="Epoch">Its journal's epoch. It is 0 if the node's feature level has no barriers.</param>
+/// <param name="Epoch">Its journal's epoch. A page with 0 is from a node without a journal, and is no answer.</param>
 /// <param name="Start">The position before the first id.</param>
 /// <param name="Ids">The writes that the asking node should have too.</param>
 internal sealed record JournalPage(

@@ -25,9 +25,6 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
 
     public Ownership Map { get; private set; } = Ownership.None;
 
-    /// <summary>Whether all nodes tag their writes, without which a barrier proves nothing.</summary>
-    public bool IsEnabled { get; private set; }
-
     /// <summary>See <see cref="BarrierResult.IsReturning"/>. The repair round sets it.</summary>
     public bool IsReturning { get; set; } = true;
 
@@ -75,9 +72,9 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
         Change(map);
     }
 
-    /// <summary>The tag of a write that is sent by <paramref name="map"/>; null below the feature level.</summary>
-    public WriteTag? NewTag(Ownership map, IReadOnlyList<NodeId> recipients) =>
-        map.HasBarriers ? new(random.Next(), map.Cluster, recipients) : null;
+    /// <summary>The tag of a write that is sent by <paramref name="map"/>.</summary>
+    public WriteTag NewTag(Ownership map, IReadOnlyList<NodeId> recipients) =>
+        new(random.Next(), map.Cluster, recipients);
 
     /// <summary>Call it once a write is durable and visible here, and before it is acknowledged.</summary>
     /// <returns>The version for the <see cref="WriteFence"/>. Null if the write was meant for another node.</returns>
@@ -117,7 +114,7 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
 
         var (start, ids) = _journal.Read(poll);
         var isNews = poll.Epoch != _journal.Epoch || poll.Version != Map.Version;
-        return new(Map.Self, Map.Cluster, Map.Version, Map.HasBarriers ? _journal.Epoch : 0, start, ids)
+        return new(Map.Self, Map.Cluster, Map.Version, _journal.Epoch, start, ids)
         {
             SyncedEarlier = isNews ? [.. _owned.Values.Select(range => new RangeVersion(range.Id, range.SyncedEarlier))] : [],
         };
@@ -132,20 +129,15 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
         }
 
         _hasMoved = true;
-        if (page is null || page.Node != peer.Id || page.Cluster != Map.Cluster)
+        if (page is null or { Epoch: 0 } || page.Node != peer.Id || page.Cluster != Map.Cluster)
         {
             peer.Failed(hasTimedOut, _now);
             return;
         }
 
-        peer.Answered(lacksBarriers: page.Epoch == 0);
-        if (!peer.LacksBarriers)
-        {
-            peer.SchemaTicket = page.SchemaIndex > 0 ? poll.Ticket : peer.SchemaTicket;
-            peer.Cursor.Take(page, poll.Ticket, peer.SentAt, _journal, _now);
-        }
-
-        Negotiate();
+        peer.Answered();
+        peer.SchemaTicket = page.SchemaIndex > 0 ? poll.Ticket : peer.SchemaTicket;
+        peer.Cursor.Take(page, poll.Ticket, peer.SentAt, _journal, _now);
     }
 
     /// <summary>Begins a barrier. Exactly one <see cref="BarrierEffect.Release"/> follows.</summary>
@@ -167,7 +159,7 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
     /// <summary>A call to a node takes long, so polls are to find out whether the node is silent.</summary>
     public void Probe(NodeId node)
     {
-        if (Map.HasBarriers && node != Map.Self)
+        if (node != Map.Self)
         {
             WantFresh(FindOrAdd(node));
         }
@@ -191,7 +183,7 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
     /// <summary>The sets that must be compared with a peer before it can be covered. They may repeat.</summary>
     public IEnumerable<ulong> SetsToCompare(NodeId node)
     {
-        if (!IsEnabled || Find(node) is not { IsAnswering: true } peer)
+        if (Find(node) is not { IsAnswering: true } peer)
         {
             yield break;
         }
@@ -219,7 +211,7 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
     /// <summary>This node has all that a peer had of some ranges at a mark, and perhaps of the common set.</summary>
     public void Compared(NodeId node, JournalMark mark, IEnumerable<RangeDescriptor> ranges, bool hasCommonSet)
     {
-        if (Find(node) is not { } peer || !IsEnabled)
+        if (Find(node) is not { } peer)
         {
             return;
         }
@@ -268,7 +260,7 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
         Map = map;
         _owned = [];
         _peers.ForEach(peer => peer.Shared.Clear());
-        foreach (var range in map.HasBarriers ? map.Owned : [])
+        foreach (var range in map.Owned)
         {
             if (!earlier.TryGetValue(range.Id, out var state) || !state.Descriptor.Equals(range))
             {
@@ -282,7 +274,7 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
             Array.ForEach(state.Peers, peer => peer.Shared.Add(state));
         }
 
-        foreach (var node in map.HasBarriers ? map.StaticPeers : [])
+        foreach (var node in map.StaticPeers)
         {
             FindOrAdd(node);
         }
@@ -291,18 +283,6 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
             !IsWatched(peer) && !map.SchemaPeers.Contains(peer.Id) && !map.Ranges.Any(range => range.IsOwnedBy(peer.Id)));
         _peers.ForEach(peer => peer.Cursor.Inherit(peer.Shared.Select(range => range.Descriptor), before));
         _hasMoved = true;
-        Negotiate();
-    }
-
-    /// <summary>In a static cluster, a node without barriers coordinates writes that reach no journal.</summary>
-    private void Negotiate()
-    {
-        var wasEnabled = IsEnabled;
-        IsEnabled = Map.HasBarriers && (Map.StaticPeers.Count == 0 || !_peers.Exists(peer => peer.LacksBarriers));
-        if (wasEnabled && !IsEnabled)
-        {
-            _peers.ForEach(peer => peer.Cursor = new(capacity));
-        }
     }
 
     private void Assess(List<BarrierEffect> effects)
@@ -315,12 +295,12 @@ internal sealed class BarrierRound(Prng random, int capacity = 32 << 10)
             range.Assess(Map, _now);
             _isSyncUnreported |= range.IsSynced && !wasSynced;
             Invariant.Check(range.IsSynced || range.PassedTicket == 0, "only a synced range releases reads");
-            if (IsEnabled && range.IsServing && range.LagAt(_now) > Lag)
+            if (range.IsServing && range.LagAt(_now) > Lag)
             {
                 Lag = range.LagAt(_now);
             }
 
-            if (IsEnabled && (!range.IsSynced || Lag > TimeSpan.Zero))
+            if (!range.IsSynced || Lag > TimeSpan.Zero)
             {
                 _busyUntil = _now + BarrierTimes.BusyPoll;
             }

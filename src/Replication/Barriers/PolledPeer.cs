@@ -7,7 +7,7 @@ internal sealed class PolledPeer(NodeId id, PeerCursor cursor)
 {
     public NodeId Id => id;
 
-    public PeerCursor Cursor { get; set; } = cursor;
+    public PeerCursor Cursor { get; } = cursor;
 
     /// <summary>The ranges here that the peer serves.</summary>
     public List<OwnedRange> Shared { get; } = [];
@@ -33,9 +33,6 @@ internal sealed class PolledPeer(NodeId id, PeerCursor cursor)
     /// <summary>The last poll timed out. A peer that refuses connections fails at once, and is not silent.</summary>
     public bool IsSilent { get; private set; }
 
-    /// <summary>Its last answer showed a feature level without barriers.</summary>
-    public bool LacksBarriers { get; private set; }
-
     /// <summary>When it last kept a read waiting. Reads ask those peers first for which that is longest ago.</summary>
     public TimeSpan DemotedAt { get; set; } = TimeSpan.MinValue;
 
@@ -54,11 +51,10 @@ internal sealed class PolledPeer(NodeId id, PeerCursor cursor)
         return new(id, ticket, new(self, Cursor.End.Epoch, Cursor.End.Position, Cursor.End.Version));
     }
 
-    public void Answered(bool lacksBarriers)
+    public void Answered()
     {
         End(isSilent: false);
         FailingSince = null;
-        LacksBarriers = lacksBarriers;
     }
 
     public void Failed(bool isSilent, TimeSpan now)

@@ -38,7 +38,7 @@ internal sealed class WriteFence(Ownership sentBy, IEnumerable<RangeDescriptor> 
             return FenceVerdict.AwaitsMap;
         }
 
-        return sentBy.HasBarriers && ranges.All(HasSameOwners) ? FenceVerdict.Holds : FenceVerdict.OwnersChanged;
+        return ranges.All(HasSameOwners) ? FenceVerdict.Holds : FenceVerdict.OwnersChanged;
 
         bool HasSameOwners(RangeDescriptor range) =>
             current.Overlapping(range).All(part => part.Owners.SequenceEqual(range.Owners));

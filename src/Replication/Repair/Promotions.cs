@@ -18,7 +18,7 @@ internal sealed class Promotions(RepairRules rules, BarrierRound barriers)
     public IEnumerable<RangeDescriptor> Ready =>
         from each in _ranges.Values
         where each.Range.ServingNodes.Count(each.Sources.Contains) >= rules.SourcesNeeded(each.Range.Serving)
-        where !barriers.Map.HasBarriers || barriers.IsSynced(each.Range)
+        where barriers.IsSynced(each.Range)
         select each.Range;
 
     /// <summary>Takes in a new map. True if this node has another range to learn.</summary>

@@ -27,13 +27,7 @@ internal sealed class BarrierClient(RangeKind model, RpcClient calls, Func<NodeI
     {
         var request = BarrierCodec.Write(model, poll.Request);
         var answer = await CallAsync(poll.Peer, address => PollAsync(address, request, within));
-        if (answer.IsOk)
-        {
-            return BarrierCodec.Read(answer.Message);
-        }
-
-        var isOlderRelease = answer.Status.Code == GrpcCode.Unimplemented;
-        return isOlderRelease ? new(poll.Peer, Cluster: default, Version: 0, Epoch: 0, Start: 0, []) : null;
+        return answer.IsOk ? BarrierCodec.Read(answer.Message) : null;
     }
 
     public async Task<BarrierResult> PassAsync(BarrierRequest request)

@@ -63,9 +63,6 @@ internal sealed class BarrierDriver : IDisposable
     /// <inheritdoc cref="BarrierRound.Lag"/>
     public TimeSpan Lag => Run(static round => round.Lag);
 
-    /// <inheritdoc cref="BarrierRound.IsEnabled"/>
-    public bool IsEnabled => Run(static round => round.IsEnabled);
-
     private TimeSpan Now => _time.GetElapsedTime(0);
 
     /// <summary>This node has just started, and has not compared its ranges with a majority yet.</summary>
@@ -75,7 +72,7 @@ internal sealed class BarrierDriver : IDisposable
     public void Wake() => Run(static _ => true);
 
     /// <inheritdoc cref="BarrierRound.NewTag"/>
-    public WriteTag? NewTag(Ownership map, IReadOnlyList<NodeId> recipients)
+    public WriteTag NewTag(Ownership map, IReadOnlyList<NodeId> recipients)
     {
         lock (Gate)
         {

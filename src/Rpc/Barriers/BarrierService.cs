@@ -6,9 +6,6 @@ using Trefoil.Wire.Grpc;
 namespace Trefoil.Rpc.Barriers;
 
 /// <summary>Serves <c>barriers.proto</c> for both data models.</summary>
-/// <remarks>
-/// It is added before the port takes calls, so that <c>UNIMPLEMENTED</c> always means an older release.
-/// </remarks>
 internal sealed class BarrierService
 {
     private static readonly GrpcStatus Closed = new(GrpcCode.Unavailable, "this data model is off, or still starting");

@@ -14,19 +14,18 @@ internal sealed class Ownership
 {
     private readonly ILookup<int, RangeDescriptor> _byShard;
 
-    public Ownership(NodeId self, IEnumerable<RangeDescriptor> ranges, bool hasBarriers)
+    public Ownership(NodeId self, IEnumerable<RangeDescriptor> ranges)
     {
         Self = self;
         Ranges = [.. ranges];
         Owned = [.. Ranges.Where(range => range.IsOwnedBy(self))];
-        HasBarriers = hasBarriers;
-        Version = hasBarriers ? Ranges.Select(range => range.Generation).DefaultIfEmpty().Max() : 0;
+        Version = Ranges.Select(range => range.Generation).DefaultIfEmpty().Max();
         IsShared = Ranges.Any(range => range.Owners.Any(owner => owner.Node != self));
         ServesAll = Ranges.All(range => range.IsServedBy(self));
         _byShard = Ranges.ToLookup(range => range.Shard);
     }
 
-    public static Ownership None { get; } = new(NodeId.None, [], hasBarriers: false);
+    public static Ownership None { get; } = new(NodeId.None, []);
 
     public NodeId Self { get; }
 
@@ -38,10 +37,7 @@ internal sealed class Ownership
     /// <summary>The ranges that this node serves or learns.</summary>
     public IReadOnlyList<RangeDescriptor> Owned { get; }
 
-    /// <summary>Whether the feature level allows read barriers.</summary>
-    public bool HasBarriers { get; }
-
-    /// <summary>The highest generation. It is 0 without barriers, and in a static cluster.</summary>
+    /// <summary>The highest generation. It is 0 in a static cluster.</summary>
     public ulong Version { get; }
 
     /// <summary>The <see cref="SchemaLog.Index"/> when this map was made. It is 0 for claims.</summary>
@@ -64,11 +60,11 @@ internal sealed class Ownership
     /// <summary>The members that have turned this model off, or have found their store damaged.</summary>
     public IReadOnlyList<NodeId> Withdrawn { get; private init; } = [];
 
-    /// <summary>The other nodes of a static cluster. They agree on no feature level, so each must be asked.</summary>
+    /// <summary>The other nodes of a static cluster. All are polled, so that a silent one is known.</summary>
     public IReadOnlyList<NodeId> StaticPeers { get; init; } = [];
 
     public static Ownership Of(Topology topology, RangeKind kind, NodeId self, MetaRange ranges) =>
-        new(self, ranges.Ranges, FeatureLevel.Of(topology) >= FeatureLevel.Oldest)
+        new(self, ranges.Ranges)
         {
             Cluster = topology.ClusterId,
             SchemaIndex = kind == RangeKind.TimeSeries ? topology.Schema.Index : 0,

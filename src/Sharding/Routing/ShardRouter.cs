@@ -50,15 +50,12 @@ internal sealed class ShardRouter
     /// <summary>The same owners as ranges, one for each shard.</summary>
     internal Ownership Ownership
     {
-        get => field ??= new(Self, _shards.Select(RangeOf), HasStaticBarriers)
+        get => field ??= new(Self, _shards.Select(RangeOf))
         {
             StaticPeers = [.. _nodes.Keys.Where(node => node != Self)],
         };
         private init;
     }
-
-    /// <summary>Whether this is the map of a cluster file. A lone store has no read barriers.</summary>
-    internal bool HasStaticBarriers { get; init; }
 
     /// <summary>All shards, by number.</summary>
     public IReadOnlyList<Shard> Shards => _shards;
@@ -95,10 +92,7 @@ internal sealed class ShardRouter
             file.Nodes.Select(node => new ShardNode(node.Record.Id, node.Name, node.Record.Endpoints) { Tags = node.Tags }),
             primaries.Select((node, shard) => new Shard(
                 shard, node.Record.Id, ShardNode.LineProtocolOf(node.Record.Endpoints), replicas[shard],
-                file.States[shard] ?? ShardState.Active)))
-        {
-            HasStaticBarriers = true,
-        };
+                file.States[shard] ?? ShardState.Active)));
     }
 
     /// <summary>The map that the members of a cluster have agreed on; null while no shards are defined.</summary>

@@ -11,7 +11,7 @@ namespace Trefoil.Simulator.Nodes;
 /// <summary>Anti-entropy repair: drives <see cref="ShardComparisons"/> as <c>ShardSyncer</c> does.</summary>
 internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prng random)
 {
-    private ShardComparisons _comparisons = new(random);
+    private ShardComparisons _comparisons = new(random, new(new Prng(0)), _ => false); // until the start
     private ShardContents? _contents;
     private ShardRouter? _followed;
     private long _rules;

@@ -46,7 +46,7 @@ internal sealed class SimulatedBarriers(SimulatedNode node, RangeKind kind, Prng
     /// <summary>Coordinates a client's read, and has the oracle judge the owners that it would read from.</summary>
     public void Read(ReadScope scope)
     {
-        if (!Run(static round => round.IsEnabled && round.Map.IsShared))
+        if (!Run(static round => round.Map.IsShared))
         {
             return;
         }

@@ -20,7 +20,7 @@ internal sealed class SimulatedClaimWrite
     private readonly List<Part> _parts;
     private readonly ClaimWrite _write;
     private readonly AckLevel _level;
-    private readonly WriteTag? _tag;
+    private readonly WriteTag _tag;
     private bool _isAnswered;
 
     private SimulatedClaimWrite(SimulatedNode node, List<Part> parts, ClaimWrite write, AckLevel level)

@@ -21,9 +21,7 @@ internal sealed class StaticPointMap : PointMap
         Shard[] shards = [.. Enumerable.Range(0, Placement.ShardCount).Select(shard => new Shard(
             shard, Owner(shard), default, [.. Enumerable.Range(shard + 1, owners - 1).Select(Owner)],
             ShardState.Active))];
-        _routers = Array.ConvertAll(
-            records, record =>
-                new ShardRouter(record.Id, Placement, Mode, records, shards) { HasStaticBarriers = true });
+        _routers = Array.ConvertAll(records, record => new ShardRouter(record.Id, Placement, Mode, records, shards));
 
         NodeId Owner(int place) => records[place % records.Length].Id;
     }

@@ -73,9 +73,6 @@ internal sealed class Gatherer : IDisposable
     internal ClusterQueries Queries(CancellationToken stop) =>
         new(_router(), Running, _open, _time, stop);
 
-    /// <summary>Whether other nodes own points, but the feature level has no read barriers.</summary>
-    internal bool LacksBarriers => _router().Ownership.IsShared && Barriers?.IsEnabled != true;
-
     /// <summary>
     /// Call it before a statement opens the store. Null if the statement needs no barrier, or can have none.
     /// </summary>
@@ -86,7 +83,7 @@ internal sealed class Gatherer : IDisposable
     internal async ValueTask<StatementReaders?> ReadersAsync(ReadRule? rule, bool readsPoints, CancellationToken stop)
     {
         var map = _router().Ownership;
-        if (!map.IsShared || Barriers?.IsEnabled != true)
+        if (!map.IsShared || Barriers is null)
         {
             return null;
         }

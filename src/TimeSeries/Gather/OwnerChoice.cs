@@ -24,7 +24,7 @@ internal sealed class OwnerChoice(Func<ShardRouter> router, UnreachableNodes unr
     /// <inheritdoc cref="Gatherer.PrefersSelf"/>
     public bool PrefersSelf { get; init; }
 
-    /// <summary>Limits the choice to owners that have all acknowledged points; null below that feature level.</summary>
+    /// <summary>Limits the choice to owners that have all acknowledged points; null if no barrier applies.</summary>
     public StatementReaders? Readers { get; init; }
 
     /// <summary>Whether the local copy is as good as the primary's. One that is cut off may get other writes.</summary>

@@ -385,11 +385,6 @@ internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<
     private IPoints PointsOf(StoreReader reader, Run run)
     {
         var (request, budget, readers) = run;
-        if (request.Rule == ReadRule.Quorum && readers is null && cluster is { LacksBarriers: true })
-        {
-            throw new QueryFailure(IncompleteAnswer.NeedsLevel);
-        }
-
         run.Points = request.IsLocal ? null : cluster?.PointsOf(reader, budget, request.DueNs is not null, readers);
         return run.Points ?? new StoredPoints(reader, budget);
     }

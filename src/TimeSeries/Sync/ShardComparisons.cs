@@ -62,8 +62,8 @@ internal sealed class ShardComparisons
     private SortedDictionary<NodeId, SharedShards> _shared = [];
     private ShardRouter? _map;
 
-    public ShardComparisons(Prng random, BarrierRound? barriers = null, Func<NodeId, bool>? isUp = null) =>
-        Round = new(Rules, barriers ?? new(new Prng(0)), random) { IsUp = isUp ?? (_ => false) };
+    public ShardComparisons(Prng random, BarrierRound barriers, Func<NodeId, bool> isUp) =>
+        Round = new(Rules, barriers, random) { IsUp = isUp };
 
     /// <summary>This node has what was written while it was away, as far as the others that are there have it.</summary>
     public bool HasCaughtUp => Round.HasCaughtUp;

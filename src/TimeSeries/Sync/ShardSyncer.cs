@@ -70,7 +70,10 @@ internal sealed class ShardSyncer : IAsyncDisposable
     {
         _surroundings = surroundings;
         _comparisons =
-            new(random, surroundings.Barriers?.Round, surroundings.IsUp) { UsesGroups = surroundings.UsesGroups };
+            new(random, surroundings.Barriers?.Round ?? new(new Prng(0)), surroundings.IsUp)
+            {
+                UsesGroups = surroundings.UsesGroups,
+            };
         _progress = Round.Refill.Progress();
         _driver = new(time, faulted) { IsUrgent = () => Round.IsUrgent, Gate = surroundings.Barriers?.Gate ?? new() };
         surroundings.Barriers?.RepairNeeded = _driver.Wake;

@@ -109,7 +109,7 @@ public sealed class AntiEntropyDriverTests
     private AntiEntropyDriver Start(Func<TimeSpan, TimeSpan>? urgent)
     {
         var driver = new AntiEntropyDriver(_clock, fault => throw fault);
-        var round = new ShardComparisons(new Prng(1)).Round;
+        var round = new ShardComparisons(new Prng(1), new(new Prng(1)), _ => false).Round;
         driver.Start(now => _wasAbsent.Enqueue(round.Observe(lacksRoom: false, now)), _ => null, urgent);
         return driver;
     }

@@ -2,9 +2,12 @@ using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Assertions.Store;
+using Trefoil.Unit.Rpc;
 using Trefoil.Unit.Sharding.Ranges;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -98,6 +101,12 @@ public sealed class RangeSyncerTests
         var sides = new SyncSides(
             new SyncTurns(Member(1), TimeProvider.System), joining.AnswerAsync,
             (_, request, _) => full.AnswerAsync(request));
+        var (polls, owners) = (new BarrierService(), MapOf(ranges, 2).Ownership);
+        using var polled = NodeBarriers.Of(RangeKind.Assertions, () => owners, _ => null);
+        polls.Open(RangeKind.Assertions, polled);
+        await using var peer = await RpcWorld.StartAsync(polls.Handlers);
+        using var barriers = NodeBarriers.Of(RangeKind.Assertions, () => cluster.View.Map.Ownership, _ => peer.Peer);
+        joining.Barriers = barriers;
 
         await using var syncer = new RangeSyncer(
             cluster.View, joining.Ranges, sides, new Prng(1), TimeProvider.System, (_, _, _) => { }, _ => { });

@@ -36,13 +36,13 @@ internal sealed class BarrierWorld
 
     /// <summary>These nodes get the newest map.</summary>
     public void Learn(params int[] nodes) => Array.ForEach(
-        nodes, node => this[node].Follow(new(Member(node), Cluster.Map.Ranges, hasBarriers: true), _now));
+        nodes, node => this[node].Follow(new(Member(node), Cluster.Map.Ranges), _now));
 
     /// <summary>A write that is meant for all owners reaches these.</summary>
     public WriteTag Write(params int[] nodes)
     {
         var map = this[nodes[0]].Map;
-        var tag = this[nodes[0]].NewTag(map, [.. map.Ranges[0].Owners.Select(owner => owner.Node)])!;
+        var tag = this[nodes[0]].NewTag(map, [.. map.Ranges[0].Owners.Select(owner => owner.Node)]);
         Array.ForEach(nodes, node => this[node].Stored(tag));
         return tag;
     }

@@ -13,16 +13,16 @@ public sealed class RepairRoundTests
 {
     private static readonly RangeDescriptor Shared = Range(1, 1, 2, 3), Foreign = Range(2, 4);
 
+    private readonly BarrierRound _barriers = new(new Prng(1));
     private readonly RepairRound _round;
+    private Ownership _map = new(Member(1), [Shared, Foreign]);
     private TimeSpan _now;
     private bool _arePeersUp = true;
 
     public RepairRoundTests()
     {
-        _round = new(new("points", _ => 1), new BarrierRound(new Prng(1)), new Prng(1)) { IsUp = _ => _arePeersUp };
-        _round.Follow(
-            new Ownership(Member(1), [Shared, Foreign], hasBarriers: false),
-            [Target(Shared, 2), Target(Shared, 3), Target(Foreign, 4)], _now);
+        _round = new(new("points", _ => 1), _barriers, new Prng(1)) { IsUp = _ => _arePeersUp };
+        _round.Follow(_map, [Target(Shared, 2), Target(Shared, 3), Target(Foreign, 4)], _now);
     }
 
     [Fact]
@@ -48,6 +48,7 @@ public sealed class RepairRoundTests
     [Fact]
     public void A_node_with_a_full_disk_takes_nothing_but_still_hands_data_off()
     {
+        RunAMinute(succeeds: _ => true); // The barriers get their first comparisons.
         var jobs = RunAMinute(succeeds: _ => true, lacksRoom: true);
 
         Assert.Equal([Member(4)], jobs.Select(job => job.Pair.Node).Distinct());
@@ -69,7 +70,8 @@ public sealed class RepairRoundTests
     public void A_learner_is_proposed_once_and_again_only_after_a_timeout()
     {
         var learned = Shared with { Owners = [new(Member(1), IsServing: false), new(Member(2), IsServing: true)] };
-        _round.Follow(new(Member(1), [learned], hasBarriers: false), [Target(Shared, 2) with { Ranges = [learned] }], _now);
+        _map = new(Member(1), [learned]);
+        _round.Follow(_map, [Target(Shared, 2) with { Ranges = [learned] }], _now);
         Assert.Null(_round.Promotions.Next(_now));
 
         RunAMinute(succeeds: _ => true);
@@ -89,6 +91,7 @@ public sealed class RepairRoundTests
         List<RepairJob> jobs = [];
         for (var end = _now + TimeSpan.FromMinutes(1); _now < end; _now += SyncPlan.Backoff)
         {
+            IdlePeers.Answer(_barriers, _map, _ => _arePeersUp, _now);
             _round.Observe(lacksRoom, _now);
             _round.Tick(_now);
             while (_round.Begin(_now) is { } job)

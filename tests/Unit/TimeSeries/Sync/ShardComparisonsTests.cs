@@ -1,8 +1,10 @@
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Sync;
+using Trefoil.Unit.Replication.Barriers;
 using Xunit;
 using static Trefoil.Unit.Sharding.Cluster;
 
@@ -14,13 +16,14 @@ public sealed class ShardComparisonsTests
     private readonly ModelShards[] _nodes = [new(), new(), new(), new(), new()]; // from 1
     private readonly HashSet<int> _dead = [];
     private readonly List<string> _outcomes = [];
+    private readonly Dictionary<ShardComparisons, BarrierRound> _barriers = [];
     private TimeSpan _now = TimeSpan.FromSeconds(100);
 
     [Fact]
     public void An_owner_that_missed_writes_has_them_seconds_after_its_return()
     {
         Write(1, 2);
-        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 2, 3], [2, 3, 1]));
+        var (node, map) = (NewNode(), MapOf(3, [1, 2, 3], [2, 3, 1]));
         node.Return(_now);
 
         Work(node, map, 3);
@@ -36,7 +39,7 @@ public sealed class ShardComparisonsTests
     public void A_routine_comparison_that_took_long_is_repeated_later_unless_it_is_asked_for()
     {
         Write(1, 3);
-        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 3]));
+        var (node, map) = (NewNode(), MapOf(3, [1, 3]));
         node.Follow(map, _now);
         var slow = node.Begin(_now, Clock)!;
         while (slow.Session.Next() is { } step)
@@ -56,7 +59,7 @@ public sealed class ShardComparisonsTests
     public void An_owner_that_others_do_not_answer_has_caught_up_with_what_there_is()
     {
         _dead.UnionWith([1, 2]);
-        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 2, 3]));
+        var (node, map) = (NewNode(), MapOf(3, [1, 2, 3]));
         node.Return(_now);
 
         Pass(node, map, 3, seconds: 3);
@@ -69,7 +72,7 @@ public sealed class ShardComparisonsTests
     public void A_wiped_owner_whose_source_dies_lacks_its_copy_until_another_one_has_given_it()
     {
         Write(1, 2);
-        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 2, 3]));
+        var (node, map) = (NewNode(), MapOf(3, [1, 2, 3]));
         node.Return(_now);
         node.Follow(map, _now);
         var first = node.Begin(_now, Clock)!;
@@ -93,6 +96,7 @@ public sealed class ShardComparisonsTests
         node.Asked(Member(2), _now);
         Work(node, map, 3);
         Assert.Equal(_nodes[1].Points, _nodes[3].Points);
+        Pass(node, map, 3, seconds: 2); // for the next poll
         Assert.Null(node.Round.Progress);
     }
 
@@ -100,7 +104,7 @@ public sealed class ShardComparisonsTests
     public void A_long_copy_is_not_begun_again_from_another_owner_while_it_advances()
     {
         Write(1, 2);
-        var node = new ShardComparisons(new Prng(1));
+        var node = NewNode();
         node.Follow(MapOf(3, [1, 2], joining: 3), _now);
         var copy = node.Begin(_now, Clock)!;
         while (copy.Session.Next() is { } step)
@@ -118,7 +122,7 @@ public sealed class ShardComparisonsTests
     [Fact]
     public void A_node_that_is_asked_lets_the_other_one_finish_first()
     {
-        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(1, [1, 2]));
+        var (node, map) = (NewNode(), MapOf(1, [1, 2]));
         node.Return(_now);
         node.Follow(map, _now);
         node.Asked(Member(2), _now);
@@ -132,8 +136,7 @@ public sealed class ShardComparisonsTests
     public void A_new_owner_is_confirmed_once_it_has_taken_from_all_but_a_minority()
     {
         Write(1, 2);
-        _dead.Add(2);
-        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 2], joining: 3));
+        var (node, map) = (NewNode(), MapOf(3, [1, 2], joining: 3));
         var three = MapOf(4, [1, 2, 3], joining: 4);
 
         Pass(node, map, 3, seconds: 3);
@@ -144,11 +147,14 @@ public sealed class ShardComparisonsTests
         Assert.Equal(["CaughtUp { Shard = 0 }"], _outcomes.Distinct());
 
         _outcomes.Clear();
-        Pass(new ShardComparisons(new Prng(1)), three, 4, seconds: 10);
+        _dead.Add(2);
+        Pass(NewNode(), map, 3, seconds: 10);
+        Assert.Empty(_outcomes); // one of two is no majority
+        Pass(NewNode(), three, 4, seconds: 10);
         Assert.Equal(["CaughtUp { Shard = 0 }"], _outcomes.Distinct()); // from two of three
         _outcomes.Clear();
         _dead.Add(3);
-        Pass(new ShardComparisons(new Prng(1)), three, 4, seconds: 10);
+        Pass(NewNode(), three, 4, seconds: 10);
         Assert.Empty(_outcomes);
     }
 
@@ -156,7 +162,7 @@ public sealed class ShardComparisonsTests
     public void What_a_new_owner_brings_along_is_taken_at_once_also_of_shards_that_it_keeps_since_later()
     {
         Write(2);
-        var node = new ShardComparisons(new Prng(1));
+        var node = NewNode();
         Pass(node, MapOf(1, [1], [1, 2]), 1, seconds: 1);
         Assert.Empty(_nodes[1].Points);
 
@@ -170,7 +176,7 @@ public sealed class ShardComparisonsTests
         Write(3);
         _nodes[1].Add(new ModelPoint(0, 9, 9, 9, 9)); // an owner may have more
         _dead.Add(2);
-        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1, 2], [3]));
+        var (node, map) = (NewNode(), MapOf(3, [1, 2], [3]));
 
         Pass(node, map, 3, seconds: 10);
         Assert.Empty(_outcomes);
@@ -188,7 +194,7 @@ public sealed class ShardComparisonsTests
     {
         Write(3);
         _nodes[1].CutoffNs = 5;
-        var (node, map) = (new ShardComparisons(new Prng(1)), MapOf(3, [1], [3]));
+        var (node, map) = (NewNode(), MapOf(3, [1], [3]));
 
         Pass(node, map, 3, seconds: 100);
 
@@ -209,6 +215,16 @@ public sealed class ShardComparisonsTests
     {
         Joining = joining == 0 ? [] : [Member(joining)],
     };
+
+    private ShardComparisons NewNode()
+    {
+        var barriers = new BarrierRound(new Prng(1));
+        var node = new ShardComparisons(new Prng(1), barriers, IsUp);
+        _barriers[node] = barriers;
+        return node;
+    }
+
+    private bool IsUp(NodeId node) => !_dead.Select(Member).Contains(node);
 
     /// <summary>Twenty points of shard 0 to each of some nodes.</summary>
     private void Write(params int[] nodes)
@@ -233,6 +249,7 @@ public sealed class ShardComparisonsTests
     /// <summary>Runs all sessions that are due.</summary>
     private void Work(ShardComparisons node, ShardRouter map, int place)
     {
+        IdlePeers.Answer(_barriers[node], map.Ownership, IsUp, _now);
         node.Follow(map, _now);
         while (node.Begin(_now, Clock) is { } comparison)
         {

@@ -1,0 +1,20 @@
+using Trefoil.Primitives;
+using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
+using Trefoil.Sharding.Ranges;
+
+namespace Trefoil.Unit.Rpc;
+
+/// <summary>The read barriers of a node that has no control plane and no ordered schema.</summary>
+internal static class NodeBarriers
+{
+    public static BarrierDriver Of(RangeKind kind, Func<Ownership> map, Func<NodeId, HostPort?> addressOf)
+    {
+        var peers = new BarrierClient(kind, new RpcClient(new CallProof([""], () => null), TimeProvider.System, null), addressOf);
+        return new(map, peers, new Prng(1), TimeProvider.System)
+        {
+            DefaultWait = TimeSpan.FromSeconds(10),
+            ReportSynced = _ => true,
+        };
+    }
+}
