@@ -34,13 +34,9 @@ internal static class ConditionTerms
     }
 
     /// <summary>Reads a condition, null if there are no terms. False if they are none, or too deep.</summary>
-    /// <remarks>Release 0.1.0 sends runs of AND and OR as deep as they are long: those are balanced here.</remarks>
-    public static bool TryRead(IEnumerable<Messages.Term> terms, out Expression? condition) =>
-        TryRead(terms, balances: false, out condition) || TryRead(terms, balances: true, out condition);
-
-    private static bool TryRead(IEnumerable<Messages.Term> terms, bool balances, out Expression? condition)
+    public static bool TryRead(IEnumerable<Messages.Term> terms, out Expression? condition)
     {
-        var (operands, patterns) = (new Stack<Chain>(), new PatternCompiler());
+        var (operands, patterns) = (new Stack<Expression>(), new PatternCompiler());
         foreach (var term in terms)
         {
             if (Read(term, operands, patterns) is not { } read)
@@ -49,10 +45,10 @@ internal static class ConditionTerms
                 return false;
             }
 
-            operands.Push(balances ? read : new Chain(read.Result));
+            operands.Push(read);
         }
 
-        condition = operands.Count == 1 ? operands.Peek().Result : null;
+        condition = operands.Count == 1 ? operands.Peek() : null;
         return operands.Count <= 1 && (condition?.Height() ?? 0) <= Expression.MaxHeight;
     }
 
@@ -82,11 +78,11 @@ internal static class ConditionTerms
         _ => new() { DurationNs = 0 }, // a wildcard: like a duration it compares with nothing
     };
 
-    private static Chain? Read(Messages.Term term, Stack<Chain> operands, PatternCompiler patterns)
+    private static Expression? Read(Messages.Term term, Stack<Expression> operands, PatternCompiler patterns)
     {
         if (term.TermCase != Messages.Term.TermOneofCase.Operator)
         {
-            return ReadOperand(term, operands, patterns) is { } operand ? new Chain(operand) : null;
+            return ReadOperand(term, operands, patterns);
         }
 
         if (!operands.TryPop(out var right) || !operands.TryPop(out var left)
@@ -95,11 +91,10 @@ internal static class ConditionTerms
             return null;
         }
 
-        left.Add(op, right.Result);
-        return left;
+        return new Expression.Binary(op, left, right);
     }
 
-    private static Expression? ReadOperand(Messages.Term term, Stack<Chain> operands, PatternCompiler patterns)
+    private static Expression? ReadOperand(Messages.Term term, Stack<Expression> operands, PatternCompiler patterns)
     {
         switch (term.TermCase)
         {
@@ -124,12 +119,12 @@ internal static class ConditionTerms
             case Messages.Term.TermOneofCase.Pattern:
                 return Expression.Pattern.Compile(term.Pattern, patterns, allowsDotNet: true, out _);
             case Messages.Term.TermOneofCase.Parentheses:
-                return operands.TryPop(out var inner) ? new Expression.Paren(inner.Result) : null;
+                return operands.TryPop(out var inner) ? new Expression.Paren(inner) : null;
             case Messages.Term.TermOneofCase.Call when term.Call.Arguments <= Math.Min(operands.Count, MaxArguments):
                 var arguments = new Expression[term.Call.Arguments];
                 for (var i = arguments.Length - 1; i >= 0; i--)
                 {
-                    arguments[i] = operands.Pop().Result;
+                    arguments[i] = operands.Pop();
                 }
 
                 return new Expression.Call(term.Call.Name, arguments);

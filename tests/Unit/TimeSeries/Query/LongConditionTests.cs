@@ -71,15 +71,14 @@ public sealed class LongConditionTests
     }
 
     [Theory]
-    [InlineData("OR", true)]
-    [InlineData("+", false)]
-    public void A_deep_condition_from_a_peer_is_balanced_or_refused(string op, bool isRead)
+    [InlineData("OR")]
+    [InlineData("+")]
+    public void A_deep_condition_from_a_peer_is_refused(string op)
     {
         var operand = new Term { Boolean = true };
         var terms = Enumerable.Repeat<Term[]>([operand, new Term { Operator = op }], 20_000).SelectMany(pair => pair);
 
-        Assert.Equal(isRead, ConditionTerms.TryRead(terms.Prepend(operand), out var condition));
-        Assert.True(!isRead || condition!.ToString()!.Contains("true OR true", StringComparison.Ordinal));
+        Assert.False(ConditionTerms.TryRead(terms.Prepend(operand), out _));
     }
 
     private static string Terms(string term, string op) =>
