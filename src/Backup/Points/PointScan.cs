@@ -18,7 +18,6 @@ internal sealed class PointScan(PointNodes nodes, PointLayout layout)
 
     private readonly ConcurrentDictionary<NodeId, Lazy<Task<HashSet<int>>>> _caughtUp = [];
     private List<ExportSums>? _sums; // by shard
-    private volatile bool _hasOldNode;
 
     public PointLayout Layout => layout;
 
@@ -29,22 +28,15 @@ internal sealed class PointScan(PointNodes nodes, PointLayout layout)
         return new(nodes, PointLayout.At(serving.Map.Placement, nowNs));
     }
 
-    /// <summary>Fetches the sums of all shards, and adapts the layout to them, unless a node is too old for that.</summary>
+    /// <summary>Fetches the sums of all shards, and adapts the layout to them.</summary>
     public async Task FetchSumsAsync(CancellationToken cancellation)
     {
         var sums = new List<ExportSums>();
-        try
+        while (sums.Count < layout.Shards)
         {
-            while (sums.Count < layout.Shards)
-            {
-                var request = new ExportRequest(layout.Placement, sums.Count, long.MinValue, long.MaxValue, After: null);
-                var shard = await AskAsync("sums", request, ExportSums.Read, cancellation);
-                sums.AddRange(shard.IsReady ? [shard] : []);
-            }
-        }
-        catch (BackupFailure failure) when (PointNodes.IsOff(failure))
-        {
-            return;
+            var request = new ExportRequest(layout.Placement, sums.Count, long.MinValue, long.MaxValue, After: null);
+            var shard = await AskAsync("sums", request, ExportSums.Read, cancellation);
+            sums.AddRange(shard.IsReady ? [shard] : []);
         }
 
         (_sums, layout) = (sums, layout.Dividing(sums));
@@ -84,19 +76,8 @@ internal sealed class PointScan(PointNodes nodes, PointLayout layout)
         }
     }
 
-    private async Task<ExportPage> PageAsync(ExportRequest request, CancellationToken ended)
-    {
-        var asksForGroups = !_hasOldNode;
-        try
-        {
-            return await AskAsync(asksForGroups ? "export-groups" : "export", request, ExportPage.Read, ended);
-        }
-        catch (BackupFailure failure) when (asksForGroups && PointNodes.IsOff(failure))
-        {
-            _hasOldNode = true;
-            return await PageAsync(request, ended);
-        }
-    }
+    private Task<ExportPage> PageAsync(ExportRequest request, CancellationToken ended) =>
+        AskAsync("export-groups", request, ExportPage.Read, ended);
 
     private Task<T> AskAsync<T>(string call, ExportRequest request, BodyReader<T> read, CancellationToken ended) =>
         nodes.Link.RetryAsync(topology => AskOwnersAsync(topology, call, request, read, ended), ended);

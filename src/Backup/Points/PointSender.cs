@@ -109,22 +109,9 @@ internal sealed class PointSender(PointNodes nodes, Action<long> restored, Cance
         }
 
         await DrainAsync(InFlight - 1);
-        _sent.Enqueue((WriteGroupsAsync(_last!, _groups.Bytes.ToArray()), _groupedPoints));
+        _sent.Enqueue((CallAsync("groups", _last!, _groups.Bytes.ToArray()), _groupedPoints));
         _groups.Clear();
         _groupedPoints = 0;
-    }
-
-    /// <summary>A node of release 0.4.0 or older takes only points.</summary>
-    private async Task WriteGroupsAsync(SeriesName name, byte[] groups)
-    {
-        try
-        {
-            await CallAsync("groups", name, groups);
-        }
-        catch (BackupFailure failure) when (PointNodes.IsOff(failure))
-        {
-            await CallAsync("write", name, DenseGroups.Points(groups).Memory);
-        }
     }
 
     private Task CallAsync(string call, SeriesName name, ReadOnlyMemory<byte> points)
