@@ -26,8 +26,8 @@ internal sealed record StrayRange(RangeDescriptor Range, SetDigest? Root);
 /// The anti-entropy repair of claims: names the comparisons for the repair round. Pure, with one owner.
 /// </summary>
 /// <remarks>
-/// Stray records are handed to all owners and then dropped. A node that is leaving, or is below the feature level for
-/// drops, hands them to one owner and keeps them. A handoff is repeated when the records or their range change.
+/// Stray records are handed to all owners and then dropped. A node that is leaving hands them to one owner and
+/// keeps them. A handoff is repeated when the records or their range change.
 /// </remarks>
 internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
 {

@@ -34,9 +34,8 @@ internal sealed class PointBackupCalls(
         reads["points/map"] = Call(NoBody, (_, _) => Task.FromResult(BackupMessage.Write(Map().Write)));
         reads["points/schema"] = Call(NoBody, (_, _) => SchemaAsync());
         reads["points/catch-up"] = Call(NoBody, (_, ended) => CatchUpAsync(ended));
-        reads["points/export"] = Call(ExportRequest.Read, (request, ended) => Task.FromResult(Export(request, ended)));
-        reads["points/export-groups"] = Call(ExportRequest.Read, (request, ended) =>
-            Task.FromResult(Export(request with { UsesGroups = service.Store.ExportsGroups }, ended)));
+        reads["points/export-groups"] =
+            Call(ExportRequest.Read, (request, ended) => Task.FromResult(Export(request, ended)));
         reads["points/sums"] = Call(ExportRequest.Read, (request, ended) => Task.FromResult(Sums(request, ended)));
         reads["points/changes"] = Call<ulong?>(
             static (ref reader) => reader.Bool() ? reader.Varint() : null, (after, _) => ChangesAsync(after));

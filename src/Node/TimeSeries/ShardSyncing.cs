@@ -69,7 +69,6 @@ internal sealed class ShardSyncing(
             new SyncSurroundings(
                 map, clock.Read, answers.AnswerAsync, AskAsync, ActAsync, Tell, () => service.Store.Rules)
             {
-                UsesGroups = () => service.Store.UsesGroups,
                 TakeLack = service.Pump.Room.TakeLack,
                 IsUp = IsUp,
                 Barriers = service.Barriers,
@@ -92,10 +91,7 @@ internal sealed class ShardSyncing(
     public async Task<bool> PullAsync(ShardNode peer, IReadOnlySet<int> shards, CancellationToken ended)
     {
         var hasSchema = await PullSchemaAsync(peer, ended);
-        var points = new ShardSession(shards, SyncSide.Remote, ulong.MaxValue, new TakenWindows())
-        {
-            UsesGroups = service.Store.UsesGroups,
-        };
+        var points = new ShardSession(shards, SyncSide.Remote, ulong.MaxValue, new TakenWindows());
         while (hasSchema && points.Next() is { } step)
         {
             points.Handle(await _askPoints(peer, step, ended));

@@ -291,9 +291,8 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     {
         Placement = _staticPeers?.Router.Placement,
         KeepsPlacement = _staticPeers is null,
-        UsesGroups = () => Level() >= FeatureLevel.Oldest,
         ReportsRivals = () => Level() >= FeatureLevel.Restamps,
-        UsesPartitions = () => Level() >= FeatureLevel.Oldest,
+        MayMigrate = () => Level() >= FeatureLevel.Oldest,
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         Hold = _hold,
     };

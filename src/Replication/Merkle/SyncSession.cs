@@ -52,7 +52,7 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
     /// <summary>The only node that may answer; none if any may.</summary>
     internal NodeId Addressee { get; init; }
 
-    /// <summary>The feature level allows scans.</summary>
+    /// <summary>Both sides answer scans, as stores of claims do and the schema of points does not.</summary>
     internal bool CopiesInBulk { get; init; }
 
     /// <summary>This side is taking all of the peer's records by a scan.</summary>

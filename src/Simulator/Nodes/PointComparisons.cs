@@ -20,10 +20,7 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
 
     public void Start()
     {
-        _comparisons = new(random, node.Points.Barriers.Round, peer => world.Nodes[world.Points.Map.NodeOf(peer)].Up)
-        {
-            UsesGroups = () => node.Points.Store.UsesGroups,
-        };
+        _comparisons = new(random, node.Points.Barriers.Round, peer => world.Nodes[world.Points.Map.NodeOf(peer)].Up);
         _contents = new ShardContents(node.Points.Store, node.Points.Map.Placement);
     }
 

@@ -91,8 +91,7 @@ internal sealed class SimulatedPoints
             SealBatchBytes = 1000,
             ColdAfterNs = salt % 3 == 0 ? long.MaxValue : long.MinValue, // never, or after one seal without a point
             Salt = salt,
-            UsesPartitions = () => salt % 5 > 1, // so that a later process often migrates the store
-            UsesGroups = () => true,
+            MayMigrate = () => salt % 5 > 1, // so that a later process often migrates the store
         };
         var opened = TimeSeriesStore.Open(disk, Log, _ordered, options);
         if (opened is not StoreOpenResult.Opened { Store: var store })

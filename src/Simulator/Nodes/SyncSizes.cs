@@ -15,7 +15,6 @@ internal static class SyncSizes
         SyncAnswer.Scanned scanned => scanned.Records.Sum(record => record.Length),
         SyncAnswer.Subtree subtree => subtree.Nodes.Sum(sums => sums.Length * sizeof(ulong)),
         ShardRequest.StorePoints store => store.Points.Sum(batch => batch.Points.Length),
-        ShardAnswer.Points points => points.Batches.Sum(batch => batch.Points.Length),
         ShardAnswer.Groups groups => groups.Batches.Sum(batch => batch.Points.Length),
         IMessage encoded => encoded.CalculateSize(),
         _ => 0,

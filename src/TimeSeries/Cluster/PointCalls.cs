@@ -91,11 +91,6 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
 
     private async Task<PointOutcome> StoreGroupsAsync(PointWrite write)
     {
-        if (!service.Store.UsesGroups)
-        {
-            return new PointOutcome { Status = PointStatus.Malformed };
-        }
-
         if (IsAhead(write, service.NowNs / 1_000_000))
         {
             return new PointOutcome { Status = PointStatus.ClockAhead };
@@ -128,7 +123,7 @@ internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? plac
     {
         var outcome = PointMessages.Write(result);
         outcome.SchemaIndex = service.Store.SchemaIndex;
-        outcome.Room = service.Store.AdmitsOnce ? (uint)service.Store.RoomIn(write.Database) : 0;
+        outcome.Room = (uint)service.Store.RoomIn(write.Database);
         return PointMessages.Journaled(write, outcome, service.Journal);
     }
 }

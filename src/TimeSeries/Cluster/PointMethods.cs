@@ -14,8 +14,6 @@ internal static class PointMethods
     public static readonly RpcMethod<PointWrite, PointOutcome> AdmitPoints =
         new(Service, "AdmitPoints", RpcRight.Peer) { ParseInPlace = ParseWrite };
     public static readonly RpcMethod<GetDigestsRequest, GetDigestsResponse> GetDigests = new(Service, "GetDigests", RpcRight.Peer);
-    public static readonly RpcMethod<GetPointsRequest, GetPointsResponse> GetPoints =
-        new(Service, "GetPoints", RpcRight.Peer) { HasLongResponses = true };
     public static readonly RpcMethod<GetGroupsRequest, GetGroupsResponse> GetGroups =
         new(Service, "GetGroups", RpcRight.Peer) { HasLongResponses = true };
     public static readonly RpcMethod<SchemaState, SchemaState> AwaitSchema = new(Service, "AwaitSchema", RpcRight.Peer);

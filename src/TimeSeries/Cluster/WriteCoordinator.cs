@@ -211,8 +211,7 @@ internal sealed class WriteCoordinator
             return refused;
         }
 
-        var mayExceed = _service.Store.AdmitsOnce
-            && (hasNewFields || _admission.IsNeeded(router.Self, request.Database, parts, request.Batch.Count));
+        var mayExceed = hasNewFields || _admission.IsNeeded(router.Self, request.Database, parts, request.Batch.Count);
         return !mayExceed ? Send(request, groups, parts, splitter.Refusals) : PendingWrite.After(
             _admission.DecideAsync(router.Self, request.Database, request.Policy, parts),
             excess => excess is null ? PendingWrite.Of(new WriteResult.Full()) : SendAllBut(request, excess));

@@ -12,9 +12,6 @@ namespace Trefoil.TimeSeries.Export;
 /// <param name="After">The end of the previous page, from any owner; null for the first page.</param>
 internal sealed record ExportRequest(ShardPlacement? Placement, int Shard, long FromNs, long ToNs, ExportPosition? After)
 {
-    /// <summary>Records may have format 2. The route says so, and not the message.</summary>
-    public bool UsesGroups { get; init; }
-
     public static ExportRequest Read(ref ByteReader reader) => new(
         PlacementCodec.Read(ref reader), reader.Count(int.MaxValue), (long)reader.UInt64(), (long)reader.UInt64(),
         ExportPosition.Read(ref reader));

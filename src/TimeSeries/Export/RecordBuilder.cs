@@ -5,8 +5,8 @@ using Trefoil.TimeSeries.Store;
 namespace Trefoil.TimeSeries.Export;
 
 /// <summary>Collects rows for a <see cref="SeriesRecord"/>: as a group while all have the same fields. Reused.</summary>
-/// <param name="usesGroups">Allows format 2. A record then gets at most <see cref="StoredBlock.MaxRows"/>.</param>
-internal sealed class RecordBuilder(bool usesGroups)
+/// <remarks>A record gets at most <see cref="StoredBlock.MaxRows"/>.</remarks>
+internal sealed class RecordBuilder
 {
     /// <summary>With fewer rows, a group costs more than its points do.</summary>
     private const int LeastRows = 16;
@@ -26,7 +26,7 @@ internal sealed class RecordBuilder(bool usesGroups)
             return;
         }
 
-        if (usesGroups && _record.Values.Count == 0 && ContinuesGroup(slice, present))
+        if (_record.Values.Count == 0 && ContinuesGroup(slice, present))
         {
             AddToGroup(slice, present);
             return;

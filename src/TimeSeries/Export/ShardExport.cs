@@ -15,10 +15,10 @@ internal sealed class ShardExport
     private const int RecordBytes = 256 << 10;
     private const int ValueBytes = 16;
 
-    /// <summary>One timestamp in so many ends a record, so that an added or expired point changes only one.</summary>
-    private const int MeanPoints = 1024;
-
-    /// <summary>The same for a group, once it is large enough to be stored as it is.</summary>
+    /// <summary>
+    /// Once a record is large enough to be stored as it is, one timestamp in so many ends it. So an added or expired
+    /// point changes few records.
+    /// </summary>
     private const int MeanExtraPoints = 512;
 
     /// <summary>Bounds the time for a page of groups that compress very well.</summary>
@@ -26,7 +26,7 @@ internal sealed class ShardExport
 
     private readonly ExportRequest _request;
     private readonly SeriesRows _rows;
-    private readonly RecordBuilder _record;
+    private readonly RecordBuilder _record = new();
     private readonly List<(byte[] Record, int Points)> _records = [];
     private ExportPosition? _end;
     private long _pageBytes;
@@ -35,8 +35,7 @@ internal sealed class ShardExport
     private long _lastNs;
     private int _points;
 
-    private ShardExport(ExportRequest request, SeriesRows rows) =>
-        (_request, _rows, _record) = (request, rows, new(request.UsesGroups));
+    private ShardExport(ExportRequest request, SeriesRows rows) => (_request, _rows) = (request, rows);
 
     public static ExportPage Read(TimeSeriesStore store, ExportRequest request, CancellationToken cancellation)
     {
@@ -136,16 +135,12 @@ internal sealed class ShardExport
 
     private bool IsRecordComplete()
     {
-        if (_recordBytes >= RecordBytes)
+        if (_recordBytes >= RecordBytes || _points == StoredBlock.MaxRows)
         {
             return true;
         }
 
-        return _request.UsesGroups
-            ? _points == StoredBlock.MaxRows || (_points >= StoredBlock.LargeRows && IsOneIn(MeanExtraPoints))
-            : IsOneIn(MeanPoints);
-
-        bool IsOneIn(uint points) => Hash64.Of(MemoryMarshal.AsBytes([_lastNs])) % points == 0;
+        return _points >= StoredBlock.LargeRows && Hash64.Of(MemoryMarshal.AsBytes([_lastNs])) % MeanExtraPoints == 0;
     }
 
     /// <summary>False once the page is full.</summary>

@@ -39,7 +39,7 @@ internal sealed class IndexUpkeep
         }
     }
 
-    public bool IsDue => _unmeasured.Length >= WorthAFlush || (HasManyIdle && _options.UsesGroups());
+    public bool IsDue => _unmeasured.Length >= WorthAFlush || HasManyIdle;
 
     /// <summary>The series that the flush puts into the cold index.</summary>
     public IEnumerable<Series> Cooled => _entries.Select(entry => entry.Series);
@@ -52,13 +52,13 @@ internal sealed class IndexUpkeep
     public bool MayCoolMany(long nowNs)
     {
         var ended = _catalog.Created.Where(series => series.Bounds.LastNs < nowNs - _options.ColdAfterNs);
-        return _options.UsesGroups() && (HasManyIdle || ended.Take(WorthAFlush).Count() == WorthAFlush);
+        return HasManyIdle || ended.Take(WorthAFlush).Count() == WorthAFlush;
     }
 
     /// <param name="memtable">What the flush writes.</param>
     public void Begin(Memtable memtable)
     {
-        var cooled = _options.UsesGroups() ? _idle.FindAll(series => IsUntouched(series, memtable)) : [];
+        var cooled = _idle.FindAll(series => IsUntouched(series, memtable));
         cooled.Sort((left, right) => left.Number - right.Number);
         _entries = [.. cooled.Select(
             series => new ColdEntry(series, series.Bounds, _catalog.SplitsSeries ? series.Shard : 0, series.IsInColdIndex))];

@@ -22,7 +22,7 @@ internal sealed class PartitionMigration(BlockStore blocks, TimeSeriesOptions op
     public Func<bool> HasRoom { get; set; } = static () => true;
 
     /// <summary>The next flush should take a step. Ask only while none runs.</summary>
-    public bool IsDue => !blocks.Layout.IsMigrated && options.UsesPartitions() && HasRoom()
+    public bool IsDue => !blocks.Layout.IsMigrated && options.MayMigrate() && HasRoom()
         && (_unfreedBytes <= _mostUnfreedBytes || !IsReclaiming());
 
     /// <summary>Returns the ranges that it has emptied.</summary>

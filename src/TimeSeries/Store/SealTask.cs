@@ -74,13 +74,9 @@ internal sealed class SealTask
         {
             var flusher = new SeriesFlusher(cursors, new GroupWriter(_changes, _ahead, _keepsVersions, WriteAheadIfFull));
             Sweep(flusher, cursors.Snapshot);
-            if (sums is not null && _stored.Options.UsesPartitions())
+            if (sums is not null)
             {
                 _stored.Sums.Save(sums, _ahead);
-            }
-            else if (sums is not null)
-            {
-                StoredSums.Void(_ahead);
             }
 
             Drop(flusher, cursors.Snapshot);

@@ -9,12 +9,6 @@ namespace Trefoil.TimeSeries.Store;
 /// <param name="Points">For <see cref="Model.PointBatch.TryLoad"/>.</param>
 internal sealed record VersionedPoints(string Database, string Policy, ulong Version, ReadOnlyMemory<byte> Points);
 
-/// <summary>Points of some series, as many as were asked for.</summary>
-/// <param name="Batches">To be given to <see cref="TimeSeriesStore.Merge"/>.</param>
-/// <param name="Looked">So many series are complete.</param>
-/// <param name="NextNs">Of the one after these what is earlier is here, too.</param>
-internal sealed record ShardPage(IReadOnlyList<VersionedPoints> Batches, int Looked, long NextNs);
-
 /// <summary>A shard at one commit as other nodes compare it: sums of hashes of its values, and points with their versions. One thread; dispose it.</summary>
 /// <remarks>Values that have expired here do not count. Series go by their <see cref="PointHash.OfSeries"/>.</remarks>
 internal sealed class ShardReader : IDisposable
@@ -64,41 +58,6 @@ internal sealed class ShardReader : IDisposable
         }
 
         return sums;
-    }
-
-    /// <summary>Points of some series, as they were accepted; at least one if there are any.</summary>
-    /// <param name="series">Their numbers, ascending.</param>
-    /// <param name="fromNs">The first time, included.</param>
-    /// <param name="toNs">The last time, included.</param>
-    /// <param name="firstFromNs">Of the first series only what is not earlier: <see cref="ShardPage.NextNs"/> of the page before.</param>
-    /// <param name="maxBytes">The page ends with the point that brings it here.</param>
-    public ShardPage Read(IReadOnlyList<long> series, long fromNs, long toNs, long firstFromNs, int maxBytes)
-    {
-        var (points, wanted) = (new VersionedRows(), series.ToHashSet());
-        var byKey = ByPlace(fromNs, toNs).Where(each => wanted.Contains(each.Key))
-            .ToLookup(each => each.Key, each => each.Series);
-        for (var looked = 0; looked < series.Count; looked++)
-        {
-            var found = byKey[series[looked]].ToList();
-            foreach (var one in found)
-            {
-                foreach (var (rows, start, end) in _rows.Read(one, looked == 0 ? Math.Max(fromNs, firstFromNs) : fromNs, toNs))
-                {
-                    for (var row = start; row < end; row++)
-                    {
-                        // Of two series with one number there is no place between: they come whole.
-                        if (points.Bytes > 0 && points.Bytes >= maxBytes && found.Count == 1)
-                        {
-                            return new ShardPage(points.Batches(), looked, rows.Times[row]);
-                        }
-
-                        points.Add(one, rows, row);
-                    }
-                }
-            }
-        }
-
-        return new ShardPage(points.Batches(), series.Count, long.MinValue);
     }
 
     /// <inheritdoc/>

@@ -150,17 +150,8 @@ internal sealed class TimeSeriesStore : IDisposable
 
     internal TimeSeriesOptions Options => _options;
 
-    /// <inheritdoc cref="TimeSeriesOptions.UsesGroups"/>
-    internal bool UsesGroups => _options.UsesGroups();
-
-    /// <summary>Whether the feature level allows groups in a backup.</summary>
-    internal bool ExportsGroups => _options.UsesPartitions();
-
     /// <summary>Whether all nodes take a quorum write as groups. A group must be of one shard.</summary>
-    internal bool TakesGroupWrites => Position is not null && UsesGroups && !_catalog.SplitsSeries;
-
-    /// <summary>From <see cref="UsesGroups"/> on, limits are applied before a write is sent, and not by each owner.</summary>
-    internal bool AdmitsOnce => UsesGroups;
+    internal bool TakesGroupWrites => Position is not null && !_catalog.SplitsSeries;
 
     /// <summary>Raised on the owner's thread when a flush has removed points, whose room a compaction can free.</summary>
     internal Action<Garbage>? Removed { get; set; }
@@ -212,9 +203,9 @@ internal sealed class TimeSeriesStore : IDisposable
     /// <remarks>Commutative and idempotent, so nodes that receive the same batches converge. For each point and field,
     /// the higher version wins, then the greater value; within a batch the last value wins. Superseded values count as
     /// written. This requires a <see cref="TimeSeriesOptions.Placement"/>; without one, the last arrival
-    /// wins.</remarks>
+    /// wins. No limit applies, because the write's coordinator has applied them.</remarks>
     public WriteResult Merge(string database, string policy, PointBatch batch, ulong version) =>
-        Stage(database, policy, batch, HybridTime.Unpack(version, NodeId.None), hasLimits: !AdmitsOnce);
+        Stage(database, policy, batch, HybridTime.Unpack(version, NodeId.None), hasLimits: false);
 
     /// <inheritdoc cref="LimitCheck.RoomIn"/>
     internal int RoomIn(string database) => _catalog.Find(database) is { } found ? LimitCheck.RoomIn(found, _options) : 0;
@@ -532,7 +523,7 @@ internal sealed class TimeSeriesStore : IDisposable
             task.Run();
             ReportRemoval(task);
         }
-        else if (_options.UsesPartitions() && _stored.Sums.Capture() is { } sums)
+        else if (_stored.Sums.Capture() is { } sums)
         {
             var batch = new OrderedBatch();
             _stored.Sums.Save(sums, batch);

@@ -2,22 +2,15 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Sync;
 
-/// <summary>Asks for the points of some series page by page: as batches, or as compressed groups.</summary>
+/// <summary>Asks for the points of some series page by page, as compressed groups.</summary>
 internal sealed class PointFetch
 {
     private readonly List<long> _series = []; // that are left
-    private ShardRequest? _next;
+    private ShardRequest.GetGroups? _next;
     private long _owed; // values that the side was seen to have, and has not sent yet
 
     /// <summary>Null if all has been fetched.</summary>
     public ShardRequest? Next => _next;
-
-    /// <summary>Begins to fetch batches, of a part of time that is 2^<paramref name="bits"/> ns long.</summary>
-    public void BeginPoints(int shard, long startNs, int bits, IEnumerable<long> series)
-    {
-        _series.AddRange(series);
-        Continue(new ShardRequest.GetPoints(shard, startNs, bits, [], long.MinValue));
-    }
 
     /// <summary>Begins to fetch groups, from one time to another.</summary>
     public void BeginGroups(int shard, long firstNs, long lastNs, IEnumerable<long> series)
@@ -31,22 +24,8 @@ internal sealed class PointFetch
         (_next, _owed) =
             (new ShardRequest.GetGroups(shard, run.FirstNs, run.LastNs, [], GroupCursor.First), run.Values);
 
-    /// <summary>False if the answer does not fit the request.</summary>
-    public bool Take(ShardRequest.GetPoints request, ShardAnswer.Points points)
-    {
-        var isStuck = points.Looked == 0 && points.NextNs <= request.FromNs;
-        if (points.Looked < 0 || points.Looked > request.Series.Count || isStuck)
-        {
-            return false;
-        }
-
-        _series.RemoveRange(0, points.Looked);
-        Continue(request with { FromNs = points.NextNs });
-        return true;
-    }
-
-    /// <summary>False also if the side has lost points since its digests, as one does that is wiped
-    /// meanwhile.</summary>
+    /// <summary>False if the answer does not fit the request, or if the side has lost points since its digests, as one
+    /// does that is wiped meanwhile.</summary>
     public bool Take(ShardRequest.GetGroups request, ShardAnswer.Groups groups)
     {
         _owed = Math.Max(0, _owed - groups.Values);
@@ -61,11 +40,9 @@ internal sealed class PointFetch
         return _owed == 0;
     }
 
-    private void Continue(ShardRequest request)
+    private void Continue(ShardRequest.GetGroups request)
     {
         var series = _series[..Math.Min(_series.Count, ShardLimits.SeriesPerRequest)];
-        _next = series.Count == 0 ? null
-            : request is ShardRequest.GetGroups groups ? groups with { Series = series }
-            : (ShardRequest.GetPoints)request with { Series = series };
+        _next = series.Count == 0 ? null : request with { Series = series };
     }
 }

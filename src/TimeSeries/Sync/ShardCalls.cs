@@ -23,7 +23,6 @@ internal sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<Shar
     public IReadOnlyList<RpcHandler> Handlers =>
     [
         RpcHandler.Unary(PointMethods.GetDigests, GetDigestsAsync),
-        RpcHandler.Unary(PointMethods.GetPoints, GetPointsAsync),
         RpcHandler.Unary(PointMethods.GetGroups, GetGroupsAsync),
     ];
 
@@ -50,16 +49,6 @@ internal sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<Shar
         }
 
         return await here(question, ended) is ShardAnswer.Digests digests ? ShardMessages.Write(digests) : Busy;
-    }
-
-    private async Task<RpcAnswer<GetPointsResponse>> GetPointsAsync(GetPointsRequest request, CancellationToken ended)
-    {
-        if (request.Series.Count is 0 or > ShardLimits.SeriesPerRequest)
-        {
-            return new GrpcStatus(GrpcCode.InvalidArgument, $"{request.Series.Count} series are asked for: it must be 1 to {ShardLimits.SeriesPerRequest}");
-        }
-
-        return await here(ShardMessages.Read(request), ended) is ShardAnswer.Points points ? ShardMessages.Write(points) : Busy;
     }
 
     private async Task<RpcAnswer<GetGroupsResponse>> GetGroupsAsync(GetGroupsRequest request, CancellationToken ended)

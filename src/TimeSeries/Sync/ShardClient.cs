@@ -31,10 +31,6 @@ internal sealed class ShardClient(RpcClient calls, NodeId self, ShardPlacement p
                 var digests = await calls.CallAsync(peer, PointMethods.GetDigests, ShardMessages.Write(question, self, _placement), Within, ended);
                 return Answer(peer, digests.Status, digests.IsOk ? ShardMessages.Read(digests.Message) : null);
 
-            case ShardRequest.GetPoints question:
-                var points = await calls.CallAsync(peer, PointMethods.GetPoints, ShardMessages.Write(question), Within, ended);
-                return Answer(peer, points.Status, points.IsOk ? ShardMessages.Read(points.Message) : null);
-
             case ShardRequest.GetGroups question:
                 var groups =
                     await calls.CallAsync(peer, PointMethods.GetGroups, ShardMessages.Write(question), Within, ended);

@@ -70,9 +70,6 @@ internal sealed class ShardComparisons
 
     internal RepairRound Round { get; }
 
-    /// <inheritdoc cref="ShardSession.UsesGroups"/>
-    internal Func<bool> UsesGroups { get; init; } = static () => false;
-
     /// <summary>This node was not there until now, or others may have thought so: they wrote without it.</summary>
     public void Return(TimeSpan now) => Round.Return(now);
 
@@ -106,12 +103,8 @@ internal sealed class ShardComparisons
         var settled = new HybridTime(clock.PhysicalMs - (long)Settling.TotalMilliseconds, 0, clock.Node).Packed;
         var through = job.Mark is null ? settled : ulong.MaxValue;
         var session = job.Target.IsHandoff
-            ? new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken)
-            {
-                UsesGroups = UsesGroups(),
-                Addressee = shared.Peer.Id,
-            }
-            : new ShardSession(shared.Takes, SyncSide.Remote, through, taken) { UsesGroups = UsesGroups() };
+            ? new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken) { Addressee = shared.Peer.Id }
+            : new ShardSession(shared.Takes, SyncSide.Remote, through, taken);
         _running[session] = new(job, Values: 0, Bytes: 0);
         return new ShardComparison(job.Pair, shared.Peer, session, now) { IsForBarriers = job.Mark is not null };
     }

@@ -17,7 +17,6 @@ internal sealed class ShardContents(TimeSeriesStore store, ShardPlacement placem
     {
         ShardRequest.GetDigests { Level: DigestLevel.Shards } question => Page(question, DigestShards(question.Through, ended)),
         ShardRequest.GetDigests question when IsShard(question.Shard) => Page(question, Digest(question, ended)),
-        ShardRequest.GetPoints question when IsShard(question.Shard) => Read(question),
         ShardRequest.GetGroups question when IsShard(question.Shard) => Read(question),
         _ => new ShardAnswer.Refused($"there are {placement.ShardCount} shards here: {request}"),
     };
@@ -27,14 +26,10 @@ internal sealed class ShardContents(TimeSeriesStore store, ShardPlacement placem
     private static IEnumerable<PartDigest> PartsOf(SortedDictionary<long, ulong> digests) =>
         digests.Select(part => new PartDigest(part.Key, part.Value));
 
-    private ShardAnswer.Digests Page(ShardRequest.GetDigests question, IEnumerable<PartDigest> parts)
+    private static ShardAnswer.Digests Page(ShardRequest.GetDigests question, IEnumerable<PartDigest> parts)
     {
-        var usesGroups = question.UsesGroups && store.UsesGroups;
         var page = parts.Where(part => part.Key >= question.From).Take(ShardLimits.PartsPerAnswer + 1).ToList();
-        var answered =
-            page.Take(ShardLimits.PartsPerAnswer).Select(part => usesGroups ? part : part with { Count = 0 });
-        var isAll = page.Count <= ShardLimits.PartsPerAnswer;
-        return new ShardAnswer.Digests([.. answered], isAll) { UsesGroups = usesGroups };
+        return new([.. page.Take(ShardLimits.PartsPerAnswer)], IsAll: page.Count <= ShardLimits.PartsPerAnswer);
     }
 
     /// <summary>No more than a window, whatever is asked for.</summary>
@@ -85,13 +80,5 @@ internal sealed class ShardContents(TimeSeriesStore store, ShardPlacement placem
             (new GroupPage(ShardLimits.PointBytes), question.Series.Count == 0 ? null : question.Series.ToHashSet());
         var next = reader.ReadGroups(wanted, question.FirstNs, question.LastNs, question.From, page);
         return new ShardAnswer.Groups(page.Batches(), page.Values, next);
-    }
-
-    private ShardAnswer.Points Read(ShardRequest.GetPoints question)
-    {
-        using var reader = store.ReadShard(question.Shard);
-        var (first, last) = RangeOf(question.StartNs, question.Bits);
-        var page = reader.Read(question.Series, first, last, question.FromNs, ShardLimits.PointBytes);
-        return new ShardAnswer.Points(page.Batches, page.Looked, page.NextNs);
     }
 }

@@ -31,7 +31,7 @@ internal readonly record struct PartDigest(long Key, ulong Digest)
     /// <summary>What it takes in an answer, in bytes.</summary>
     public const int Size = 16;
 
-    /// <summary>The values of a shard or window, if the answer <see cref="ShardAnswer.Digests.UsesGroups"/>.</summary>
+    /// <summary>The values of a shard or window; 0 for other parts.</summary>
     internal long Count { get; init; }
 }
 
@@ -52,9 +52,6 @@ internal abstract record ShardRequest
     public sealed record GetDigests(DigestLevel Level, int Shard, long StartNs, int Bits, long From, ulong Through)
         : ShardRequest
     {
-        /// <summary>The asker would copy groups, and wants the numbers of values.</summary>
-        internal bool UsesGroups { get; init; }
-
         /// <summary>Where the parts are series: the part of time ends here, and <c>Bits</c> do not count.</summary>
         internal long? LastNs { get; init; }
 
@@ -63,14 +60,6 @@ internal abstract record ShardRequest
 
         internal bool IsFor(NodeId node) => Addressee.IsNone || Addressee == node;
     }
-
-    /// <summary>Points in full. Answered by <see cref="ShardAnswer.Points"/>.</summary>
-    /// <param name="Shard">Of which shard.</param>
-    /// <param name="StartNs">The first nanosecond of a part of time.</param>
-    /// <param name="Bits">It is 2^this ns long.</param>
-    /// <param name="Series">Keys of what it has by series, ascending; 1..<see cref="ShardLimits.SeriesPerRequest"/>.</param>
-    /// <param name="FromNs">Of the first of these only what is not earlier.</param>
-    public sealed record GetPoints(int Shard, long StartNs, int Bits, IReadOnlyList<long> Series, long FromNs) : ShardRequest;
 
     /// <summary>Compressed rows from one time to another, both included. Answered by
     /// <see cref="ShardAnswer.Groups"/>.</summary>
@@ -92,21 +81,11 @@ internal abstract record ShardAnswer
     /// <summary>Parts that have points.</summary>
     /// <param name="Parts">Keys ascend.</param>
     /// <param name="IsAll">There are no further ones; else there is at least one here, and the rest is asked for.</param>
-    public sealed record Digests(IReadOnlyList<PartDigest> Parts, bool IsAll) : ShardAnswer
-    {
-        /// <summary>Both the asker and this side can copy groups.</summary>
-        internal bool UsesGroups { get; init; }
-    }
+    public sealed record Digests(IReadOnlyList<PartDigest> Parts, bool IsAll) : ShardAnswer;
 
     /// <summary>A page of <see cref="Blocks.GroupBatch"/>es with so many values; <c>Next</c> is null after the
     /// last.</summary>
     internal sealed record Groups(IReadOnlyList<VersionedPoints> Batches, long Values, GroupCursor? Next) : ShardAnswer;
-
-    /// <summary>Points of the first series of a request.</summary>
-    /// <param name="Batches">As they were accepted.</param>
-    /// <param name="Looked">So many series are complete.</param>
-    /// <param name="NextNs">Of the one after these, what is earlier is here, too.</param>
-    public sealed record Points(IReadOnlyList<VersionedPoints> Batches, int Looked, long NextNs) : ShardAnswer;
 
     /// <summary>All but the refused points are durable.</summary>
     /// <param name="Rejected">Points that were too old for their retention policy, of another type than the field, or beyond a limit.</param>

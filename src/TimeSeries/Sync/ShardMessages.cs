@@ -22,7 +22,7 @@ internal static class ShardMessages
             Asker = UnsafeByteOperations.UnsafeWrap(Bytes(asker)),
             Addressee = ByteString.CopyFrom(request.Addressee.IsNone ? [] : Bytes(request.Addressee)),
             Placement = placement,
-            UsesGroups = request.UsesGroups,
+            UsesGroups = true,
         };
         if (request.LastNs is { } last)
         {
@@ -38,7 +38,6 @@ internal static class ShardMessages
         : new ShardRequest.GetDigests((DigestLevel)request.Level, (int)request.Shard, request.StartNs,
             (int)request.Bits, request.From, request.Through)
         {
-            UsesGroups = request.UsesGroups,
             LastNs = request.HasLastNs ? request.LastNs : null,
             Addressee = request.Addressee.Length == NodeId.Size ? NodeId.Read(request.Addressee.Span) : NodeId.None,
         };
@@ -48,20 +47,18 @@ internal static class ShardMessages
         Keys = { answer.Parts.Select(part => part.Key) },
         Digests = { answer.Parts.Select(part => part.Digest) },
         IsAll = answer.IsAll,
-        UsesGroups = answer.UsesGroups,
+        UsesGroups = true,
         Counts = { answer.Parts.TakeWhile(part => part.Count > 0).Select(part => (ulong)part.Count) },
     };
 
-    /// <summary>Null if there are not as many keys as digests.</summary>
+    /// <summary>Null if there are not as many keys as digests, or if the peer copies no groups.</summary>
     public static ShardAnswer.Digests? Read(GetDigestsResponse answer)
     {
         var parts = answer.Keys.Select((key, i) => new PartDigest(key, answer.Digests[i])
         {
             Count = i < answer.Counts.Count ? CountOf(answer.Counts[i]) : 0,
         });
-        return answer.Keys.Count != answer.Digests.Count
-            ? null
-            : new([.. parts], answer.IsAll) { UsesGroups = answer.UsesGroups };
+        return answer.Keys.Count != answer.Digests.Count || !answer.UsesGroups ? null : new([.. parts], answer.IsAll);
     }
 
     public static GetGroupsRequest Write(ShardRequest.GetGroups request) => new()
@@ -86,27 +83,6 @@ internal static class ShardMessages
 
     public static ShardAnswer.Groups Read(GetGroupsResponse answer) =>
         new([.. answer.Writes.Select(PointMessages.Read)], CountOf(answer.Values), Read(answer.Next));
-
-    public static GetPointsRequest Write(ShardRequest.GetPoints request) => new()
-    {
-        Shard = (uint)request.Shard,
-        StartNs = request.StartNs,
-        Bits = (uint)request.Bits,
-        Series = { request.Series },
-        FromNs = request.FromNs,
-    };
-
-    public static ShardRequest.GetPoints Read(GetPointsRequest request) => new((int)request.Shard, request.StartNs, (int)request.Bits, [.. request.Series], request.FromNs);
-
-    public static GetPointsResponse Write(ShardAnswer.Points answer) => new()
-    {
-        Writes = { answer.Batches.Select(Write) },
-        Looked = (uint)answer.Looked,
-        NextNs = answer.NextNs,
-    };
-
-    public static ShardAnswer.Points Read(GetPointsResponse answer) => new(
-        [.. answer.Writes.Select(PointMessages.Read)], (int)answer.Looked, answer.NextNs);
 
     public static PointWrite Write(VersionedPoints batch) => new()
     {

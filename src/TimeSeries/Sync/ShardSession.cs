@@ -9,7 +9,7 @@ namespace Trefoil.TimeSeries.Sync;
 /// It goes down from shards to windows of time, slices and moments of these, and series; the points of those that differ are united with what is there, by their original versions. Ask
 /// what <see cref="Next"/> says, give the answer to <see cref="Handle"/>, until there is no next. It can be dropped at any moment: what was stored stays, and another session begins with
 /// what still differs. Nothing is taken away: the other way round is a session of the other node. One owner.
-/// Where both sides use groups, points travel compressed, and windows that are small or mostly missing are sent as a
+/// Points travel compressed, and windows that are small or mostly missing are sent as a
 /// <see cref="WindowRun"/>.
 /// </remarks>
 /// <param name="shards">Which; others are left alone.</param>
@@ -39,9 +39,6 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
     /// <summary>Who has what is brought.</summary>
     public SyncSide From => from;
 
-    /// <summary>This node's feature level allows groups. They are used if the other side says the same.</summary>
-    internal bool UsesGroups { get; init; }
-
     /// <summary>The only node that may answer; none if any may.</summary>
     internal NodeId Addressee { get; init; }
 
@@ -68,8 +65,6 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
         {
             (_, ShardAnswer.Refused refused) => End(refused.Reason),
             (ShardRequest.GetDigests request, ShardAnswer.Digests digests) => Compare(asked.Side, request, digests),
-            (ShardRequest.GetPoints request, ShardAnswer.Points points) =>
-                _fetch.Take(request, points) && Hold(points.Batches, 0),
             (ShardRequest.GetGroups request, ShardAnswer.Groups groups) =>
                 _fetch.Take(request, groups) && Hold(groups.Batches, groups.Values),
             (ShardRequest.StorePoints, ShardAnswer.Stored stored) => Store(stored),
@@ -106,7 +101,7 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
                     new ShardRequest.GetDigests(level, place.Shard, place.StartNs, place.Bits, place.From, through);
                 return new ShardStep(
                     _there is null ? from : To,
-                    request with { UsesGroups = UsesGroups, LastNs = place.LastNs, Addressee = Addressee });
+                    request with { LastNs = place.LastNs, Addressee = Addressee });
             }
 
             Close(_open.Pop());
@@ -136,8 +131,7 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
     /// <summary>First from the side that has it: where that has nothing, the other one is not asked.</summary>
     private bool Compare(SyncSide side, ShardRequest.GetDigests request, ShardAnswer.Digests digests)
     {
-        var ignoredRun = request.LastNs is not null && !digests.UsesGroups;
-        if ((digests.Parts.Count == 0 && !digests.IsAll) || !Ascend(digests.Parts, request.From) || ignoredRun)
+        if ((digests.Parts.Count == 0 && !digests.IsAll) || !Ascend(digests.Parts, request.From))
         {
             return false;
         }
@@ -170,7 +164,7 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
             pairs.Add(new Pair(part, next < here.Count && here[next].Key == part.Key ? here[next] : null));
         }
 
-        Open(place, pairs, UsesGroups && there.UsesGroups && digests.UsesGroups);
+        Open(place, pairs);
         return true;
     }
 
@@ -188,7 +182,7 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
     }
 
     /// <summary>Has the parts looked into that differ. What is put on the stack last comes first: the latest times.</summary>
-    private void Open(Place parent, List<Pair> pairs, bool usesGroups)
+    private void Open(Place parent, List<Pair> pairs)
     {
         var shard = parent.Shard;
         var differing = pairs.Where(pair => pair.Differs).Select(pair => pair.There).ToList();
@@ -196,11 +190,11 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
         {
             case DigestLevel.Shards:
                 pairs.Where(pair => shards.Contains((int)pair.There.Key)).ToList()
-                    .ForEach(pair => OpenShard(pair, usesGroups));
+                    .ForEach(OpenShard);
                 break;
 
             case DigestLevel.Windows:
-                OpenWindows(shard, pairs, usesGroups);
+                OpenWindows(shard, pairs);
                 break;
 
             case DigestLevel.Slices or DigestLevel.Moments when differing.Count > MaxParts:
@@ -208,29 +202,24 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
                 break;
 
             case DigestLevel.Slices:
-                OpenSlices(shard, differing, usesGroups);
+                OpenSlices(shard, differing);
                 break;
 
             case DigestLevel.Moments:
                 differing.ForEach(part => _open.Push(new Place(DigestLevel.Series, shard, part.Key, ShardWindows.MomentBits)));
                 break;
 
-            case DigestLevel.Series when usesGroups:
+            case DigestLevel.Series:
                 var last = parent.LastNs ?? (parent.StartNs + (1L << parent.Bits) - 1);
                 _fetch.BeginGroups(shard, parent.StartNs, last, differing.Select(part => part.Key));
-                break;
-
-            case DigestLevel.Series:
-                _fetch.BeginPoints(shard, parent.StartNs, parent.Bits, differing.Select(part => part.Key));
                 break;
         }
     }
 
-    private void OpenShard(Pair pair, bool hasCounts)
+    private void OpenShard(Pair pair)
     {
         var shard = (int)pair.There.Key;
-        var (there, here) = hasCounts ? (pair.There.Count, pair.Here?.Count ?? 0) : (1, pair.Here is null ? 0 : 1);
-        Report.Sizes[shard] = new ShardSize(there, here);
+        Report.Sizes[shard] = new ShardSize(pair.There.Count, pair.Here?.Count ?? 0);
         if (!pair.Differs)
         {
             Report.Complete[shard] = pair.There.Digest;
@@ -242,7 +231,7 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
         _open.Push(new Place(DigestLevel.Windows, shard, 0, 0));
     }
 
-    private void OpenWindows(int shard, List<Pair> windows, bool usesGroups)
+    private void OpenWindows(int shard, List<Pair> windows)
     {
         var differing = windows.Count(window => window.Differs);
         WindowRun? run = null; // that the window before is in
@@ -257,7 +246,7 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
                 run = null;
                 Finish(shard, isWhole);
             }
-            else if (usesGroups && WindowRun.TakesAmong(differing, there.Count, here?.Count ?? 0))
+            else if (WindowRun.TakesAmong(differing, there.Count, here?.Count ?? 0))
             {
                 run = run is { IsFull: false } ? run : OpenRun(shard, there.Key);
                 run.Add(there, here?.Count ?? 0);
@@ -271,12 +260,12 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
         }
     }
 
-    private void OpenSlices(int shard, List<PartDigest> differing, bool usesGroups)
+    private void OpenSlices(int shard, List<PartDigest> differing)
     {
         const int bits = ShardWindows.SliceBits;
         foreach (var run in differing.Index().GroupBy(slice => (slice.Item.Key >> bits) - slice.Index, slice => slice.Item.Key))
         {
-            if (usesGroups && run.Count() >= LeastJoinedSlices)
+            if (run.Count() >= LeastJoinedSlices)
             {
                 _open.Push(new Place(DigestLevel.Series, shard, run.First(), 0) { LastNs = run.Last() + (1L << bits) - 1 });
             }

@@ -26,9 +26,6 @@ internal sealed record SyncSurroundings(
     Action<ShardComparison, TimeSpan> Compared,
     Func<long> Rules)
 {
-    /// <inheritdoc cref="ShardSession.UsesGroups"/>
-    internal Func<bool> UsesGroups { get; init; } = static () => false;
-
     /// <inheritdoc cref="Storage.Files.CopyGate.TakeLack"/>
     internal Func<bool> TakeLack { get; init; } = static () => false;
 
@@ -69,11 +66,7 @@ internal sealed class ShardSyncer : IAsyncDisposable
         SyncSurroundings surroundings, Prng random, TimeProvider time, Task after, Action<Exception> faulted)
     {
         _surroundings = surroundings;
-        _comparisons =
-            new(random, surroundings.Barriers?.Round ?? new(new Prng(0)), surroundings.IsUp)
-            {
-                UsesGroups = surroundings.UsesGroups,
-            };
+        _comparisons = new(random, surroundings.Barriers?.Round ?? new(new Prng(0)), surroundings.IsUp);
         _progress = Round.Refill.Progress();
         _driver = new(time, faulted) { IsUrgent = () => Round.IsUrgent, Gate = surroundings.Barriers?.Gate ?? new() };
         surroundings.Barriers?.RepairNeeded = _driver.Wake;

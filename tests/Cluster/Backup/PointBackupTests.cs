@@ -264,7 +264,7 @@ public sealed class PointBackupTests
         var node = (await on.Link.TopologyAsync(Ended)).Nodes[0];
         string[] paths =
         [
-            "backup/points/map", "backup/points/schema", "backup/points/catch-up", "backup/points/export",
+            "backup/points/map", "backup/points/schema", "backup/points/catch-up",
             "backup/points/changes", "restore/points/database", "restore/points/fields", "restore/points/write",
             "restore/points/queries", "backup/points/sums", "backup/points/export-groups", "restore/points/groups",
         ];

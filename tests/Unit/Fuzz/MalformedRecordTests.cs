@@ -77,6 +77,8 @@ public sealed class MalformedRecordTests
     public void A_block_that_does_not_fit_its_group(string field, string block)
     {
         using var world = SeriesWorld.Open();
+        world.Options = world.Options with { MayMigrate = () => false };
+        world.Restart();
         world.Write("m f=1.5,s=text 10", "m f=2.5,s=text 20");
         world.Seal();
         var key = new byte[BlockKeys.Size];

@@ -48,6 +48,8 @@ internal static class StoredPointTargets
     public static FuzzTarget Blocks()
     {
         var world = SeriesWorld.Open(Placement);
+        world.Options = world.Options with { MayMigrate = () => false };
+        world.Restart();
         world.Merge(5, [.. Points, .. Enumerable.Range(30, 40).Select(n => $"m,h=a f={1.0 / n},n={n * n}i {n}")]);
         world.Merge(7, "m,h=a s=more 35");
         world.Seal();

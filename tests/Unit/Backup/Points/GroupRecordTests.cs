@@ -1,6 +1,7 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.TimeSeries.Export;
+using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.TimeSeries.Store;
 using Xunit;
 
@@ -18,7 +19,7 @@ public sealed class GroupRecordTests
     {
         using var world = Open();
         world.Merge(7 << 16, [.. Enumerable.Range(0, 16).Select(i => $"m,t=a s=\"{i % 2}\",f={i}.5,i={-i}i {10 * i}")]);
-        var (bytes, read) = (Assert.Single(Export(world, usesGroups: true)), new SeriesRecord());
+        var (bytes, read) = (Assert.Single(Export(world)), new SeriesRecord());
 
         Assert.Equal(Stored, Convert.ToHexString(bytes));
         for (var at = 0; at < bytes.Length; at++)
@@ -33,7 +34,7 @@ public sealed class GroupRecordTests
     }
 
     [Fact]
-    public void Groups_have_the_values_of_plain_records_and_do_not_depend_on_flushes()
+    public void Groups_have_the_values_of_the_store_and_do_not_depend_on_flushes()
     {
         var formats = new List<byte>();
         for (var seed = 0ul; seed < 12; seed++)
@@ -49,9 +50,12 @@ public sealed class GroupRecordTests
                 flushed.Seal();
             }
 
-            var records = Export(flushed, usesGroups: true);
-            Assert.Equal(records.Select(Convert.ToHexString), Export(unflushed, usesGroups: true).Select(Convert.ToHexString));
-            Assert.Equal(Export(flushed, usesGroups: false).SelectMany(ValuesOf), records.SelectMany(ValuesOf));
+            var records = Export(flushed);
+            Assert.Equal(records.Select(Convert.ToHexString), Export(unflushed).Select(Convert.ToHexString));
+            var exported = new DigestSum();
+            records.ForEach(record => exported.Add(SumOf(record)));
+            var windows = flushed.Store.SumWindows(0, ulong.MaxValue, CancellationToken.None);
+            Assert.Equal(DigestSum.Of(windows.Values), exported);
             formats.AddRange(records.Select(record => record[0]));
         }
 
@@ -71,14 +75,21 @@ public sealed class GroupRecordTests
         var values = string.Join(',', Enumerable.Range(0, fields).Select(field => $"f{field}=1"));
         world.Merge(1, [.. Enumerable.Range(0, points).Select(time => $"m {values} {time}")]);
 
-        Assert.Equal(fields * points, Export(world, usesGroups: true).SelectMany(ValuesOf).Distinct().Count());
+        Assert.Equal(fields * points, Export(world).SelectMany(ValuesOf).Distinct().Count());
     }
 
     private static SeriesWorld Open() => SeriesWorld.Open(new(new ShardingStrategy.BySeries(), 1));
 
-    private static List<byte[]> Export(SeriesWorld world, bool usesGroups)
+    private static DigestSum SumOf(byte[] bytes)
     {
-        var request = new ExportRequest(null, 0, long.MinValue, long.MaxValue, null) { UsesGroups = usesGroups };
+        var record = new SeriesRecord();
+        Assert.True(record.TryRead(bytes));
+        return record.Sum();
+    }
+
+    private static List<byte[]> Export(SeriesWorld world)
+    {
+        var request = new ExportRequest(null, 0, long.MinValue, long.MaxValue, null);
         var records = new List<byte[]>();
         do
         {

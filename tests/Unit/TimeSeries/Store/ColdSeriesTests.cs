@@ -28,9 +28,9 @@ public sealed class ColdSeriesTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_query_selects_only_the_series_of_its_time(bool isLevel4)
+    public void A_query_selects_only_the_series_of_its_time(bool cools)
     {
-        using var world = Open(isLevel4);
+        using var world = Open(cools);
         WriteDays(world, 0, 30);
         string Explain(int day) => Ask(world, $"EXPLAIN SELECT mean(v) FROM m WHERE {On(day)} GROUP BY time(1m), pod");
 
@@ -61,14 +61,14 @@ public sealed class ColdSeriesTests
     }
 
     [Fact]
-    public void A_store_keeps_its_format_below_level_4_and_then_loads_only_recent_series()
+    public void A_store_without_cold_series_gets_some_and_then_loads_only_recent_ones()
     {
-        using var world = Open(isLevel4: false);
+        using var world = Open(cools: false);
         WriteDays(world, 0, 100);
         world.Cool();
         Assert.Equal((1, 2000), (FormatOf(world), InMemory(world)));
 
-        world.Options = world.Options with { UsesGroups = () => true };
+        world.Options = world.Options with { ColdAfterNs = Day };
         world.Restart(cleanly: true);
         Assert.True(world.Store.WantsUpkeep());
         world.Cool();
@@ -82,9 +82,9 @@ public sealed class ColdSeriesTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void With_retention_the_series_the_limits_and_the_store_level_off(bool isLevel4)
+    public void With_retention_the_series_the_limits_and_the_store_level_off(bool cools)
     {
-        using var world = Open(isLevel4, new() { MaxSeriesPerDatabase = 160, MaxValuesPerTag = 160 });
+        using var world = Open(cools, new() { MaxSeriesPerDatabase = 160, MaxValuesPerTag = 160 });
         Assert.Empty(Ask(world, "ALTER RETENTION POLICY autogen ON db DURATION 7d"));
         List<int> pairs = [];
         for (var day = 0; day < 40; day++)
@@ -96,7 +96,7 @@ public sealed class ColdSeriesTests
         }
 
         Assert.Single(pairs.Skip(10).Distinct());
-        var ended = Enumerable.Range(0, isLevel4 ? 120 : 0); // The series of six days are cold, and leave their room.
+        var ended = Enumerable.Range(0, cools ? 120 : 0); // The series of six days are cold, and leave their room.
         Assert.All(ended, room => Assert.Equal(0, world.Write($"other,pod={room} v=1 {39 * Day}").Refused));
         Assert.Equal(1, world.Write($"m,pod=more v=1 {39 * Day}").Refused);
         Assert.Equal(0, world.Write($"m,app=0,pod=33-0 v=1 {39 * Day}").Refused);
@@ -105,7 +105,7 @@ public sealed class ColdSeriesTests
     [Fact]
     public void A_dropped_database_leaves_in_bounded_steps_also_through_a_restart()
     {
-        using var world = Open(options: new() { UsesPartitions = () => true, SealBatchBytes = 500 });
+        using var world = Open(options: new() { SealBatchBytes = 500 });
         WriteDays(world, 0, 50);
         world.Cool();
         var before = CountPairs(world);
@@ -172,7 +172,7 @@ public sealed class ColdSeriesTests
         Expire(world, 100);
         Assert.Equal(0, world.Store.SeriesCount);
         world.Seal();
-        Assert.Equal((1, 1), (FormatOf(world), CountPairs(world)));
+        Assert.Equal((1, 2), (FormatOf(world), CountPairs(world))); // the catalog and the watermark
     }
 
     [Fact]
@@ -244,7 +244,7 @@ public sealed class ColdSeriesTests
     private static bool Compare(ulong seed)
     {
         var (random, options) = (new Prng(seed), new TimeSeriesOptions { Placement = Placements[seed % 3] });
-        using SeriesWorld plain = Open(isLevel4: false, options), cold = Open(options: options with { SealBatchBytes = 100 });
+        using SeriesWorld plain = Open(cools: false, options), cold = Open(options: options with { SealBatchBytes = 100 });
         cold.Ordered.FlushesByItself = () => random.Chance(0.2);
         for (var step = 0; step < 50; step++)
         {
@@ -313,9 +313,10 @@ public sealed class ColdSeriesTests
         return $"{world.Store.SeriesCount}\n{answers}\n{exported}\n{(world.Store.Placement is null ? "" : StoreSession.Digests(world))}";
     }
 
-    private static SeriesWorld Open(bool isLevel4 = true, TimeSeriesOptions? options = null)
+    private static SeriesWorld Open(bool cools = true, TimeSeriesOptions? options = null)
     {
-        var world = new SeriesWorld { Options = (options ?? new()) with { UsesGroups = () => isLevel4 }, SealMs = 100 * DayMs };
+        var world = new SeriesWorld { Options = options ?? new(), SealMs = 100 * DayMs };
+        world.Options = cools ? world.Options : world.Options with { ColdAfterNs = long.MaxValue };
         world.Start();
         world.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
         return world;
@@ -346,7 +347,7 @@ public sealed class ColdSeriesTests
     {
         var value = new ByteWriter();
         world.Ordered.TryGet("A"u8, value);
-        return value.Written[0];
+        return value.Written[1]; // The first byte says that blocks are in partitions.
     }
 
     private static int CountPairs(SeriesWorld world)

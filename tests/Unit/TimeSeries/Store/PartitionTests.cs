@@ -24,7 +24,7 @@ public sealed class PartitionTests : IDisposable
     {
         var opened = RocksStore.Open(_folder.FullName, new() { TablePrefixBytes = Partition.SlotSize });
         _rocks = (RocksStore)((OrderedOpenResult.Opened)opened).Store;
-        var options = new TimeSeriesOptions { UsesPartitions = () => _isUpgraded, SealBatchBytes = 1 };
+        var options = new TimeSeriesOptions { MayMigrate = () => _isUpgraded, SealBatchBytes = 1 };
         _store = ((StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal", _rocks, options)).Store;
         _garbage = new(_rocks);
         _store.Removed = garbage => _garbage.Add(garbage);

@@ -51,8 +51,7 @@ public sealed class RandomStoreTests
             _world.Options = SeriesWorld.Small with
             {
                 KeepsPlacement = true,
-                UsesGroups = () => true,
-                UsesPartitions = () => _isUpgraded,
+                MayMigrate = () => _isUpgraded,
                 ColdAfterNs = random.Chance(0.5) ? 0 : long.MaxValue,
                 SealBatchBytes = 1 + random.Below(200),
             };
@@ -167,7 +166,7 @@ public sealed class RandomStoreTests
         {
             var request = new ExportRequest(random.Chance(0.5) ? Store.Placement : null, 0, long.MinValue, long.MaxValue, null);
             var (record, exported) = (new SeriesRecord(), default(DigestSum));
-            foreach (var (bytes, _) in ShardExport.Read(Store, request with { UsesGroups = _isUpgraded }, CancellationToken.None).Records)
+            foreach (var (bytes, _) in ShardExport.Read(Store, request, CancellationToken.None).Records)
             {
                 Assert.True(record.TryRead(bytes));
                 exported.Add(record.Sum());

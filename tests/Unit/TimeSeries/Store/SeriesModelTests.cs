@@ -44,7 +44,7 @@ public class SeriesModelTests
 
     /// <summary>With every other seed, series become cold.</summary>
     private static SeriesWorld WorldOf(ulong seed) =>
-        new() { Options = SeriesWorld.Small with { UsesGroups = () => seed % 2 == 1, ColdAfterNs = 0 } };
+        new() { Options = SeriesWorld.Small with { ColdAfterNs = seed % 2 == 1 ? 0 : long.MaxValue } };
 
     private static bool Run(ulong seed, int operations, int maxPoints, int span)
     {

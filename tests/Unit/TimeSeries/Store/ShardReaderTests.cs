@@ -4,7 +4,6 @@ using FsCheck.Fluent;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
-using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -136,24 +135,21 @@ public class ShardReaderTests
     private static void Take(SeriesWorld from, SeriesWorld to, int shard, Prng random)
     {
         using var reader = from.Store.ReadShard(shard);
-        var batch = new PointBatch();
         foreach (var window in from.Digest(shard).Keys)
         {
             var last = window + (1L << TimeSeriesStore.WindowBits) - 1;
-            var series = reader.DigestSeries(window, last, ulong.MaxValue).Keys.ToList();
-            for (var next = long.MinValue; series.Count > 0;)
+            var series = reader.DigestSeries(window, last, ulong.MaxValue).Keys.ToHashSet();
+            for (GroupCursor? next = GroupCursor.First; next is { } place;)
             {
-                var page = reader.Read(series, window, last, next, maxBytes: random.Below(1000));
-                foreach (var points in page.Batches)
+                var page = new GroupPage(1 + random.Below(1000));
+                next = reader.ReadGroups(series, window, last, place, page);
+                foreach (var groups in page.Batches())
                 {
-                    Assert.True(batch.TryLoad(points.Points.Span));
-                    Assert.Equal(batch.Count, Assert.IsType<WriteResult.Stored>(to.Store.Merge(points.Database, points.Policy, batch, points.Version)).Written);
+                    Assert.Equal(0, Assert.IsType<WriteResult.Stored>(to.Store.MergeGroups(groups)).Refused);
                     to.Store.Commit();
                 }
 
-                Assert.True(page.Looked > 0 || page.NextNs > next);
-                series.RemoveRange(0, page.Looked);
-                next = page.NextNs;
+                Assert.True(next?.IsAfter(place) != false);
             }
         }
     }

@@ -63,34 +63,6 @@ public sealed class StoredSumsTests : IDisposable
         Assert.Equal(590, _world.Digest(0).Count);
     }
 
-    [Fact]
-    public void A_seal_that_writes_no_sums_voids_them()
-    {
-        _world.Digest(0);
-        var options = _world.Options;
-        _world.Options = options with { UsesPartitions = () => false };
-        _world.Restart(cleanly: true);
-        _world.Merge(2 << 16, "old v=2 0");
-        var changed = _world.Digest(0);
-        _world.Options = options;
-        _world.Restart(cleanly: true);
-
-        Assert.Equal(changed, _world.Digest(0));
-    }
-
-    [Fact]
-    public void Below_the_feature_level_no_sums_are_stored()
-    {
-        _world.Options = _world.Options with { UsesPartitions = () => false };
-        _world.Restart();
-        _world.Merge(2 << 16, "new v=2 0");
-        _world.Digest(0);
-        _world.Restart(cleanly: true);
-        RuinOldSeries();
-
-        Assert.Throws<OrderedStoreFailure>(() => _world.Digest(0));
-    }
-
     [Theory]
     [InlineData(0)]
     [InlineData(5)]

@@ -121,7 +121,7 @@ public sealed class TimeSeriesPumpTests : IDisposable
     {
         const long dayMs = 86_400_000;
         using var world = new SeriesWorld();
-        world.Options = new() { MaxSeriesPerDatabase = maxSeries, MaxValuesPerTag = maxValues, UsesGroups = () => true };
+        world.Options = new() { MaxSeriesPerDatabase = maxSeries, MaxValuesPerTag = maxValues };
         world.Start();
         using var pump = new TimeSeriesPump(world.Store, new(), () => SeriesWorld.At(30 * dayMs), failure => throw failure);
         await pump.ChangeAsync(new StoreChange.CreateDatabase("db"));

@@ -96,7 +96,7 @@ public sealed class GroupCopyTests
     [Fact]
     public void Unsealed_points_from_before_a_node_had_peers_are_copied()
     {
-        using var source = new SeriesWorld { Options = SeriesWorld.Small with { UsesGroups = () => true } };
+        using var source = new SeriesWorld { Options = SeriesWorld.Small };
         using var receiver = StoreSession.Open(One, SeriesWorld.Small);
         source.Start();
         source.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
@@ -136,17 +136,15 @@ public sealed class GroupCopyTests
         Assert.Equal((": 1=1", ": 1=2"), (receiver.Read("m", "a"), receiver.Read("m", "b")));
     }
 
-    [Theory]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public void Points_come_in_batches_if_either_node_is_below_the_feature_level(bool hereUses, bool thereUses)
+    [Fact]
+    public void Digests_say_that_groups_are_used_and_do_not_count_without_that()
     {
-        using var source = StoreSession.Open(One, SeriesWorld.Small, thereUses);
-        using var receiver = StoreSession.Open(One, SeriesWorld.Small, hereUses);
-        source.Merge(1 << 16, "m v=1 1", $"m v=2 {100 * StepNs}");
+        var question = new ShardRequest.GetDigests(DigestLevel.Shards, 0, 0, 0, 0, 0);
+        var answer = ShardMessages.Write(new ShardAnswer.Digests([], IsAll: true));
+        Assert.True(ShardMessages.Write(question, NodeId.None, "").UsesGroups && answer.UsesGroups);
 
-        Assert.Equal(0, new StoreSession(receiver, source).Finish().Report.Values);
-        Assert.Equal(StoreSession.Digests(source), StoreSession.Digests(receiver));
+        answer.UsesGroups = false;
+        Assert.Null(ShardMessages.Read(answer));
     }
 
     [Fact]

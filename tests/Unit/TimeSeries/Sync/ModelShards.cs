@@ -15,6 +15,9 @@ public sealed class ModelShards
     /// <summary>Parts and points of one answer at most.</summary>
     public int Page { get; init; } = 1000;
 
+    /// <summary>The values that each point counts as. A window with few values is sent, and not looked into.</summary>
+    public int Weight { get; init; } = 1;
+
     /// <summary>Earlier points have expired.</summary>
     public long CutoffNs { get; set; } = long.MinValue;
 
@@ -50,7 +53,7 @@ public sealed class ModelShards
     internal ShardAnswer Answer(ShardRequest request) => request switch
     {
         ShardRequest.GetDigests question => Digests(question),
-        ShardRequest.GetPoints question => Fetch(question),
+        ShardRequest.GetGroups question => Fetch(question),
         ShardRequest.StorePoints question => new ShardAnswer.Stored(question.Points.Sum(Store)),
         _ => throw new InvalidOperationException(),
     };
@@ -83,33 +86,33 @@ public sealed class ModelShards
             })
             .Where(part => part.Key >= question.From)
             .OrderBy(part => part.Key)
-            .Select(part => new PartDigest(part.Key, Sum(part)))
+            .Select(part => new PartDigest(part.Key, Sum(part)) { Count = part.Count() * Weight })
             .ToList();
         return new ShardAnswer.Digests([.. parts.Take(Page)], parts.Count <= Page);
     }
 
-    private static bool IsIn(ModelPoint point, ShardRequest.GetDigests question) =>
-        question.Level == DigestLevel.Shards
-        || (point.Shard == question.Shard && (question.Level == DigestLevel.Windows || ShardWindows.StartOf(point.TimeNs, question.Bits) == question.StartNs));
-
-    private ShardAnswer.Points Fetch(ShardRequest.GetPoints question)
+    private static bool IsIn(ModelPoint point, ShardRequest.GetDigests question) => question switch
     {
-        var batches = new List<VersionedPoints>();
-        for (var (looked, from) = (0, question.FromNs); looked < question.Series.Count; looked++, from = long.MinValue)
-        {
-            foreach (var point in Points.Where(point =>
-                point.Shard == question.Shard && point.Series == question.Series[looked] && ShardWindows.StartOf(point.TimeNs, question.Bits) == question.StartNs && point.TimeNs >= from))
-            {
-                if (batches.Count == Page)
-                {
-                    return new ShardAnswer.Points(batches, looked, point.TimeNs);
-                }
+        { Level: DigestLevel.Shards } => true,
+        _ when point.Shard != question.Shard => false,
+        { Level: DigestLevel.Windows } => true,
+        { LastNs: { } lastNs } => point.TimeNs >= question.StartNs && point.TimeNs <= lastNs,
+        _ => ShardWindows.StartOf(point.TimeNs, question.Bits) == question.StartNs,
+    };
 
-                batches.Add(new VersionedPoints("db", "rp", point.Version, Write(point)));
-            }
-        }
-
-        return new ShardAnswer.Points(batches, question.Series.Count, long.MinValue);
+    /// <summary>Each point is a batch of its own.</summary>
+    private ShardAnswer.Groups Fetch(ShardRequest.GetGroups question)
+    {
+        var wanted = (
+            from point in Points
+            where point.Shard == question.Shard && point.TimeNs >= question.FirstNs && point.TimeNs <= question.LastNs
+            where question.Series.Count == 0 || question.Series.Contains(point.Series)
+            let place = new GroupCursor(point.Series, point.TimeNs)
+            where !question.From.IsAfter(place)
+            orderby point.Series, point.TimeNs
+            select (Place: place, Batch: new VersionedPoints("db", "rp", point.Version, Write(point)))).ToList();
+        var page = wanted.Take(Page).Select(each => each.Batch).ToList();
+        return new(page, page.Count * Weight, wanted.Count > Page ? wanted[Page].Place : null);
     }
 
     private int Store(VersionedPoints batch)

@@ -75,12 +75,10 @@ internal sealed class PointsNode : IAsyncDisposable
     }
 
     /// <summary>Takes what it lacks from another node, once.</summary>
-    public async Task<ShardReport> TakeAsync(PointsNode other, TakenWindows? taken = null, bool usesGroups = false)
+    public async Task<ShardReport> TakeAsync(PointsNode other, TakenWindows? taken = null)
     {
-        var session = new ShardSession(new SortedSet<int> { 0, 1 }, SyncSide.Remote, ulong.MaxValue, taken ?? new TakenWindows())
-        {
-            UsesGroups = usesGroups,
-        };
+        var session = new ShardSession(
+            new SortedSet<int> { 0, 1 }, SyncSide.Remote, ulong.MaxValue, taken ?? new TakenWindows());
         while (session.Next() is { } step)
         {
             session.Handle(step.Side == SyncSide.Local

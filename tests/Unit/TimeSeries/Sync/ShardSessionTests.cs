@@ -19,8 +19,8 @@ public class ShardSessionTests
     public void After_a_session_in_each_direction_two_nodes_have_the_same() => Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), seed =>
     {
         var random = new Prng(seed);
-        var page = 1 + random.Below(40);
-        var (here, there) = (new ModelShards { Page = page }, new ModelShards { Page = page });
+        var (page, weight) = (1 + random.Below(40), random.Chance(0.5) ? 1 : 10_000);
+        ModelShards here = new() { Page = page, Weight = weight }, there = new() { Page = page, Weight = weight };
         for (var i = random.Below(200); i > 0; i--)
         {
             var point = new ModelPoint(random.Below(3), random.Below(5), (random.Below(300) - 150) * Slice / 2, 1 + (ulong)random.Below(3), (ulong)random.Below(3));
@@ -43,7 +43,7 @@ public class ShardSessionTests
     [Fact]
     public void Only_series_that_differ_are_fetched_and_only_of_the_second_in_which_they_do()
     {
-        var (here, there) = (new ModelShards(), new ModelShards());
+        var (here, there) = (new ModelShards { Weight = 10_000 }, new ModelShards { Weight = 10_000 });
         for (var i = 0; i < 1000; i++)
         {
             var point = new ModelPoint(i % 3, i % 2, i * Slice / 40, 1, 7);

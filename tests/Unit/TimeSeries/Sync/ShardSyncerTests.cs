@@ -56,16 +56,14 @@ public sealed class ShardSyncerTests : IAsyncLifetime
         Assert.Equal((0, 0), ((await _nodes[0].TakeAsync(_nodes[1])).Differing, (int)(await _nodes[1].TakeAsync(_nodes[2])).Batches));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_stored_point_that_is_longer_than_a_message_is_copied(bool usesGroups)
+    [Fact]
+    public async Task A_stored_point_that_is_longer_than_a_message_is_copied()
     {
         var random = new Prng(1);
         var text = string.Concat(Enumerable.Range(0, 1 << 19).Select(_ => $"{random.Next():x16}"));
         await _nodes[1].MergeAsync(1, $"m s={text} 1", "m,host=a v=1 2");
 
-        Assert.Null((await _nodes[0].TakeAsync(_nodes[1], usesGroups: usesGroups)).Failure);
+        Assert.Null((await _nodes[0].TakeAsync(_nodes[1])).Failure);
 
         Assert.Equal(await _nodes[1].DigestAsync(), await _nodes[0].DigestAsync());
     }

@@ -2,8 +2,6 @@ using Google.Protobuf;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding.Routing;
-using Trefoil.TimeSeries.Blocks;
-using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
 using Trefoil.TimeSeries.Sync;
 using Trefoil.Unit.TimeSeries.Store;
@@ -16,10 +14,7 @@ namespace Trefoil.Unit.TimeSeries.Sync;
 internal sealed class StoreSession(SeriesWorld here, SeriesWorld there)
 {
     private readonly ShardSession _session = new(
-        Enumerable.Range(0, here.Store.Placement!.ShardCount).ToHashSet(), SyncSide.Remote, ulong.MaxValue, new())
-    {
-        UsesGroups = here.Store.UsesGroups,
-    };
+        Enumerable.Range(0, here.Store.Placement!.ShardCount).ToHashSet(), SyncSide.Remote, ulong.MaxValue, new());
 
     public ShardReport Report => _session.Report;
 
@@ -29,11 +24,10 @@ internal sealed class StoreSession(SeriesWorld here, SeriesWorld there)
 
     public long Bytes { get; private set; }
 
-    /// <summary>A store with one database, at feature level 4 unless it is said otherwise.</summary>
-    public static SeriesWorld Open(ShardPlacement placement, TimeSeriesOptions options, bool usesGroups = true)
+    /// <summary>A store with one database.</summary>
+    public static SeriesWorld Open(ShardPlacement placement, TimeSeriesOptions options)
     {
-        options = options with { Placement = placement, UsesGroups = () => usesGroups, UsesPartitions = () => usesGroups };
-        var world = new SeriesWorld { Options = options };
+        var world = new SeriesWorld { Options = options with { Placement = placement } };
         world.Start();
         world.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
         return world;
@@ -90,7 +84,7 @@ internal sealed class StoreSession(SeriesWorld here, SeriesWorld there)
                 there, ShardMessages.Read(Sent(ShardMessages.Write(digests, NodeId.None, "")))!))))!,
             ShardRequest.GetGroups groups => ShardMessages.Read(Sent(ShardMessages.Write((ShardAnswer.Groups)Answer(
                 there, ShardMessages.Read(Sent(ShardMessages.Write(groups))))))),
-            _ => ShardMessages.Read(Sent(ShardMessages.Write((ShardAnswer.Points)Answer(there, request)))),
+            _ => throw new InvalidOperationException($"{request} is not asked of the other side."),
         };
     }
 
@@ -105,12 +99,7 @@ internal sealed class StoreSession(SeriesWorld here, SeriesWorld there)
     /// <summary>Returns how many were refused.</summary>
     private int Store(VersionedPoints points)
     {
-        var isGroups = GroupBatch.Is(points.Points.Span);
-        Assert.Equal(here.Store.UsesGroups && there.Store.UsesGroups, isGroups);
-        var batch = new PointBatch();
-        var result = batch.TryLoad(points.Points.Span)
-            ? here.Store.Merge(points.Database, points.Policy, batch, points.Version)
-            : here.Store.MergeGroups(points);
+        var result = here.Store.MergeGroups(points);
         here.Store.Commit();
         Syncs++;
         return Assert.IsType<WriteResult.Stored>(result).Refused;
