@@ -312,11 +312,9 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         node.Calls = await PeerCalls.ServeAsync(node, transport ?? control!.Transport, conditions.Handler, cancellation);
-        node.Calls.Refusal = () => node.Status.Disk.Stall;
-        if (control?.Source is { } source)
+        if (control is not null)
         {
             node.Status.Disk.Changed += isStalled => control.Control.Post(new ControlInput.DiskStalled(isStalled));
-            node.Calls.Refusal = () => Readiness.Removal(source.Topology, source.Self) ?? node.Status.Disk.Stall;
 
             // Until the first round the topology is empty or stale, and no client may see it.
             await control.Control.FirstRound.WaitAsync(cancellation);

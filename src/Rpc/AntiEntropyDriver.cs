@@ -9,7 +9,11 @@ namespace Trefoil.Rpc;
 /// </remarks>
 /// <param name="time">The clock.</param>
 /// <param name="faulted">Receives unexpected exceptions. They end neither the driver nor other sessions.</param>
-internal sealed class AntiEntropyDriver(TimeProvider time, Action<Exception> faulted) : IAsyncDisposable
+/// <param name="isUrgent">
+/// While true, a session follows the one before at once, not at the next tick. Called under <see cref="Gate"/>.
+/// </param>
+internal sealed class AntiEntropyDriver(TimeProvider time, Action<Exception> faulted, Func<bool> isUrgent)
+    : IAsyncDisposable
 {
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
@@ -30,10 +34,6 @@ internal sealed class AntiEntropyDriver(TimeProvider time, Action<Exception> fau
 
     /// <summary>The plan's time.</summary>
     public TimeSpan Now => time.GetElapsedTime(_began);
-
-    /// <summary>While true, a session follows the one before at once, not at the next tick. Called under
-    /// <see cref="Gate"/>.</summary>
-    public Func<bool> IsUrgent { get; init; } = static () => false;
 
     public CancellationToken Stopping { get; private set; }
 
@@ -150,7 +150,7 @@ internal sealed class AntiEntropyDriver(TimeProvider time, Action<Exception> fau
             await session();
             lock (Gate)
             {
-                session = IsUrgent() && !Stopping.IsCancellationRequested ? next(Now) : null;
+                session = isUrgent() && !Stopping.IsCancellationRequested ? next(Now) : null;
             }
         }
     }

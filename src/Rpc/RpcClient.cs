@@ -16,10 +16,10 @@ namespace Trefoil.Rpc;
 /// <remarks>A peer that is away is a status (<see cref="GrpcCode.Unavailable"/>), and so is a deadline that ends; only who cancels gets an exception.</remarks>
 internal sealed class RpcClient : IDisposable
 {
-    /// <summary>Carries <see cref="Caller"/>. Releases up to 0.4.0 neither send nor read it.</summary>
+    /// <summary>Describes the caller. Releases up to 0.4.0 neither send nor read it.</summary>
     internal const string CallerHeader = "trefoil-node";
 
-    /// <summary>The <see cref="Caller"/> of a program that is no node.</summary>
+    /// <summary>The description of a program that is no node.</summary>
     internal const string NoNode = "none";
 
     /// <summary>Channels kept; one more empties the table. They share the handler's connections and own none.</summary>
@@ -40,12 +40,15 @@ internal sealed class RpcClient : IDisposable
     private readonly ConcurrentDictionary<object, IMethod> _methods = []; // a channel caches by instance
     private readonly PeerSecurity? _tls; // null if calls are plaintext
     private readonly HttpClient _http;
+    private readonly Func<string?> _caller;
 
     /// <param name="proof">Of the cluster's secret.</param>
     /// <param name="time">Deadlines run on it.</param>
     /// <param name="security">The certificates for TLS; null for none.</param>
-    public RpcClient(CallProof proof, TimeProvider time, PeerSecurity? security)
+    /// <param name="caller">Describes the node that calls. Null sends no description, like an older release.</param>
+    public RpcClient(CallProof proof, TimeProvider time, PeerSecurity? security, Func<string?> caller)
     {
+        _caller = caller;
         (_proof, _time, _tls) = (proof, time, security is { Tls.DialsTls: true } ? security : null);
         _http = new(new TimeoutHandler(new SocketsHttpHandler
         {
@@ -64,9 +67,6 @@ internal sealed class RpcClient : IDisposable
         }))
         { Timeout = Timeout.InfiniteTimeSpan };
     }
-
-    /// <summary>Describes the node that makes the calls. Null sends no description, like an older release.</summary>
-    internal Func<string>? Caller { get; init; } = static () => NoNode;
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
@@ -221,9 +221,9 @@ internal sealed class RpcClient : IDisposable
             headers.Add(CallProof.Header, shown);
         }
 
-        if (Caller is not null)
+        if (_caller() is { } caller)
         {
-            headers.Add(CallerHeader, Caller());
+            headers.Add(CallerHeader, caller);
         }
 
         return headers;

@@ -9,7 +9,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Http;
-using Trefoil.Security;
 using Trefoil.Storage.Files;
 using Trefoil.Wire.Grpc;
 
@@ -39,6 +38,7 @@ internal sealed class RpcServer : IAsyncDisposable
     private static readonly TimeSpan LongestBarrierCall = TimeSpan.FromMinutes(1);
 
     private readonly RpcGuard _guard;
+    private readonly ICallFilter _filter;
     private readonly TimeProvider _time;
     private readonly Action<Exception> _faulted;
     private readonly CancellationTokenSource _stopping = new();
@@ -50,30 +50,21 @@ internal sealed class RpcServer : IAsyncDisposable
     private HttpHost _host = null!;
     private bool _isDisposed;
 
-    private RpcServer(RpcGuard guard, TimeProvider time, Action<Exception> faulted) =>
-        (_guard, _time, _faulted) = (guard, time, faulted);
-
-    /// <summary>Why every call gets <see cref="GrpcCode.Unavailable"/> now; null if calls are answered.</summary>
-    internal Func<string?> Refusal { get; set; } = static () => null;
-
-    /// <summary>The same for one call, by its path and its <see cref="RpcClient.Caller"/>.</summary>
-    internal Func<string, string?, string?> CallRefusal { get; set; } = static (_, _) => null;
+    private RpcServer(RpcGuard guard, ICallFilter filter, TimeProvider time, Action<Exception> faulted) =>
+        (_guard, _filter, _time, _faulted) = (guard, filter, time, faulted);
 
     /// <summary>Starts to answer what is added; it binds nothing.</summary>
     /// <param name="port">Where the sockets that it is given are accepted: for messages only.</param>
-    /// <param name="proof">Of the cluster's secret.</param>
+    /// <param name="guard">Checks the callers' rights.</param>
+    /// <param name="filter">Refuses calls for other reasons.</param>
     /// <param name="time">Deadlines run on it.</param>
     /// <param name="faulted">Told of an exception that a call ended in.</param>
     /// <param name="cancellation">Of the start.</param>
-    public static Task<RpcServer> StartAsync(
-        IPEndPoint port, CallProof proof, TimeProvider time, Action<Exception> faulted, CancellationToken cancellation) =>
-        StartAsync(port, new RpcGuard(proof, AccessControl.Open(time), new()), time, faulted, cancellation);
-
-    /// <summary>The same with users and TLS.</summary>
-    internal static async Task<RpcServer> StartAsync(
-        IPEndPoint port, RpcGuard guard, TimeProvider time, Action<Exception> faulted, CancellationToken cancellation)
+    public static async Task<RpcServer> StartAsync(
+        IPEndPoint port, RpcGuard guard, ICallFilter filter, TimeProvider time, Action<Exception> faulted,
+        CancellationToken cancellation)
     {
-        var server = new RpcServer(guard, time, faulted);
+        var server = new RpcServer(guard, filter, time, faulted);
         var host = new HttpHostOptions(port, server._sockets, server.Listen)
         {
             Limits = limits =>
@@ -90,7 +81,7 @@ internal sealed class RpcServer : IAsyncDisposable
             Application = app =>
             {
                 server._routes = new RpcRoutes(app.ApplicationServices);
-                server.Add(new StandardServices(server._routes, () => server.Refusal() is null, time).Handlers);
+                server.Add(new StandardServices(server._routes, () => filter.Refusal is null, time).Handlers);
                 app.Run(server.HandleAsync);
             },
         };
@@ -179,7 +170,7 @@ internal sealed class RpcServer : IAsyncDisposable
 
         try
         {
-            var refusal = !isStandard && Refusal() is { } reason ? new GrpcStatus(GrpcCode.Unavailable, reason)
+            var refusal = !isStandard && _filter.Refusal is { } reason ? new GrpcStatus(GrpcCode.Unavailable, reason)
                 : _routes.Find(path) is var (endpoint, right) ? await AnswerAsync(context, endpoint, right, isStandard)
                 : new GrpcStatus(GrpcCode.Unimplemented, $"there is no {context.Request.Path} here");
             if (refusal is { } status)
@@ -207,7 +198,7 @@ internal sealed class RpcServer : IAsyncDisposable
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, deadline.Token, _stopping.Token);
         var exchange = new RpcExchange(context, _guard, right, _faulted, WhyEnded, ended.Token)
         {
-            Refusal = isStandard ? null : CallRefusal(context.Request.Path.Value!, CallerOf(context)),
+            Refusal = isStandard ? null : _filter.RefusalOf(context.Request.Path.Value!, CallerOf(context)),
         };
         return await exchange.ServeAsync(endpoint, isStandard);
 

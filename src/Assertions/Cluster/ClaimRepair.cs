@@ -44,7 +44,7 @@ internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
     private ClusterMap? _map;
 
     /// <summary>Dead nodes are no targets, so every peer that it asks about is up.</summary>
-    public RepairRound Round { get; } = new(Rules, barriers ?? new(new Prng(0)), random) { IsUp = static _ => true };
+    public RepairRound Round { get; } = new(Rules, barriers ?? new(new Prng(0)), isUp: static _ => true, random);
 
     /// <summary>The version of the ranges by which owners have all stray records; null if they lack some.</summary>
     public ulong? HandedOffBy => _strays.TrueForAll(IsWithAnOwner) ? _map?.RangesVersion : null;

@@ -46,7 +46,7 @@ internal sealed class RangeSyncer : IAsyncDisposable
         AssertionCluster cluster, RangeTrees trees, SyncSides sides, Prng random, TimeProvider time, Action<SyncPair, SyncReport, TimeSpan> compared, Action<Exception> faulted)
     {
         _repair = new ClaimRepair(cluster.Barriers?.Round, random);
-        _driver = new(time, faulted) { IsUrgent = () => Round.IsUrgent, Gate = cluster.Barriers?.Gate ?? new() };
+        _driver = new(time, faulted, () => Round.IsUrgent) { Gate = cluster.Barriers?.Gate ?? new() };
         _dropper = new(cluster, _driver);
         (_trees, _sizing) = (trees, new RangeSizing(cluster.Map.Self));
         (_cluster, _sides, _compared) = (cluster, sides, compared);

@@ -17,6 +17,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
@@ -120,7 +121,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _cluster.Http.Dialer = node.Security.Tls?.Dialer;
         source.TopologyChanged += _cluster.Changed;
         OpenBarriers(_cluster);
-        var opened = HintStore.Open(disk, Hints, _config.Hints, random.Fork());
+        var opened = HintStore.Open(disk, Hints, _config.Hints, () => node.Status.Clock.Doubt is null, random.Fork());
         if (opened is not HintOpenResult.Opened { Store: var hints })
         {
             return StartFailure.Failed(HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints));
@@ -142,7 +143,6 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     [MemberNotNull(nameof(_hints))]
     private void KeepHints(HintStore hints, AssertionService service, AssertionCluster cluster)
     {
-        hints.MayExpire = () => node.Status.Clock.Doubt is null;
         _hints = new HintKeeper(
             hints, new ClaimHintRoutes(() => cluster.Map), DeliverAsync, node.Time, node.DiskFailed,
             lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable))
@@ -158,7 +158,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private void OpenBarriers(AssertionCluster cluster)
     {
         var barriers = _service!.Barriers = PeerCalls.NewBarriers(
-            node, RangeKind.Assertions, () => cluster.Map.Ownership, id => cluster.Map.Find(id)?.Rpc);
+            node, RangeKind.Assertions, () => cluster.Map.Ownership, BarrierSchema.None,
+            id => cluster.Map.Find(id)?.Rpc);
         node.Barriers.Open(RangeKind.Assertions, barriers);
         node.Probes.Assertions.OwnLag = () => barriers.Lag;
     }

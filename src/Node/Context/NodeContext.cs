@@ -14,7 +14,6 @@ using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
-using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.Node.Context;
 
@@ -39,11 +38,8 @@ internal sealed record NodeContext(
 
     public BarrierService Barriers { get; } = new();
 
-    /// <summary>What a node of a static cluster tells its peers in each call; null elsewhere.</summary>
-    public Func<DeletionProgress?> Deletions { get; set; } = static () => null;
-
-    /// <summary>Why a call for points is refused: this store, or the caller's, may be outdated. Null if it is served.</summary>
-    public Func<DeletionProgress?, string?> PointRefusal { get; set; } = static _ => null;
+    /// <summary>Null until the store of points is open, and if time series are off.</summary>
+    public IOpenPoints? Points { get; set; }
 
     public required NodeSecurity Security { get; init; }
 

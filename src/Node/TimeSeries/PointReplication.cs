@@ -33,7 +33,7 @@ internal sealed class PointReplication : IAsyncDisposable
     public static string? HintProblem(NodeContext node)
     {
         var opened = node.Disk.List(Hints).Count == 0 ? null
-            : HintStore.Open(node.Disk, Hints, node.Config.Hints, node.Random.Fork());
+            : HintStore.Open(node.Disk, Hints, node.Config.Hints, mayExpire: () => false, node.Random.Fork());
         (opened as HintOpenResult.Opened)?.Store.Dispose();
         return opened is HintOpenResult.Refused refused ? HintKeeper.Refusal(refused, Hints) : null;
     }
@@ -45,7 +45,8 @@ internal sealed class PointReplication : IAsyncDisposable
         Func<NodeId, bool> lacksRoom, out string refusal)
     {
         refusal = "";
-        var opened = HintStore.Open(disk, Hints, config.Hints with { LongestPause = LongestPause }, random);
+        var limits = config.Hints with { LongestPause = LongestPause };
+        var opened = HintStore.Open(disk, Hints, limits, mayExpire: () => !service.IsClockDoubted(), random);
         if (opened is not HintOpenResult.Opened { Store: var store })
         {
             refusal = HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints);
@@ -57,7 +58,6 @@ internal sealed class PointReplication : IAsyncDisposable
             WaitingBytes = PointLimits.OfPort(config).QueueBytes,
             Backlog = new(time),
         };
-        store.MayExpire = () => !service.IsClockDoubted();
         var hints = new HintKeeper(
             store, new PointHintRoutes(router, peers.IsThere), DeliverAsync, time, diskFailed, lost =>
             {

@@ -30,7 +30,7 @@ using Trefoil.TimeSeries.Sync;
 namespace Trefoil.Node.TimeSeries;
 
 /// <summary>The time-series model of a node.</summary>
-internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDisposable
+internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoints, IAsyncDisposable
 {
     private const string Log = "wal/ts";
     private const string Clock = "hlc-ts";
@@ -66,7 +66,10 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private volatile ShardSyncer? _syncer;
     private SchemaPeers? _peers;
     private OutdatedStore _outdated = null!;
+    private AgreedShards? _agreed; // null in a static cluster
     private Task _looked = Task.CompletedTask; // for databases and the like that were made while this node was away
+
+    DeletionProgress? IOpenPoints.Deletions => _agreed is null ? _outdated.Progress : null;
 
     public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
@@ -108,6 +111,11 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
 
         return _replication?.Coordinator.HintBytes() > 0 ? "hints of points" : null;
     }
+
+    string? IOpenPoints.Refusal(DeletionProgress? caller) =>
+        _agreed is null ? node.Status.LostPoints ?? _outdated.Refusal(caller)
+        : _agreed.Withholds(node.Cluster.Topology) ? OutdatedStore.Withheld
+        : node.Status.Clock.PointRefusal();
 
     /// <summary>Stops the store's users, closes the port, commits pending writes, then closes the store.</summary>
     public async ValueTask DisposeAsync()
@@ -205,7 +213,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
 
         _outdated = new(node, store);
-        var agreed = _staticPeers is not null ? null : new AgreedShards(
+        var agreed = _agreed = _staticPeers is not null ? null : new AgreedShards(
             node.Cluster, Announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0,
             Announcement.Of(_config), () => store.Position ?? _outdated.Assumed);
         Func<ShardRouter> shards = () => agreed?.Current ?? node.StaticShards!.Router;
@@ -219,10 +227,9 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         ServeBackups(syncing, shards);
         _continuous =
             ContinuousHosting.Start(node, _api, _service, _peers!, shards, IsUp, () => _syncer?.HasCaughtUp == true);
+        node.Points = this;
         if (agreed is null)
         {
-            node.Deletions = () => _outdated.Progress;
-            node.PointRefusal = caller => node.Status.LostPoints ?? _outdated.Refusal(caller);
             if (Share(syncing, shards, clock, out refusal) is not { } coordinator)
             {
                 return StartFailure.Failed(refusal);
@@ -233,8 +240,6 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
         else
         {
-            node.PointRefusal = _ =>
-                agreed.Withholds(node.Cluster.Topology) ? OutdatedStore.Withheld : node.Status.Clock.PointRefusal();
             _following = FollowAsync(agreed, () => (Share(syncing, shards, clock, out var reason), reason), time);
             _ready = agreed.Needed.IsCompleted && !agreed.Placed.IsCompleted ? Task.CompletedTask : Task.WhenAny(_served.Task, Task.Delay(Patience, time));
         }
@@ -275,10 +280,10 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private void Connect(TimeSeriesStore store, Func<ShardRouter> shards, ClockFile clock)
     {
         _calls = PeerCalls.NewClient(node);
-        _barriers =
-            PeerCalls.NewBarriers(node, RangeKind.TimeSeries, () => shards().Ownership, id => shards().Find(id)?.Rpc);
-        _barriers.SchemaIndex = () => store.SchemaIndex;
-        _barriers.ReachesSchema = (index, within) => _service?.ReachesSchemaAsync(index, within) ?? new(false);
+        var schema = new BarrierSchema(
+            () => store.SchemaIndex, (index, within) => _service?.ReachesSchemaAsync(index, within) ?? new(false));
+        _barriers = PeerCalls.NewBarriers(
+            node, RangeKind.TimeSeries, () => shards().Ownership, schema, id => shards().Find(id)?.Rpc);
         _gatherer = NewGatherer(store, shards);
         _peers = new SchemaPeers(_calls, shards, clock.Observe, node.Time) { Barriers = _barriers };
     }

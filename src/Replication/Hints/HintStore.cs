@@ -29,10 +29,12 @@ internal sealed class HintStore : IDisposable
     private readonly IDisk _disk;
     private readonly string _directory;
     private readonly HintLimits _limits;
+    private readonly Func<bool> _mayExpire;
     private readonly Prng _random;
     private readonly SortedSet<NodeId> _written = [];
 
-    private HintStore(IDisk disk, string directory, HintLimits limits, Prng random) => (_disk, _directory, _limits, _random) = (disk, directory, limits, random);
+    private HintStore(IDisk disk, string directory, HintLimits limits, Func<bool> mayExpire, Prng random) =>
+        (_disk, _directory, _limits, _mayExpire, _random) = (disk, directory, limits, mayExpire, random);
 
     /// <summary>Members that something is kept for.</summary>
     public IEnumerable<NodeId> Targets => _queues.Where(queue => queue.Value.Count > 0).Select(queue => queue.Key);
@@ -40,19 +42,18 @@ internal sealed class HintStore : IDisposable
     /// <summary>Hints that were too old, so far.</summary>
     public long Expired { get; private set; }
 
-    /// <summary>False while the wall clock is in doubt.</summary>
-    internal Func<bool> MayExpire { get; set; } = static () => true;
-
     /// <summary>When to ask <see cref="Next"/> again; null while there is nothing to send.</summary>
     public long? DueMs => _queues.Values.Min(queue => queue.DueMs);
 
     private string Index => $"{_directory}/targets";
 
     /// <summary>Opens or creates the hints in a directory.</summary>
-    public static HintOpenResult Open(IDisk disk, string directory, HintLimits limits, Prng random)
+    /// <remarks><paramref name="mayExpire"/> is false while the wall clock is in doubt.</remarks>
+    public static HintOpenResult Open(
+        IDisk disk, string directory, HintLimits limits, Func<bool> mayExpire, Prng random)
     {
         disk.CreateDirectory(directory);
-        var store = new HintStore(disk, directory, limits, random);
+        var store = new HintStore(disk, directory, limits, mayExpire, random);
         var found = AtomicFile.Read(disk, store.Index);
         if (found is AtomicFileResult.Corrupt corrupt)
         {
@@ -91,7 +92,7 @@ internal sealed class HintStore : IDisposable
             queue = _queues[target];
         }
 
-        Expired += MayExpire() ? queue.DropOld(nowMs) : 0;
+        Expired += _mayExpire() ? queue.DropOld(nowMs) : 0;
         if (!queue.Add(hint, expires ? nowMs : HintQueue.Ageless))
         {
             return false;
@@ -118,7 +119,7 @@ internal sealed class HintStore : IDisposable
     {
         foreach (var (target, queue) in _queues.Where(queue => queue.Value.IsDue(nowMs)).OrderBy(queue => queue.Value.DueMs).ToList())
         {
-            Expired += MayExpire() ? queue.DropOld(nowMs) : 0;
+            Expired += _mayExpire() ? queue.DropOld(nowMs) : 0;
             if (queue.Take(target) is { } batch)
             {
                 return batch;

@@ -9,7 +9,7 @@ namespace Trefoil.Replication.Repair;
 /// <summary>Schedules the anti-entropy repair of claims or points, and concludes what this node has.</summary>
 /// <remarks>A pure state machine that nodes and the simulator both run. A data model names the comparisons that it
 /// wants, runs each job that <see cref="Begin"/> returns, and reports it to <see cref="End"/>.</remarks>
-internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Prng random)
+internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Func<NodeId, bool> isUp, Prng random)
 {
     /// <summary>
     /// A job with all ranges runs alone for so long after each step, so that data is not copied twice.
@@ -39,9 +39,6 @@ internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Prng
     private TimeSpan? _observedAt;
     private TimeSpan? _repeatAt;
     private bool _lacksRoom;
-
-    /// <summary>The failure detector's verdict on a peer.</summary>
-    public Func<NodeId, bool> IsUp { get; init; } = static _ => false;
 
     public RangeRefill Refill { get; } = new(rules.Model);
 
@@ -202,7 +199,7 @@ internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Prng
     {
         var peer = target.Pair.Node;
         var keepsFailing = _plan.KeepsFailing(target.Pair);
-        if (keepsFailing && (!IsUp(peer) || _map!.Withdrawn.Contains(peer)))
+        if (keepsFailing && (!isUp(peer) || _map!.Withdrawn.Contains(peer)))
         {
             return true;
         }

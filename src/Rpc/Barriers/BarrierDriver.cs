@@ -18,6 +18,7 @@ internal sealed class BarrierDriver : IDisposable
     private static readonly TimeSpan MapCheck = TimeSpan.FromMilliseconds(5);
 
     private readonly Func<Ownership> _map;
+    private readonly BarrierSchema _schema;
     private readonly BarrierClient _peers;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
@@ -27,9 +28,10 @@ internal sealed class BarrierDriver : IDisposable
     private TimeSpan _armedFor = TimeSpan.MaxValue;
     private bool _isStopped;
 
-    public BarrierDriver(Func<Ownership> map, BarrierClient peers, Prng random, TimeProvider time)
+    public BarrierDriver(Func<Ownership> map, BarrierSchema schema, BarrierClient peers, Prng random, TimeProvider time)
     {
         _map = map;
+        _schema = schema;
         _peers = peers;
         _time = time;
         _startedAt = Now;
@@ -54,12 +56,6 @@ internal sealed class BarrierDriver : IDisposable
     /// <summary>Called when the repair round has work that reads may wait for. It must not block.</summary>
     public Action? RepairNeeded { get; set; }
 
-    /// <summary>See <see cref="JournalPage.SchemaIndex"/>.</summary>
-    public Func<ulong> SchemaIndex { get; set; } = static () => 0;
-
-    /// <summary>Whether this node's schema has an index, or reaches it within a time.</summary>
-    public Func<ulong, TimeSpan, ValueTask<bool>> ReachesSchema { get; set; } = static (_, _) => new(true);
-
     /// <inheritdoc cref="BarrierRound.Lag"/>
     public TimeSpan Lag => Run(static round => round.Lag);
 
@@ -83,7 +79,8 @@ internal sealed class BarrierDriver : IDisposable
     /// <inheritdoc cref="BarrierRound.Stored"/>
     public ulong? Stored(WriteTag? tag) => Run(round => round.Stored(tag));
 
-    public JournalPage Answer(JournalPoll poll) => Run(round => round.Answer(poll)) with { SchemaIndex = SchemaIndex() };
+    public JournalPage Answer(JournalPoll poll) =>
+        Run(round => round.Answer(poll)) with { SchemaIndex = _schema.Index() };
 
     public bool IsSilent(NodeId node) => Run(round => round.IsSilent(node));
 
@@ -248,8 +245,8 @@ internal sealed class BarrierDriver : IDisposable
         {
             var answer = await _peers.PollAsync(poll, timeout);
             hasTimedOut = Now - began > timeout / 2;
-            page = answer is not null && await ReachesSchema(answer.SchemaNeededBy(_map()), StrictWait)
-                ? answer.ReachedAt(SchemaIndex())
+            page = answer is not null && await _schema.ReachesAsync(answer.SchemaNeededBy(_map()), StrictWait)
+                ? answer.ReachedAt(_schema.Index())
                 : null;
         }
         finally

@@ -23,7 +23,7 @@ internal sealed class PointHints(SimulatedNode node, Simulation world, Prng rand
     public void Start(IDisk disk)
     {
         _away.Clear();
-        var opened = HintStore.Open(disk, Directory, _limits, random.Fork());
+        var opened = HintStore.Open(disk, Directory, _limits, () => true, random.Fork());
         var store = (opened as HintOpenResult.Opened)?.Store ?? throw node.Refused(((HintOpenResult.Refused)opened).Refusal);
         var routes = new PointHintRoutes(() => node.Points.Map, peer => !_away.Contains(peer));
         _keeper = new(node, store, world.Sabotage.PointRoutes(routes), () => node.Points.Clock.WallMs, Deliver);

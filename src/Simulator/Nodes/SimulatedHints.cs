@@ -128,7 +128,7 @@ internal sealed class SimulatedHints(SimulatedNode node, Simulation world, Prng 
         }
     }
 
-    private HintStore Open(IDisk disk) => HintStore.Open(disk, Directory, Limits, random.Fork()) switch
+    private HintStore Open(IDisk disk) => HintStore.Open(disk, Directory, Limits, () => true, random.Fork()) switch
     {
         HintOpenResult.Opened opened => opened.Store,
         var refused => throw node.Claims.Refused(((HintOpenResult.Refused)refused).Refusal),

@@ -30,7 +30,7 @@ internal sealed class SchemaSyncer : IAsyncDisposable
         TimeProvider time, Action<Exception> faulted)
     {
         (_here, _peers, _compared, _comparisons, _time) = (here, peers, compared, new SchemaComparisons(random), time);
-        _driver = new AntiEntropyDriver(time, faulted);
+        _driver = new AntiEntropyDriver(time, faulted, isUrgent: () => false);
         _driver.Start(
             Update, now => _comparisons.Begin(now) is { } due ? () => CompareAsync(due) : null,
             _comparisons.NextUrgent);

@@ -26,9 +26,6 @@ internal abstract record ShardOutcome
     {
     }
 
-    /// <summary>This node has all that a shard has, and may become an owner of it.</summary>
-    public sealed record CaughtUp(int Shard) : ShardOutcome;
-
     /// <summary>All owners of a shard have what is here of it, and this node is none: its points may go, if they still come to this digest.</summary>
     public sealed record LetGo(int Shard, ulong Digest) : ShardOutcome;
 }
@@ -63,7 +60,7 @@ internal sealed class ShardComparisons
     private ShardRouter? _map;
 
     public ShardComparisons(Prng random, BarrierRound barriers, Func<NodeId, bool> isUp) =>
-        Round = new(Rules, barriers, random) { IsUp = isUp };
+        Round = new(Rules, barriers, isUp, random);
 
     /// <summary>This node has what was written while it was away, as far as the others that are there have it.</summary>
     public bool HasCaughtUp => Round.HasCaughtUp;
@@ -109,15 +106,6 @@ internal sealed class ShardComparisons
         return new ShardComparison(job.Pair, shared.Peer, session, now) { IsForBarriers = job.Mark is not null };
     }
 
-    /// <summary>A comparison is over, or was broken off. Outcomes come again with later ones until the map, or what is here, has changed.</summary>
-    public IReadOnlyList<ShardOutcome> End(ShardComparison comparison, TimeSpan now)
-    {
-        var drops = Finish(comparison, now);
-        return comparison.Pair.Set == Giving
-            ? drops
-            : [.. Round.Promotions.Ready.Select(range => new ShardOutcome.CaughtUp(range.Shard))];
-    }
-
     /// <summary>Another node asks for what is here. A node that lacks a shard does not wait for it.</summary>
     public void Asked(NodeId node, TimeSpan now) => Round.Asked(node, now);
 
@@ -160,7 +148,7 @@ internal sealed class ShardComparisons
         }
     }
 
-    /// <summary>As <see cref="End"/>, for a driver that takes its promotions from the <see cref="Round"/>.</summary>
+    /// <summary>A comparison is over, or was broken off. Outcomes come again until the map or store changes.</summary>
     internal List<ShardOutcome> Finish(ShardComparison comparison, TimeSpan now)
     {
         Advance(comparison, now);

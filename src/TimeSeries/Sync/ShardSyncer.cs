@@ -27,20 +27,18 @@ internal sealed record SyncSurroundings(
     Func<long> Rules)
 {
     /// <inheritdoc cref="Storage.Files.CopyGate.TakeLack"/>
-    internal Func<bool> TakeLack { get; init; } = static () => false;
+    public required Func<bool> TakeLack { get; init; }
 
-    /// <inheritdoc cref="RepairRound.IsUp"/>
-    internal Func<NodeId, bool> IsUp { get; init; } = static _ => false;
+    /// <summary>The failure detector's verdict on a peer.</summary>
+    public required Func<NodeId, bool> IsUp { get; init; }
 
-    internal BarrierDriver? Barriers { get; init; }
+    public required BarrierDriver Barriers { get; init; }
 
     /// <summary>Fetches a peer's schema, without which some of its points could be refused here.</summary>
-    internal Func<ShardNode, CancellationToken, Task> PullSchema { get; init; } = static (_, _) => Task.CompletedTask;
+    public required Func<ShardNode, CancellationToken, Task> PullSchema { get; init; }
 
-    /// <summary>
-    /// Proposes that this node serves one generation of a shard. If it is null, <see cref="Act"/> is told.
-    /// </summary>
-    internal Func<RangeDescriptor, CancellationToken, Task>? Promote { get; init; }
+    /// <summary>Proposes that this node serves one generation of a shard.</summary>
+    public required Func<RangeDescriptor, CancellationToken, Task> Promote { get; init; }
 }
 
 /// <summary>Keeps the shards of this node equal to what their other owners have: runs what <see cref="ShardComparisons"/> decides.</summary>
@@ -66,10 +64,10 @@ internal sealed class ShardSyncer : IAsyncDisposable
         SyncSurroundings surroundings, Prng random, TimeProvider time, Task after, Action<Exception> faulted)
     {
         _surroundings = surroundings;
-        _comparisons = new(random, surroundings.Barriers?.Round ?? new(new Prng(0)), surroundings.IsUp);
+        _comparisons = new(random, surroundings.Barriers.Round, surroundings.IsUp);
         _progress = Round.Refill.Progress();
-        _driver = new(time, faulted) { IsUrgent = () => Round.IsUrgent, Gate = surroundings.Barriers?.Gate ?? new() };
-        surroundings.Barriers?.RepairNeeded = _driver.Wake;
+        _driver = new(time, faulted, () => Round.IsUrgent) { Gate = surroundings.Barriers.Gate };
+        surroundings.Barriers.RepairNeeded = _driver.Wake;
         _driver.Start(Update, Next, Round.NextUrgent, after);
     }
 
@@ -113,7 +111,7 @@ internal sealed class ShardSyncer : IAsyncDisposable
     {
         // Reading the clock may wait for the disk, and reads and writes need the gate.
         var clock = _surroundings.Clock();
-        _surroundings.Barriers?.Wake();
+        _surroundings.Barriers.Wake();
         lock (_driver.Gate)
         {
             _clock = (clock, Now);
@@ -147,9 +145,7 @@ internal sealed class ShardSyncer : IAsyncDisposable
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(_driver.Stopping);
         ended.CancelAfter(Promotions.Timeout);
-        var proposal = _surroundings.Promote?.Invoke(range, ended.Token)
-            ?? _surroundings.Act(new ShardOutcome.CaughtUp(range.Shard), ended.Token);
-        await proposal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _surroundings.Promote(range, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task CompareAsync(ShardComparison comparison)
@@ -182,7 +178,7 @@ internal sealed class ShardSyncer : IAsyncDisposable
             Publish();
         }
 
-        _surroundings.Barriers?.Wake();
+        _surroundings.Barriers.Wake();
         _surroundings.Compared(comparison, Now - comparison.Began);
         for (var i = 0; i < outcomes.Count && !_driver.Stopping.IsCancellationRequested; i++)
         {

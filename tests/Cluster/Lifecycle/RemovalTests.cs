@@ -120,7 +120,7 @@ public sealed class RemovalTests
     /// <summary>What a peer with an old topology does when it takes the node for an owner.</summary>
     private static async Task<SyncAnswer> StoreAsPeerAsync(SeededNode node)
     {
-        using var calls = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null);
+        using var calls = OutsideCalls.NewClient();
         return await new SyncClient(calls).AskAsync(
             node.Rpc, new SyncRequest.StoreRecords(default, []), Deadline, CancellationToken.None);
     }

@@ -107,8 +107,7 @@ public sealed class ForgottenNodeTests
 
     private static async Task AssertTakesDataAsync(bool expected, SeededNode node, string? caller)
     {
-        using var calls =
-            new RpcClient(new CallProof([""], () => null), TimeProvider.System, null) { Caller = caller is null ? null : () => caller };
+        using var calls = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null, () => caller);
         var schema = await calls.CallAsync(node.Rpc, PointMethods.MergeSchema, new(), Deadline, CancellationToken.None);
         var claims = await calls.CallAsync(node.Rpc, SyncMethods.StoreRecords, new(), Deadline, CancellationToken.None);
         Assert.Equal((caller, expected, expected), (caller, schema.IsOk, claims.IsOk));

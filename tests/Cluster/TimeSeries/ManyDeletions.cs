@@ -23,7 +23,7 @@ internal static class ManyDeletions
 
     public static async Task AwaitForgottenAsync(HostPort node)
     {
-        using var calls = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null);
+        using var calls = OutsideCalls.NewClient();
         var remembered = await CountRecordsAsync();
         Assert.True(remembered > 10_400);
         await Eventually.See(

@@ -100,7 +100,7 @@ public sealed class MovedShardsTests
     /// <summary>Each shard comes to the same on all its owners.</summary>
     private static async Task EqualAsync(ShardRouter map)
     {
-        using var calls = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null);
+        using var calls = OutsideCalls.NewClient();
         var shards = new ShardClient(calls, NodeId.None, map.Placement);
         var question = new ShardRequest.GetDigests(DigestLevel.Shards, 0, 0, 0, 0, ulong.MaxValue);
         await Eventually.See("after the load", "each shard equal on its owners", async () =>

@@ -13,7 +13,7 @@ namespace Trefoil.Cluster.TimeSeries;
 internal sealed class PointCluster : IDisposable
 {
     private const int Shards = 12;
-    private readonly RpcClient _calls = new(new CallProof([""], () => null), TimeProvider.System, null);
+    private readonly RpcClient _calls = OutsideCalls.NewClient();
     private readonly List<HostPort> _rpcPorts = [];
     private readonly PeriodicTimer _looks = new(TimeSpan.FromMilliseconds(500));
     private readonly string _file = Path.Combine(Directory.CreateTempSubdirectory("trefoil-map-").FullName, "cluster.toml");

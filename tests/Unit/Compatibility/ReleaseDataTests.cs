@@ -170,7 +170,8 @@ public sealed class ReleaseDataTests : IDisposable
 
     private IReadOnlyList<ReadOnlyMemory<byte>> Hints(string directory)
     {
-        var opened = HintStore.Open(new FileDisk(_config.DataDir), directory, new HintLimits(), new Prng(1));
+        var opened = HintStore.Open(
+            new FileDisk(_config.DataDir), directory, new HintLimits(), () => true, new Prng(1));
         using var store = Assert.IsType<HintOpenResult.Opened>(opened).Store;
         Assert.Equal([AbsentMember], store.Targets);
         return store.Next(WrittenAtMs)!.Hints;

@@ -11,6 +11,7 @@ using Trefoil.Node.Drivers.Peers;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Security;
+using Trefoil.Unit.Rpc;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Grpc;
 using Trefoil.Wire.Peer;
@@ -191,10 +192,12 @@ public sealed class PeerTlsTests : IDisposable
                 "c", security, bind, (_, message) => received.Enqueue(((ControlMessage.Pull)message).Version), out var problem);
             Assert.True(transport is not null, problem);
             var server = await RpcServer.StartAsync(
-                bind, new RpcGuard(proof, AccessControl.Open(time), security), time, _ => { }, Cancellation);
+                bind, new RpcGuard(proof, AccessControl.Open(time), security), new FakeCallFilter(), time, _ => { },
+                Cancellation);
             server.Add([RpcHandler.Unary(Echo, (bytes, _) => Task.FromResult<RpcAnswer<BytesValue>>(bytes))]);
             transport.Http2Accepted = server.Accept;
-            return new(new("127.0.0.1", bind.Port), transport, server, new(proof, time, security), received);
+            var client = new RpcClient(proof, time, security, () => RpcClient.NoNode);
+            return new(new("127.0.0.1", bind.Port), transport, server, client, received);
         }
 
         public Task<RpcAnswer<BytesValue>> CallAsync(Port to, int bytes) =>

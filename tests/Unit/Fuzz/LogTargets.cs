@@ -155,7 +155,7 @@ internal static class LogTargets
     private static void DeliverHints(MemoryDisk disk)
     {
         var limits = new HintLimits { BatchBytes = 20, MaxAge = TimeSpan.FromSeconds(1) };
-        using var store = (HintStore.Open(disk, Log, limits, new Prng(1)) as HintOpenResult.Opened)?.Store;
+        using var store = (HintStore.Open(disk, Log, limits, () => true, new Prng(1)) as HintOpenResult.Opened)?.Store;
         while (store?.Next(nowMs: 1001) is { } batch)
         {
             store.Delivered(batch);

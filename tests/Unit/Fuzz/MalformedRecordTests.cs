@@ -23,7 +23,7 @@ public sealed class MalformedRecordTests
     [Fact]
     public void A_hint_without_its_time()
     {
-        var opened = HintStore.Open(LogTargets.HintDiskWith([3, 1, 2, 3]), "wal", new(), new Prng(1));
+        var opened = HintStore.Open(LogTargets.HintDiskWith([3, 1, 2, 3]), "wal", new(), () => true, new Prng(1));
 
         Assert.Contains("without a time", Assert.IsType<HintOpenResult.Refused>(opened).Refusal);
     }

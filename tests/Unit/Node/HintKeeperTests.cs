@@ -62,7 +62,7 @@ public sealed class HintKeeperTests
 
     private HintKeeper Start(HintLimits limits, Func<NodeId, bool> isThere, Func<NodeId, Task<bool>> takes)
     {
-        var opened = (HintOpenResult.Opened)HintStore.Open(new MemoryDisk(), "hints", limits, new Prng(1));
+        var opened = (HintOpenResult.Opened)HintStore.Open(new MemoryDisk(), "hints", limits, () => true, new Prng(1));
         return new HintKeeper(
             opened.Store, new Routes(isThere), DeliverAsync, TimeProvider.System, error => throw error, _ => { });
 

@@ -197,7 +197,8 @@ public sealed class LimitSettingsTests : IDisposable
             Assert.Equal((204, ""), await WriteAsync(node, "any", time: 1));
         }
 
-        var opened = HintStore.Open(new FileDisk(node.DataDir), "wal/hints-ts", new HintLimits(), new Prng(1));
+        var opened = HintStore.Open(
+            new FileDisk(node.DataDir), "wal/hints-ts", new HintLimits(), () => true, new Prng(1));
         using (var hints = Assert.IsType<HintOpenResult.Opened>(opened).Store)
         {
             hints.Add(targetIsMember ? hints.Targets.Single() : new NodeId(0, 9), new byte[3], _clock.GetUtcNow().ToUnixTimeMilliseconds());

@@ -5,6 +5,7 @@ using Trefoil.Node;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Unit.Rpc;
 using Trefoil.Unit.Testing;
 using Xunit;
 
@@ -47,7 +48,7 @@ public sealed class StaticNodeTests : IDisposable
         Assert.True(host is not null, failure?.Message);
         await using var ending = host;
         Assert.Equal(resp, host.Cluster.Topology.Find(host.Cluster.Self)!.Endpoints.RespPort);
-        using var calls = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null);
+        using var calls = RpcWorld.NewClient();
         var clock = await new SyncClient(calls).ReadClockAsync(
             new HostPort("127.0.0.1", rpc), TimeProvider.System, TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
         Assert.NotNull(clock);

@@ -77,7 +77,7 @@ public sealed class AntiEntropyDriverTests
     public async Task Urgent_sessions_follow_each_other_without_a_tick(bool isUrgent, int expected)
     {
         var (begun, ended) = (0, new TaskCompletionSource());
-        await using (var driver = new AntiEntropyDriver(_clock, fault => throw fault) { IsUrgent = () => isUrgent })
+        await using (var driver = new AntiEntropyDriver(_clock, fault => throw fault, () => isUrgent))
         {
             // The second question is still the first tick's, which may begin only one session.
             var asked = 0;
@@ -108,7 +108,7 @@ public sealed class AntiEntropyDriverTests
 
     private AntiEntropyDriver Start(Func<TimeSpan, TimeSpan>? urgent)
     {
-        var driver = new AntiEntropyDriver(_clock, fault => throw fault);
+        var driver = new AntiEntropyDriver(_clock, fault => throw fault, () => false);
         var round = new ShardComparisons(new Prng(1), new(new Prng(1)), _ => false).Round;
         driver.Start(now => _wasAbsent.Enqueue(round.Observe(lacksRoom: false, now)), _ => null, urgent);
         return driver;

@@ -1,5 +1,4 @@
 using Trefoil.Primitives;
-using Trefoil.Rpc;
 using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding.Ranges;
 
@@ -10,8 +9,8 @@ internal static class NodeBarriers
 {
     public static BarrierDriver Of(RangeKind kind, Func<Ownership> map, Func<NodeId, HostPort?> addressOf)
     {
-        var peers = new BarrierClient(kind, new RpcClient(new CallProof([""], () => null), TimeProvider.System, null), addressOf);
-        return new(map, peers, new Prng(1), TimeProvider.System)
+        var peers = new BarrierClient(kind, RpcWorld.NewClient(), addressOf);
+        return new(map, BarrierSchema.None, peers, new Prng(1), TimeProvider.System)
         {
             DefaultWait = TimeSpan.FromSeconds(10),
             ReportSynced = _ => true,

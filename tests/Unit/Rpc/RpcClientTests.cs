@@ -41,7 +41,7 @@ public sealed class RpcClientTests
             }),
         };
         await using var host = await HttpHost.StartAsync(options, cancellation);
-        using var client = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null);
+        using var client = RpcWorld.NewClient();
 
         var call = client.CallAsync(new HostPort("127.0.0.1", endpoint.Port), Greet, new(), RpcWorld.Long, cancellation);
         sockets.Add(await listener.AcceptSocketAsync(cancellation));

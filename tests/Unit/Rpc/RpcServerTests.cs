@@ -31,7 +31,7 @@ public sealed class RpcServerTests
             world.Peer, Watch, new(), health => seen.Writer.WriteAsync(health.Status), Long, Cancellation);
         Assert.Equal(ServingStatus.Serving, await seen.Reader.ReadAsync(Cancellation).AsTask().WaitAsync(Long, Cancellation));
 
-        world.Server.Refusal = () => "removed";
+        world.Filter.Refusal = "removed";
 
         Assert.Equal(ServingStatus.NotServing, await seen.Reader.ReadAsync(Cancellation).AsTask().WaitAsync(Long, Cancellation));
         var health = await world.Client.CallAsync(world.Peer, Check, new() { Service = Echo.Service }, Long, Cancellation);

@@ -62,7 +62,7 @@ public class RpcTests
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var (clock, begun) = (new FakeClock(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         await using var world = await StartAsync([Waiting(told, begun.SetResult)], time: clock);
-        using var client = new RpcClient(new CallProof([""], () => null), clock, null);
+        using var client = NewClient(clock);
         var call = client.CallAsync(world.Peer, Greet, new StringValue(), TimeSpan.FromSeconds(1), Cancellation);
         await begun.Task.WaitAsync(Long, Cancellation);
 
@@ -101,7 +101,7 @@ public class RpcTests
     [Fact]
     public async Task A_peer_that_is_away_is_a_status()
     {
-        using var client = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null);
+        using var client = NewClient();
         var answer = await client.CallAsync(new HostPort("127.0.0.1", Loopback.FreePort()), Greet, new StringValue(), Long, Cancellation);
         Assert.Equal(GrpcCode.Unavailable, answer.Status.Code);
     }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Security;
 using Trefoil.Unit.Testing;
 
 namespace Trefoil.Unit.Rpc;
@@ -26,17 +27,26 @@ internal sealed class RpcWorld : IAsyncDisposable
 
     public HostPort Peer => new("127.0.0.1", ((IPEndPoint)_listener.LocalEndpoint).Port);
 
+    public FakeCallFilter Filter { get; private init; } = null!;
+
     /// <summary>Exceptions that calls ended in.</summary>
     public List<Exception> Faults { get; private init; } = [];
 
     public static async Task<RpcWorld> StartAsync(IReadOnlyList<RpcHandler> handlers, string secret = "", string clientSecret = "", TimeProvider? time = null)
     {
         var (listener, faults) = (Loopback.Listen(), new List<Exception>());
+        time ??= TimeProvider.System;
+        var guard = new RpcGuard(new CallProof([secret], () => null), AccessControl.Open(time), new());
+        var filter = new FakeCallFilter();
         var server = await RpcServer.StartAsync(
-            (IPEndPoint)listener.LocalEndpoint, new CallProof([secret], () => null), time ?? TimeProvider.System, faults.Add, CancellationToken.None);
+            (IPEndPoint)listener.LocalEndpoint, guard, filter, time, faults.Add, CancellationToken.None);
         server.Add(handlers);
-        return new RpcWorld(listener, server, new RpcClient(new CallProof([clientSecret], () => null), TimeProvider.System, null)) { Faults = faults };
+        return new RpcWorld(listener, server, NewClient(secret: clientSecret)) { Faults = faults, Filter = filter };
     }
+
+    /// <summary>The client of a program that is no node.</summary>
+    public static RpcClient NewClient(TimeProvider? time = null, string secret = "") =>
+        new(new CallProof([secret], () => null), time ?? TimeProvider.System, security: null, () => RpcClient.NoNode);
 
     public async ValueTask DisposeAsync()
     {

@@ -27,7 +27,7 @@ internal sealed class ServedCluster : IAsyncDisposable
     {
         Ranges = ranges;
         _time = time;
-        _calls = new(new CallProof([""], () => null), time, null);
+        _calls = RpcWorld.NewClient(time);
     }
 
     /// <summary>What the cluster has agreed on; nodes know of changes once they are shown.</summary>

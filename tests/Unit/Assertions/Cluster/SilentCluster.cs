@@ -3,6 +3,7 @@ using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Service;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
+using Trefoil.Unit.Rpc;
 
 namespace Trefoil.Unit.Assertions.Cluster;
 
@@ -19,7 +20,7 @@ internal sealed class SilentCluster : IDisposable
         AssertionService service, Func<ClusterMap> look, TimeProvider? time = null,
         Func<Func<RequestId, TopologyCommand>, CancellationToken, ValueTask<CommandResult>>? propose = null)
     {
-        _calls = new RpcClient(new CallProof([""], () => null), time ?? TimeProvider.System, null);
+        _calls = RpcWorld.NewClient(time);
         propose ??= (_, _) => throw new InvalidOperationException("nothing is agreed on here");
         var access = new ClusterAccess(_ => look(), propose, new SyncClient(_calls));
         View = new AssertionCluster(service, access, time ?? TimeProvider.System);

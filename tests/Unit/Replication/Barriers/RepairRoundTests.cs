@@ -21,7 +21,7 @@ public sealed class RepairRoundTests
 
     public RepairRoundTests()
     {
-        _round = new(new("points", _ => 1), _barriers, new Prng(1)) { IsUp = _ => _arePeersUp };
+        _round = new(new("points", _ => 1), _barriers, _ => _arePeersUp, new Prng(1));
         _round.Follow(_map, [Target(Shared, 2), Target(Shared, 3), Target(Foreign, 4)], _now);
     }
 

@@ -17,7 +17,8 @@ public sealed class HintDeliveryTests : IDisposable
 
     public HintDeliveryTests()
     {
-        _store = ((HintOpenResult.Opened)HintStore.Open(new MemoryDisk(), "hints", new HintLimits(), new Prng(1))).Store;
+        var opened = HintStore.Open(new MemoryDisk(), "hints", new HintLimits(), () => true, new Prng(1));
+        _store = ((HintOpenResult.Opened)opened).Store;
         _delivery = new HintDelivery(_store, _routes);
         _store.Add(Target, [7], 0);
         _store.Commit();

@@ -182,7 +182,8 @@ public sealed class HintStoreTests : IDisposable
         return true;
     }).Check(Seeded.Config.WithMaxTest(Soak.Times(100, 5000)));
 
-    private static HintStore Open(HintLimits limits, MemoryDisk disk) => HintStore.Open(disk, "wal/hints", limits, new Prng(1)) switch
+    private static HintStore Open(HintLimits limits, MemoryDisk disk) => HintStore.Open(
+        disk, "wal/hints", limits, () => true, new Prng(1)) switch
     {
         HintOpenResult.Opened(var store) => store,
         var refused => throw new InvalidOperationException(refused.ToString()),

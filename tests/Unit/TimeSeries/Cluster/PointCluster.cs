@@ -186,7 +186,7 @@ internal sealed class PointCluster : IAsyncDisposable
 
         public TimeSeriesService Service { get; }
 
-        public RpcClient Calls { get; } = new(new CallProof([""], () => null), TimeProvider.System, null);
+        public RpcClient Calls { get; } = RpcWorld.NewClient();
 
         public SchemaAnswers Agreed { get; }
 
@@ -223,7 +223,7 @@ internal sealed class PointCluster : IAsyncDisposable
 
         public void Join() => Replication = PointReplication.Start(
             Service, _router, Read, new NodeConfig(), NullLogger.Instance,
-            new MemoryDisk(), new Prng(1), TimeProvider.System, error => throw error, () => new(new CallProof([""], () => null), TimeProvider.System, null),
+            new MemoryDisk(), new Prng(1), TimeProvider.System, error => throw error, () => RpcWorld.NewClient(),
             _ => false, out _)!;
 
         public void Observe(HybridTime at) => Interlocked.Exchange(ref _ticks, Math.Max(_ticks, at.PhysicalMs));

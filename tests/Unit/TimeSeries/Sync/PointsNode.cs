@@ -1,6 +1,8 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
@@ -25,10 +27,16 @@ internal sealed class PointsNode : IAsyncDisposable
     private readonly RpcWorld _calls;
     private readonly ShardAnswers _answers;
     private readonly ShardClient _client;
+    private readonly BarrierService _polls = new();
+    private BarrierDriver? _barriers;
     private ShardSyncer? _syncer;
 
-    private PointsNode(int number, TimeSeriesService service, ShardAnswers answers, RpcWorld calls) =>
-        (Number, Service, _answers, _calls, _client) = (number, service, answers, calls, new ShardClient(calls.Client, Member(number), Placement));
+    private PointsNode(int number, TimeSeriesService service, ShardAnswers answers, RpcWorld calls)
+    {
+        (Number, Service, _answers, _calls) = (number, service, answers, calls);
+        _client = new ShardClient(calls.Client, Member(number), Placement);
+        calls.Server.Add(_polls.Handlers);
+    }
 
     public int Number { get; }
 
@@ -93,22 +101,39 @@ internal sealed class PointsNode : IAsyncDisposable
         _client.AskAsync(other.Record.Rpc, request, CancellationToken.None);
 
     /// <summary>Compares with others from now on, by itself.</summary>
-    public void Compare(ShardRouter map, Action? beforeCall = null) => _syncer = new ShardSyncer(
-        new SyncSurroundings(
-            () => map, () => new HybridTime(1_000_000, 0, Member(Number)), _answers.AnswerAsync,
-            (peer, request, ended) =>
-            {
-                beforeCall?.Invoke();
-                return _client.AskAsync(peer, request, ended);
-            },
-            (outcome, _) => outcome is ShardOutcome.LetGo(var shard, var digest) ? Service.Pump.LetGoAsync(shard, digest) : Task.CompletedTask, (_, _) => { },
-            () => Service.Store.Rules),
-        new Prng((ulong)Number), TimeProvider.System, Task.CompletedTask, _ => { });
+    public void Compare(ShardRouter map, Action? beforeCall = null)
+    {
+        _barriers = NodeBarriers.Of(RangeKind.TimeSeries, () => map.Ownership, id => map.Find(id)?.Rpc);
+        _polls.Open(RangeKind.TimeSeries, _barriers);
+        var surroundings = new SyncSurroundings(
+            () => map, () => new HybridTime(1_000_000, 0, Member(Number)), _answers.AnswerAsync, CallAsync, ActAsync,
+            (_, _) => { }, () => Service.Store.Rules)
+        {
+            TakeLack = () => false,
+            IsUp = _ => true,
+            Barriers = _barriers,
+            PullSchema = (_, _) => Task.CompletedTask,
+            Promote = (_, _) => throw new InvalidOperationException("No node learns a shard here."),
+        };
+        _syncer = new(surroundings, new Prng((ulong)Number), TimeProvider.System, Task.CompletedTask, _ => { });
+
+        Task<ShardAnswer> CallAsync(HostPort peer, ShardRequest request, CancellationToken ended)
+        {
+            beforeCall?.Invoke();
+            return _client.AskAsync(peer, request, ended);
+        }
+
+        Task ActAsync(ShardOutcome outcome, CancellationToken ended) =>
+            outcome is ShardOutcome.LetGo(var shard, var digest)
+                ? Service.Pump.LetGoAsync(shard, digest)
+                : Task.CompletedTask;
+    }
 
     public async ValueTask DisposeAsync()
     {
         await (_syncer?.DisposeAsync() ?? ValueTask.CompletedTask);
         await _calls.DisposeAsync();
+        _barriers?.Dispose();
         Service.Dispose();
         _batches.Dispose();
     }

@@ -48,7 +48,7 @@ public sealed class ShardComparisonsTests
         }
 
         _now += TimeSpan.FromSeconds(10);
-        node.End(slow, _now);
+        node.Finish(slow, _now);
 
         Assert.Null(node.Begin(_now + TimeSpan.FromSeconds(199), Clock));
         node.Round.CompareAll(_now);
@@ -84,7 +84,7 @@ public sealed class ShardComparisonsTests
         }
 
         _dead.UnionWith([1, 2]);
-        node.End(first, _now);
+        node.Finish(first, _now);
         Pass(node, map, 3, seconds: 120);
         Assert.False(node.HasCaughtUp);
         Assert.Equal("copying 1 of 2 ranges", node.Round.Progress?.Step);
@@ -144,14 +144,14 @@ public sealed class ShardComparisonsTests
         Assert.Empty(_outcomes); // a node that has not heard of it may have written to the others only
 
         Pass(node, map, 3, seconds: 3);
-        Assert.Equal(["CaughtUp { Shard = 0 }"], _outcomes.Distinct());
+        Assert.Equal(["promote 0"], _outcomes.Distinct());
 
         _outcomes.Clear();
         _dead.Add(2);
         Pass(NewNode(), map, 3, seconds: 10);
         Assert.Empty(_outcomes); // one of two is no majority
         Pass(NewNode(), three, 4, seconds: 10);
-        Assert.Equal(["CaughtUp { Shard = 0 }"], _outcomes.Distinct()); // from two of three
+        Assert.Equal(["promote 0"], _outcomes.Distinct()); // from two of three
         _outcomes.Clear();
         _dead.Add(3);
         Pass(NewNode(), three, 4, seconds: 10);
@@ -262,11 +262,13 @@ public sealed class ShardComparisonsTests
                     : _nodes[peer].Answer(step.Request));
             }
 
-            foreach (var outcome in node.End(comparison, _now))
+            foreach (var outcome in node.Finish(comparison, _now))
             {
                 _outcomes.Add($"{outcome}");
                 Assert.True(outcome is not ShardOutcome.LetGo(var shard, var digest) || _nodes[place].LetGo(shard, digest));
             }
+
+            _outcomes.AddRange(node.Round.Promotions.Ready.Select(range => $"promote {range.Shard}"));
         }
     }
 }
