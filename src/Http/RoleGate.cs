@@ -4,17 +4,17 @@ namespace Trefoil.Http;
 /// progress. Thread-safe.</summary>
 /// <remarks>A write is counted before it reads the role. So once the role refuses writes and none is counted, no
 /// further write can be stored.</remarks>
-internal sealed class RoleGate
+internal sealed class RoleGate(Func<string?> writeRefusal, Func<string?> readRefusal)
 {
     private int _writes;
 
+    public bool HasWrites => Interlocked.CompareExchange(ref _writes, 0, 0) > 0;
+
     /// <summary>Why clients cannot write; null if they can.</summary>
-    public Func<string?> WriteRefusal { get; init; } = static () => null;
+    public string? WriteRefusal() => writeRefusal();
 
     /// <summary>Why clients cannot read; null if they can.</summary>
-    public Func<string?> ReadRefusal { get; init; } = static () => null;
-
-    public bool HasWrites => Interlocked.CompareExchange(ref _writes, 0, 0) > 0;
+    public string? ReadRefusal() => readRefusal();
 
     /// <summary>Counts a write until the result is disposed, also one that is refused.</summary>
     public Write BeginWrite()

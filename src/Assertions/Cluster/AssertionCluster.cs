@@ -89,18 +89,9 @@ internal sealed class AssertionCluster : IDisposable
     internal Action? MapChanged { get; set; }
 
     /// <summary>Why this node's clock is untrusted, so that it accepts no writes; null if the clock is fine.</summary>
-    public string? ClockProblem { get => field ?? ClockDoubt(); set; }
+    public string? ClockProblem { get => field ?? Host.ClockDoubt; set; }
 
-    /// <summary>The <see cref="ClockProblem"/> of a clock that no peer has confirmed yet.</summary>
-    internal Func<string?> ClockDoubt { get; init; } = static () => null;
-
-    /// <summary>Why this node serves no claims, e.g. before joining or after leaving; null if it serves them.</summary>
-    internal Func<string?> NotJoined { get; init; } = static () => null;
-
-    internal DiskGate Disk { get; init; } = new();
-
-    /// <summary>Whether a node's disk is too full for new claims.</summary>
-    internal Func<NodeId, bool> LacksRoom { get; init; } = static _ => false;
+    internal IClaimHost Host => _service.Host;
 
     /// <inheritdoc cref="Storage.Files.CopyGate.TakeLack"/>
     internal bool TakeLack() => _service.Pump.Room.TakeLack();
@@ -109,7 +100,7 @@ internal sealed class AssertionCluster : IDisposable
     internal Invalid? RoomProblem(ClusterMap map, AckLevel level, RangeDescriptor? range)
     {
         var count = CopyCount.For(map, level, range);
-        var full = count.Serving.Count(LacksRoom);
+        var full = count.Serving.Count(Host.LacksRoom);
         return full == 0 || count.Serving.Count - full >= Math.Max(count.Needed, map.MinCopies) ? null : DiskFull;
     }
 

@@ -17,6 +17,7 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
     private readonly Action<string, Exception> _failed;
     private readonly ApiMetrics _metrics = new();
     private readonly RequestMetrics _requests;
+    private readonly Func<IReadOnlyList<string>> _unready;
     private readonly BodyBudget _bodies;
     private readonly ApiLimits _limits;
     private readonly CancellationTokenSource _stopping = new();
@@ -25,9 +26,12 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
     private volatile IReadOnlyList<Route> _routes;
 
     /// <summary>Creates a node's API. <c>cluster</c> may be called on any thread. <c>failed</c> receives a
-    /// request's id and the exception that ended it.</summary>
-    public AssertionApi(Func<ClusterView> cluster, ApiLimits limits, Action<string, Exception> failed)
+    /// request's id and the exception that ended it. <c>unready</c> says why the node as a whole is not ready.</summary>
+    public AssertionApi(
+        Func<ClusterView> cluster, Func<IReadOnlyList<string>> unready, ApiLimits limits,
+        Action<string, Exception> failed)
     {
+        _unready = unready;
         (_cluster, _limits, _bodies, _failed) = (cluster, limits, new BodyBudget(limits.BodyMemory), failed);
         _requests = _metrics.Register(Metrics);
         _routes = RouteTable.Of(this, service: null, cluster: null, _metrics, _stopping.Token);
@@ -43,9 +47,6 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
     internal Timings Queries { get; init; } = new();
 
     internal Timings Writes { get; init; } = new();
-
-    /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
-    internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
 
     internal HttpGuard Guard { get; init; } = HttpGuard.Open();
 
@@ -88,7 +89,7 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
     internal IReadOnlyList<string> NotReady() =>
         _service is null && !IsOff ? ["recovering: loading assertions from disk"]
         : _stopping.IsCancellationRequested ? ["stopping"]
-        : Unready() is [_, ..] reasons ? reasons
+        : _unready() is [_, ..] reasons ? reasons
         : [.. _cluster().NotReady, .. _routing?.Cluster.NotReady ?? []];
 
     internal ClusterView Cluster() => _cluster();

@@ -82,7 +82,8 @@ internal sealed class ContentRouting(AssertionCluster cluster)
 
     /// <summary>Null if enough owners of each range have room on their disks.</summary>
     public Invalid? RoomProblem(Exchange exchange, AckLevel level, IEnumerable<RangeDescriptor?> ranges) =>
-        cluster.LacksRoom(exchange.Map.Self) || exchange.Map.Peers.Any(peer => cluster.LacksRoom(peer.Id))
+        cluster.Host.LacksRoom(exchange.Map.Self)
+        || exchange.Map.Peers.Any(peer => cluster.Host.LacksRoom(peer.Id))
             ? ranges.Distinct().Select(range => cluster.RoomProblem(exchange.Map, level, range)).OfType<Invalid>().FirstOrDefault()
             : null;
 

@@ -128,7 +128,7 @@ internal sealed class FeedRoute(AssertionService service, AssertionCluster clust
 
         exchange.Passage = passage;
         exchange.Map = await cluster.MapSinceAsync(passage.RangesVersion, exchange.Aborted);
-        if (!exchange.Map.AnswersAlone || cluster.NotJoined() is not null)
+        if (!exchange.Map.AnswersAlone || cluster.Host.NotJoined is not null)
         {
             await exchange.RefuseAsync(ProblemCodes.NotCaughtUp, "this node is catching up");
             return;

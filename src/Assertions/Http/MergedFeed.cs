@@ -123,7 +123,7 @@ internal sealed class MergedFeed(
     {
         _map = map;
         var isAlone = request.IsFinite ? _map.ServesAll : _map.OwnsAll;
-        if (cluster.NotJoined() is { } reason)
+        if (cluster.Host.NotJoined is { } reason)
         {
             return new(ProblemCodes.Starting, "", reason);
         }

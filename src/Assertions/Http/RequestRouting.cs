@@ -48,14 +48,14 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
             return;
         }
 
-        var stall = cluster.Disk.Enter(exchange.Context, out var entry);
+        var stall = cluster.Host.Disk.Enter(exchange.Context, out var entry);
         using var entered = entry;
-        using var write = route.IsWrite ? service.Role.BeginWrite() : default;
-        if ((stall ?? cluster.NotJoined()) is { } reason)
+        using var write = route.IsWrite ? service.Host.Role.BeginWrite() : default;
+        if ((stall ?? cluster.Host.NotJoined) is { } reason)
         {
             await exchange.RefuseAsync(new Invalid(ProblemCodes.Starting, "", reason));
         }
-        else if ((write.Refusal ?? service.Role.ReadRefusal()) is { } role)
+        else if ((write.Refusal ?? service.Host.Role.ReadRefusal()) is { } role)
         {
             await exchange.RefuseAsync(new Invalid(ProblemCodes.NotActive, "", role));
         }
@@ -185,7 +185,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
         }
 
         // The client may also have moved here from this standby's source.
-        if (home is null && min.PhysicalMs <= service.SourceThroughMs())
+        if (home is null && min.PhysicalMs <= service.Host.SourceThroughMs)
         {
             return null;
         }

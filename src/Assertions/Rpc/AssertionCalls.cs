@@ -37,7 +37,7 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             return Refused(invalid);
         }
 
-        using var write = service.Role.BeginWrite();
+        using var write = service.Host.Role.BeginWrite();
         if (write.Refusal is { } role)
         {
             return new GrpcStatus(GrpcCode.Unavailable, role);
@@ -50,7 +50,7 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             return await PassOnAsync(map!.OwnersOf(range), request, ended);
         }
 
-        if (cluster?.NotJoined() is { } reason)
+        if (cluster?.Host.NotJoined is { } reason)
         {
             return new GrpcStatus(GrpcCode.Unavailable, reason);
         }
@@ -224,7 +224,7 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             ?? service.Signatures.CheckUnsigned(claim!.Agent) ?? service.CheckUpdate(claim!);
 
     private GrpcStatus? ReadRefusal() =>
-        service.Role.ReadRefusal() is { } reason ? new GrpcStatus(GrpcCode.Unavailable, reason) : null;
+        service.Host.Role.ReadRefusal() is { } reason ? new GrpcStatus(GrpcCode.Unavailable, reason) : null;
 
     private bool Contains(AssertionId id)
     {

@@ -3,7 +3,6 @@ using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
-using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc.Barriers;
@@ -35,8 +34,11 @@ internal sealed class AssertionService : IDisposable
     /// <paramref name="store"/>.</summary>
     /// <remarks><paramref name="clock"/> must be strictly increasing, even across restarts; <paramref name="time"/> is
     /// the wall clock. <paramref name="diskFailed"/> is called on a disk failure and must end the process.</remarks>
-    public AssertionService(AssertionStore store, NodeId self, Func<HybridTime> clock, TimeProvider time, Action<IOException> diskFailed)
+    public AssertionService(
+        AssertionStore store, NodeId self, IClaimHost host, Func<HybridTime> clock, TimeProvider time,
+        Action<IOException> diskFailed)
     {
+        Host = host;
         (_store, _clock, _time, Self, WallClock) = (store, clock, time, self, time);
         _visible = _last = clock();
         store.Rivals.UnknownThrough = (_last with { PhysicalMs = _last.PhysicalMs + SkewMs }).Packed;
@@ -51,17 +53,7 @@ internal sealed class AssertionService : IDisposable
     /// <summary>Which writes of clients must be signed.</summary>
     internal SignaturePolicy Signatures { get; init; }
 
-    /// <summary>The cluster's <see cref="FeatureLevel"/>.</summary>
-    internal Func<int> Level { get; init; } = static () => FeatureLevel.Newest;
-
-    internal RoleGate Role { get; init; } = new();
-
-    /// <summary>The Unix time through which this cluster has the claims of its present or former source; 0 if it had
-    /// none.</summary>
-    internal Func<long> SourceThroughMs { get; init; } = static () => 0;
-
-    /// <summary>Whether the disk is hung, in which case reading the clock would block.</summary>
-    internal Func<bool> DiskHangs { get; init; } = static () => false;
+    internal IClaimHost Host { get; }
 
     internal ContestedIndexer Indexer { get; }
 
@@ -116,7 +108,8 @@ internal sealed class AssertionService : IDisposable
     /// <summary>History through this time (Unix ms) is final: no owner will accept anything older.</summary>
     /// <remarks>It is 0 unless the cluster is active, because a standby takes its source's claims with their
     /// times.</remarks>
-    public long StableThroughMs => Role.WriteRefusal() is null ? Math.Min(AcceptedThroughMs, OthersThroughMs) : 0;
+    public long StableThroughMs =>
+        Host.Role.WriteRefusal() is null ? Math.Min(AcceptedThroughMs, OthersThroughMs) : 0;
 
     /// <summary>The time through which this node has all that other owners accepted. Set by repair.</summary>
     public long OthersThroughMs { get => Interlocked.Read(ref _othersThroughMs); set => Interlocked.Exchange(ref _othersThroughMs, value); }
@@ -127,7 +120,7 @@ internal sealed class AssertionService : IDisposable
     {
         get
         {
-            var throughMs = (DiskHangs() ? Visible : Stored()).PhysicalMs;
+            var throughMs = (Host.DiskHangs ? Visible : Stored()).PhysicalMs;
             lock (_visibleGate)
             {
                 return Math.Min(throughMs, _unsettled.First?.Value ?? throughMs) - 1;
@@ -163,7 +156,7 @@ internal sealed class AssertionService : IDisposable
 
     /// <inheritdoc cref="Rivals.Of"/>
     internal Dictionary<int, ulong> RivalsOf(IReadOnlyList<Record> records) =>
-        Level() >= FeatureLevel.Restamps ? _store.Rivals.Of(records, NowMs) : [];
+        Host.Level >= FeatureLevel.Restamps ? _store.Rivals.Of(records, NowMs) : [];
 
     /// <summary>Opens a single-threaded reader of the committed state; dispose it. <paramref name="only"/> filters the
     /// subjects in its lists and counts, unless it is null.</summary>

@@ -18,10 +18,15 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
     {
         var (config, status) = (node.Config, node.Status);
         var hasSeeds = config.HasOtherSeeds && node.Cluster is ConsensusClusterSource;
-        node.Queries = new(new((request, fault) => NodeLog.PointRequestFaulted(node.Log, request, fault)) { Guard = node.Guard });
+        node.Queries = new(new(
+            node.PointPort(model: null), (request, fault) => NodeLog.PointRequestFaulted(node.Log, request, fault))
+        {
+            Guard = node.Guard,
+        });
         node.Stops.Push(Shutdown.Step(node.Queries.Dispose));
         var api = new AssertionApi(
-            () => ClusterViews.Of(node.Cluster, hasSeeds), ClaimLimits.Of(config), (request, fault) =>
+            () => ClusterViews.Of(node.Cluster, hasSeeds), () => status.Unready(), ClaimLimits.Of(config),
+            (request, fault) =>
             {
                 status.Damage.Notice(ModelStore.Claims, fault);
                 NodeLog.RequestFaulted(node.Log, request, fault);
@@ -29,7 +34,6 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
         {
             Guard = node.Guard,
             InfluxQl = node.Queries.Enter,
-            Unready = () => status.Unready(),
             Queries = node.Probes.Assertions.Queries,
             Writes = node.Probes.Assertions.Writes,
         };

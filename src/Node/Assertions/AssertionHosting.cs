@@ -96,28 +96,17 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             return failure ?? ModelStore.Claims.Refused(((StoreOpenResult.Refused)store!).Refusal);
         }
 
-        _service = new AssertionService(recovered, source.Self, clock.Read, time, node.DiskFailed)
+        _service = new AssertionService(recovered, source.Self, new ClaimHost(node), clock.Read, time, node.DiskFailed)
         {
             Signatures = new(_config.Security.RequiresSignatures),
-            DiskHangs = () => node.Status.Disk.Stall is not null,
             WallClock = SteadyClock.WallOf(time),
-            Role = node.Role.Claims,
-            SourceThroughMs = () => node.Role.Current.Applied.ClaimsMs,
-
-            // The nodes of a static cluster share no assertions.
-            Level = () => FeatureLevel.Of(source.Topology, source is StaticClusterSource),
         };
         _service.Pump.Room = new(node.Status.Room.Disk);
         _clock = clock;
         _calls = PeerCalls.NewClient(node);
         _records = new SyncClient(_calls);
-        _cluster = new AssertionCluster(_service, new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records), time)
-        {
-            NotJoined = () => node.Status.Refusal ?? node.Status.LostClaims,
-            ClockDoubt = () => node.Status.Clock.WriteRefusal(RangeKind.Assertions),
-            Disk = node.Status.Requests,
-            LacksRoom = node.Status.Room.LacksRoom,
-        };
+        var access = new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records);
+        _cluster = new AssertionCluster(_service, access, time);
         _cluster.Http.Dialer = node.Security.Tls?.Dialer;
         source.TopologyChanged += _cluster.Changed;
         OpenBarriers(_cluster);
@@ -132,7 +121,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         Index(stops);
         port.Api.Open(_service, _cluster); // only now does the cluster know that this node must catch up
         new ClaimReads(_service, _ordered, () => _hints.Pending).AddTo(node.Backup);
-        new ClaimRestore(_service, _cluster, clock.Observe) { AwaitsAll = () => node.Role.Current.Kind != RoleKind.Standby }
+        new ClaimRestore(_service, _cluster, clock.Observe, () => node.Role.Current.Kind != RoleKind.Standby)
             .AddTo(node.Backup);
         NodeLog.AssertionsReady(
             _log, new HostPort(_config.Bind, _config.ApiPort).ToString(), _service.Counts.Claims, _service.Counts.Records,
@@ -212,7 +201,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     /// <summary>Stores hints for an unreachable member, outside all local ranges and hidden from reads.</summary>
     /// <remarks>A leaving node accepts none, because it may already have reported that it holds nothing.</remarks>
     private Task<bool> KeepAsync(NodeId target, IReadOnlyList<Record> records) =>
-        _cluster!.Map is var map && (map.Topology.IsLeaving(map.Self) || _cluster.LacksRoom(map.Self))
+        _cluster!.Map is var map && (map.Topology.IsLeaving(map.Self) || _cluster.Host.LacksRoom(map.Self))
         ? Task.FromResult(false)
         : _hints!.KeepAsync(target, [.. records.Select(record => (ReadOnlyMemory<byte>)RecordCodec.Encode(record))]);
 

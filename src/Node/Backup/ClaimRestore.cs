@@ -11,14 +11,12 @@ namespace Trefoil.Node.Backup;
 
 /// <summary>Merges restored records into this node's ranges, and replicates them like any write.</summary>
 /// <remarks>It waits for every owner unless one is dead, so that all nodes give the same results after a restore.
-/// <paramref name="observe"/> advances the node's hybrid clock past a time.</remarks>
-internal sealed class ClaimRestore(AssertionService service, AssertionCluster cluster, Action<HybridTime> observe)
+/// <paramref name="observe"/> advances the node's hybrid clock past a time. <paramref name="awaitsAll"/> is false
+/// while a quorum is enough: a standby must not fall behind because one of its nodes is slow.</remarks>
+internal sealed class ClaimRestore(
+    AssertionService service, AssertionCluster cluster, Action<HybridTime> observe, Func<bool> awaitsAll)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-
-    /// <summary>False while a quorum is enough: a standby must not fall behind because one of its nodes is
-    /// slow.</summary>
-    public Func<bool> AwaitsAll { get; init; } = static () => true;
 
     public void AddTo(BackupCalls calls) => calls.Writes[ClaimMessages.Merge] = MergeAsync;
 
@@ -31,7 +29,7 @@ internal sealed class ClaimRestore(AssertionService service, AssertionCluster cl
         var entries = ClaimMessages.ReadEntries(request.ToArray()) ?? throw BackupRefusal.Malformed(
             $"the body is not a list of at most {ClaimMessages.MaxEntries} records of assertions");
         var map = cluster.Map;
-        if ((cluster.NotJoined() ?? cluster.ClockProblem) is { } problem)
+        if ((cluster.Host.NotJoined ?? cluster.ClockProblem) is { } problem)
         {
             throw BackupRefusal.Busy(problem);
         }
@@ -83,7 +81,7 @@ internal sealed class ClaimRestore(AssertionService service, AssertionCluster cl
             return;
         }
 
-        var level = AwaitsAll() && CanReach(AckLevel.All) ? AckLevel.All : AckLevel.Quorum;
+        var level = awaitsAll() && CanReach(AckLevel.All) ? AckLevel.All : AckLevel.Quorum;
         if (writes.Exists(write => cluster.RoomProblem(map, level, write.Range) is not null))
         {
             throw BackupRefusal.DiskFull();

@@ -14,6 +14,7 @@ using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Node.Context;
 
@@ -73,6 +74,13 @@ internal sealed record NodeContext(
 
     /// <summary>What this node adds to TREFOIL.PEER.</summary>
     public IEnumerable<KeyValuePair<string, string>> PeerFields() => Status.Fields().Concat(Restore.Fields());
+
+    /// <summary>For the routes of points, which are ready once <paramref name="model"/> is, or all models.</summary>
+    public PortStatus PointPort(IDataModel? model) => new(
+        NotJoined: () => Status.Refusal ?? Status.LostPoints ?? Status.Clock.PointRefusal(),
+        Unready: () => Status.Unready(model),
+        Role.Points,
+        Status.Requests);
 
     public IPEndPoint Endpoint(int port) => new(IPAddress.Parse(Config.Bind), port);
 

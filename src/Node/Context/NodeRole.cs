@@ -60,11 +60,9 @@ internal sealed class NodeRole
     public long RetentionMs(long nowMs) =>
         Current is { Follows: true } role ? Math.Min(nowMs, role.Applied.PointsMs) : nowMs;
 
-    private RoleGate GateOf(Func<Known, string?> restore) => new()
-    {
-        WriteRefusal = () => Current.WriteRefusal ?? restore(Now),
-        ReadRefusal = () => Current.ReadRefusal ?? restore(Now),
-    };
+    private RoleGate GateOf(Func<Known, string?> restore) => new(
+        writeRefusal: () => Current.WriteRefusal ?? restore(Now),
+        readRefusal: () => Current.ReadRefusal ?? restore(Now));
 
     private sealed class Known(Topology seen, Topology newest)
     {

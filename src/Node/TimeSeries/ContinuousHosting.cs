@@ -21,7 +21,8 @@ internal static class ContinuousHosting
             View = () =>
             {
                 var now = map();
-                var mayWrite = api.Obstacle is null && !service.IsClockDoubted() && api.Role.WriteRefusal() is null;
+                var mayWrite =
+                    api.Obstacle is null && !service.Host.IsClockDoubted && api.Status.Role.WriteRefusal() is null;
                 return new RunnerView(
                     now.Self, [.. now.Nodes.Select(each => each.Id).Where(id => id == now.Self || isUp(id))],
                     mayWrite && (now.Nodes.Count == 1 || hasCaughtUp()));

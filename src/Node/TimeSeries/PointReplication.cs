@@ -42,11 +42,11 @@ internal sealed class PointReplication : IAsyncDisposable
     public static PointReplication? Start(
         TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, NodeConfig config, ILogger log,
         IDisk disk, Prng random, TimeProvider time, Action<IOException> diskFailed, Func<RpcClient> newClient,
-        Func<NodeId, bool> lacksRoom, out string refusal)
+        out string refusal)
     {
         refusal = "";
         var limits = config.Hints with { LongestPause = LongestPause };
-        var opened = HintStore.Open(disk, Hints, limits, mayExpire: () => !service.IsClockDoubted(), random);
+        var opened = HintStore.Open(disk, Hints, limits, mayExpire: () => !service.Host.IsClockDoubted, random);
         if (opened is not HintOpenResult.Opened { Store: var store })
         {
             refusal = HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints);
@@ -71,13 +71,14 @@ internal sealed class PointReplication : IAsyncDisposable
         {
             HintBytes = () => hints.Bytes,
             KeepOnlyCopy = (node, points) => KeepAsync(node, points, expires: false),
-            LacksRoom = lacksRoom,
         };
         return new PointReplication(peers, hints, coordinator);
 
         // Hints for a full node would fill this one too. Anti-entropy repair brings it the points.
         Task<bool> KeepAsync(NodeId node, ReadOnlyMemory<byte> points, bool expires) =>
-            lacksRoom(node) || lacksRoom(router().Self) ? Task.FromResult(false) : hints.KeepAsync(node, [points], expires);
+            service.Host.LacksRoom(node) || service.Host.LacksRoom(router().Self)
+                ? Task.FromResult(false)
+                : hints.KeepAsync(node, [points], expires);
 
         Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended)
         {

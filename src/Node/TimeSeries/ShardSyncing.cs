@@ -46,7 +46,7 @@ internal sealed class ShardSyncing(
         stops.Push(Shutdown.Step(driver.Dispose));
         WakeOnNewMap(driver.Wake);
         node.Calls.Add([.. new SchemaCalls(answers).Handlers, driver.Handler]);
-        peers.Advise(service.Queries, answers, isOrdered: () => driver.IsOrdered);
+        service.Answers = answers;
         _askSchema = (peer, step, ended) =>
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request) : peers.AskAsync(peer, step.Request, ended);
         var syncer = new SchemaSyncer(map, answers, peers, Tell, NewPrng(), node.Time, Tell);

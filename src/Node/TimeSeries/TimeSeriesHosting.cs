@@ -152,16 +152,12 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
 
     private async Task<StartFailure?> ListenAsync(CancellationToken cancellation)
     {
-        _api = new TimeSeriesApi((request, fault) =>
+        _api = new TimeSeriesApi(node.PointPort(this), (request, fault) =>
         {
             node.Status.Damage.Notice(ModelStore.Points, fault);
             NodeLog.PointRequestFaulted(_log, request, fault);
         })
         {
-            NotJoined = () => node.Status.Refusal ?? node.Status.LostPoints ?? node.Status.Clock.PointRefusal(),
-            Disk = node.Status.Requests,
-            Role = node.Role.Points,
-            Unready = () => node.Status.Unready(this),
             Guard = node.Guard,
             Grace = QueryGrace,
             Limits = PointLimits.OfPort(_config),
@@ -206,7 +202,9 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
         }
 
         _hold = node.Status.Room.Holds.Open(node.Disk, Log, HoldReport.Points, () => node.Cluster.Self);
-        var opened = ModelStore.Points.TryRead(() => TimeSeriesStore.Open(node.Disk, Log, _ordered, NewStoreOptions()), out var failure);
+        var storeHost = new PointStoreHost(node, _reclaimer!);
+        var opened = ModelStore.Points.TryRead(
+            () => TimeSeriesStore.Open(node.Disk, Log, _ordered, NewStoreOptions(), storeHost), out var failure);
         if (opened is not StoreOpenResult.Opened { Store: var store, Report: var report })
         {
             return failure ?? ModelStore.Points.Refused(((StoreOpenResult.Refused)opened!).Refusal);
@@ -216,17 +214,17 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
         var agreed = _agreed = _staticPeers is not null ? null : new AgreedShards(
             node.Cluster, Announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0,
             Announcement.Of(_config), () => store.Position ?? _outdated.Assumed);
-        Func<ShardRouter> shards = () => agreed?.Current ?? node.StaticShards!.Router;
+        var host = new PointHost(node, agreed);
+        Func<ShardRouter> shards = () => host.Shards;
         Connect(store, shards, clock);
-        _service = NewService(store, shards, clock, agreed);
+        _service = NewService(store, host, clock);
         var syncing = new ShardSyncing(node, _service, shards, clock, _stops)
         {
             IsUp = IsUp,
             Outdated = _outdated,
         };
         ServeBackups(syncing, shards);
-        _continuous =
-            ContinuousHosting.Start(node, _api, _service, _peers!, shards, IsUp, () => _syncer?.HasCaughtUp == true);
+        _continuous = ContinuousHosting.Start(node, _api, _service, _peers!, shards, IsUp, HasCaughtUp);
         node.Points = this;
         if (agreed is null)
         {
@@ -249,31 +247,19 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
         return null;
     }
 
-    private TimeSeriesService NewService(
-        TimeSeriesStore store, Func<ShardRouter> shards, ClockFile clock, AgreedShards? agreed)
+    private TimeSeriesService NewService(TimeSeriesStore store, PointHost host, ClockFile clock)
     {
         var time = node.Time;
         store.Backlog = new ChangeBacklog(time);
         store.Removed = _reclaimer!.Request;
-        store.Migration.IsReclaiming = () => _reclaimer.IsBusy;
-        store.Migration.HasRoom = () => node.Status.Room.Disk.Level == DiskLevel.Ample;
         var service = new TimeSeriesService(
-            store, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, _peers,
-            new() { MaxWaitingBytes = _api.Limits.QueueBytes, WallMs = RetentionMs })
+            store, host, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, _peers,
+            new() { MaxWaitingBytes = _api.Limits.QueueBytes })
         {
-            IsClockDoubted = () => node.Status.Clock.Doubt is not null,
-            ClockRefusal = node.Status.Clock.AdmitPoints,
-            QuorumClockRefusal = () => node.Status.Clock.BlockingDoubt,
-            Role = node.Role.StoredPoints,
-            Shards = shards,
-            BecomeSoleOwner = agreed is null ? null : agreed.BecomeSoleOwnerAsync,
             Barriers = _barriers,
         };
         service.Pump.Room = new(node.Status.Room.Disk);
         return service;
-
-        long RetentionMs() =>
-            node.Status.Clock.Doubt is null ? node.Role.RetentionMs(time.GetUtcNow().ToUnixTimeMilliseconds()) : 0;
     }
 
     /// <summary>Creates what calls other nodes.</summary>
@@ -290,23 +276,22 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
 
     private bool IsUp(NodeId peer) => _staticPeers?.IsUp(peer) ?? node.Cluster.IsUp(peer);
 
-    private int Level() => FeatureLevel.Of(node.Cluster.Topology, _staticPeers is not null);
+    private bool HasCaughtUp() => _syncer?.HasCaughtUp == true;
+
+    private bool IsCutOff(NodeId peer) => node.Control?.Source.IsCutOff(peer) == true || _barriers!.IsSilent(peer);
 
     private TimeSeriesOptions NewStoreOptions() => _config.PointLimits.Store with
     {
         Placement = _staticPeers?.Router.Placement,
         KeepsPlacement = _staticPeers is null,
-        ReportsRivals = () => Level() >= FeatureLevel.Restamps,
-        MayMigrate = () => Level() >= FeatureLevel.Oldest,
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         Hold = _hold,
     };
 
     private Gatherer NewGatherer(TimeSeriesStore store, Func<ShardRouter> shards) =>
-        new(store, _config.PointLimits.Queries, shards, () => _syncer?.HasCaughtUp == true, _calls!, node.Time)
+        new(store, _config.PointLimits.Queries, shards, HasCaughtUp, IsCutOff, _calls!, node.Time)
         {
             PrefersSelf = true,
-            IsCutOff = id => node.Control?.Source.IsCutOff(id) == true || _barriers!.IsSilent(id),
             Barriers = _barriers,
         };
 
@@ -434,7 +419,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
     {
         for (var isOpen = false; !shards.Needed.IsCompleted && !_stopping.IsCancellationRequested;)
         {
-            if (!isOpen && _api.NotJoined() is null && shards.IsAlone)
+            if (!isOpen && _api.Status.NotJoined() is null && shards.IsAlone)
             {
                 isOpen = true;
                 _api.Open(_service!);
@@ -465,7 +450,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         _replication = PointReplication.Start(
             service, shards, clock.Read, _config, _log, node.Disk, random, time, node.DiskFailed,
-            () => PeerCalls.NewClient(node), node.Status.Room.LacksRoom, out refusal);
+            () => PeerCalls.NewClient(node), out refusal);
         if (_replication is null)
         {
             return null;
@@ -480,7 +465,6 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
         var probe = node.Probes.TimeSeries;
         (probe.LagOf, probe.HintBytes) = (_replication.LagOf, _replication.Coordinator.HintBytes);
         probe.OwnLag = () => _barriers!.Lag;
-        _replication.Coordinator.IsUp = node.Cluster.IsUp;
         return _replication.Coordinator;
     }
 }

@@ -91,9 +91,8 @@ internal sealed class SimulatedPoints
             SealBatchBytes = 1000,
             ColdAfterNs = salt % 3 == 0 ? long.MaxValue : long.MinValue, // never, or after one seal without a point
             Salt = salt,
-            MayMigrate = () => salt % 5 > 1, // so that a later process often migrates the store
         };
-        var opened = TimeSeriesStore.Open(disk, Log, _ordered, options);
+        var opened = TimeSeriesStore.Open(disk, Log, _ordered, options, new StoreHost(MayMigrate: salt % 5 > 1));
         if (opened is not StoreOpenResult.Opened { Store: var store })
         {
             throw _node.Refused(((StoreOpenResult.Refused)opened).Refusal);
@@ -318,5 +317,13 @@ internal sealed class SimulatedPoints
                 });
             });
         }
+    }
+
+    /// <summary>A process that may not migrate leaves that to a later one.</summary>
+    private sealed record StoreHost(bool MayMigrate) : IStoreHost
+    {
+        public bool ReportsRivals => true;
+
+        public bool IsReclaiming => false;
     }
 }

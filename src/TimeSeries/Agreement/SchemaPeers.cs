@@ -8,7 +8,6 @@ using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Schema;
-using Trefoil.TimeSeries.Service;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.TimeSeries.Agreement;
@@ -50,18 +49,6 @@ internal sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Act
         var told = await CallAllAsync(router(), node => TellAsync(node, said));
         var answered = told.FindAll(call => call.Answer is { IsCompletedSuccessfully: true, Result: not null });
         return ([.. answered.SelectMany(call => call.Answer.Result!)], [.. answered.Select(call => call.Id)]);
-    }
-
-    /// <summary>Lets a node's statements and writes ask these peers for the schema that it may have missed.</summary>
-    /// <param name="queries">Runs the statements.</param>
-    /// <param name="here">Answers for this node.</param>
-    /// <param name="isOrdered">Whether Raft orders the schema, so that a read barrier confirms it.</param>
-    internal void Advise(QueryEngine queries, SchemaAnswers here, Func<bool> isOrdered)
-    {
-        queries.Confirm = isStrict =>
-            isOrdered() ? Barriers!.PassSchemaAsync(isStrict ? BarrierDriver.StrictWait : Barriers.DefaultWait) : null;
-        queries.CatchUp = () => CatchUpAsync(here);
-        queries.Lookup.Refresh = () => queries.Confirm(false) ?? RefreshAsync(here);
     }
 
     /// <summary>Compares with the nodes that answer, so that a statement is judged by what they know too.</summary>
@@ -185,7 +172,7 @@ internal sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Act
 
     /// <summary>Catches up for requests, which may be many, and so insists on no majority.</summary>
     /// <remarks>Those that arrive during a comparison share the next, since they may name something newer.</remarks>
-    private async Task<bool> RefreshAsync(SchemaAnswers here)
+    internal async Task<bool> RefreshAsync(SchemaAnswers here)
     {
         await CallAllAsync(router(), peer => _comparisons.GetOrAdd(peer.Id, NewQueue).SendAsync(peer, size: 1));
         return true;

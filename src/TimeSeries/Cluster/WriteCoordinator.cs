@@ -42,17 +42,13 @@ internal sealed class WriteCoordinator
     /// <summary>Bytes of hints stored here for unreachable nodes.</summary>
     public required Func<long> HintBytes { get; init; }
 
-    /// <summary>The failure detector's verdict on a node.</summary>
-    internal Func<NodeId, bool> IsUp { get; set; } = static _ => true;
-
-    /// <summary>Whether a node's disk is too full for new points.</summary>
-    internal Func<NodeId, bool> LacksRoom { get; init; } = static _ => false;
-
-    /// <summary>Stores a hint that may be the only copy of a write; null treats it like any other hint.</summary>
-    internal Func<NodeId, ReadOnlyMemory<byte>, Task<bool>>? KeepOnlyCopy { get; init; }
+    /// <summary>Stores a hint that may be the only copy of a write.</summary>
+    public required Func<NodeId, ReadOnlyMemory<byte>, Task<bool>> KeepOnlyCopy { get; init; }
 
     /// <summary>The number of writes that reached fewer nodes than requested.</summary>
     public long TooFew => Interlocked.Read(ref _tooFew);
+
+    private IPointHost Host => _service.Host;
 
     /// <summary>Sends points to their owners. An empty <paramref name="policy"/> means the default retention policy,
     /// and a null <paramref name="level"/> the consistency of the cluster's mode. After <paramref name="within"/> the
@@ -102,11 +98,11 @@ internal sealed class WriteCoordinator
 
     private PendingWrite Write(Request request)
     {
-        var counted = _service.Role.BeginWrite();
+        var counted = Host.Role.BeginWrite();
         var released = Task.CompletedTask;
         try
         {
-            var write = (counted.Refusal ?? _service.ClockRefusal()) is { } reason
+            var write = (counted.Refusal ?? Host.ClockRefusal()) is { } reason
                 ? PendingWrite.Of(TooFewCopies(new(0, _router().MinCopies), reason))
                 : Prepare(request);
             released = write.Released;
@@ -159,7 +155,7 @@ internal sealed class WriteCoordinator
 
         // An owner that lacks the field would store such a point. This node refuses it, unless it has missed a drop.
         var hasDoubtfulConflicts = types.Conflicts.Count > request.Conflicts.Count;
-        return hasDoubtfulConflicts && _service.Queries.Confirm(false) is { } confirming
+        return hasDoubtfulConflicts && _service.Confirm(isStrict: false) is { } confirming
             ? PendingWrite.After(confirming, _ => Prepare(request with { HasConfirmedTypes = true }, fieldsTried))
             : Admit(request, hasNewFields: fields.Count > 0 || types.HasExcess);
     }
@@ -168,7 +164,8 @@ internal sealed class WriteCoordinator
     {
         // A write that a shard's state or full disks refuse must not fix the types of its fields.
         var groups = GroupsOf(_router());
-        var mayBeRefused = groups.All.Any(group => group.Closed is { Owners.Count: > 0 } || group.Owners.Any(LacksRoom));
+        var mayBeRefused =
+            groups.All.Any(group => group.Closed is { Owners.Count: > 0 } || group.Owners.Any(Host.LacksRoom));
         if (mayBeRefused
             && Refusal(groups.Router, new BatchSplitter(groups).Split(request.Batch), request.Level) is { } refused)
         {
@@ -196,7 +193,7 @@ internal sealed class WriteCoordinator
 
         return parts.All(part => HasRoom(part.Owners.Owners)) ? null : PendingWrite.Of(new WriteResult.NoRoom());
 
-        bool HasRoom(IReadOnlyList<NodeId> owners) => owners.Count(LacksRoom) is var full && (full == 0
+        bool HasRoom(IReadOnlyList<NodeId> owners) => owners.Count(Host.LacksRoom) is var full && (full == 0
             || owners.Count - full >= Math.Max(Consistencies.CopiesOf(LevelOf(router, level), owners.Count), router.MinCopies));
     }
 
@@ -244,7 +241,7 @@ internal sealed class WriteCoordinator
     {
         var router = groups.Router;
         var hintsSuffice = LevelOf(router, request.Level) == Consistency.Any && router.MinCopies <= 1;
-        var paths = hintsSuffice && KeepOnlyCopy is { } keep ? _paths with { Keep = keep } : _paths;
+        var paths = hintsSuffice ? _paths with { Keep = KeepOnlyCopy } : _paths;
         if (request is { IsFromSource: true, Groups.IsEmpty: false })
         {
             // A hint has one version for all of its points, so these are left to anti-entropy repair.
@@ -258,7 +255,7 @@ internal sealed class WriteCoordinator
             message.HasAcceptedTypes = request.IsFromSource;
             message = request.Groups.IsEmpty ? message
                 : PointMessages.WithGroups(message, part, request.Groups, keepsVersions: request.IsFromSource);
-            var quorum = QuorumOf(router, part.Owners, request.Level, IsUp, request.Within);
+            var quorum = QuorumOf(router, part.Owners, request.Level, Host.IsUp, request.Within);
             return new PartWrite(paths, router.Self, part, PointMessages.Tagged(message, tag), quorum)
             {
                 Fence = groups.FenceOf(part.Owners),
@@ -411,7 +408,8 @@ internal sealed class WriteCoordinator
     private WriteResult.TooFewCopies TooFewCopies(ReplicationError.QuorumNotReached problem, string reason)
     {
         Interlocked.Increment(ref _tooFew);
-        var lacksPartner = problem.Needed > 1 && _router() is { IsPair: true } pair && !pair.Nodes.All(node => IsUp(node.Id));
+        var lacksPartner =
+            problem.Needed > 1 && _router() is { IsPair: true } pair && !pair.Nodes.All(node => Host.IsUp(node.Id));
         return new WriteResult.TooFewCopies(problem, lacksPartner ? $"{reason}. {Refusals.MissingNode}" : reason);
     }
 

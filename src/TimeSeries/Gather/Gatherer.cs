@@ -22,11 +22,13 @@ internal sealed class Gatherer : IDisposable
     /// <summary><paramref name="limits"/> apply to each statement, here and on every queried node.
     /// <paramref name="router"/> returns the current shard map. Until <paramref name="hasCaughtUp"/> reports that this
     /// node has the writes it missed, other owners are preferred.</summary>
-    public Gatherer(TimeSeriesStore store, QueryLimits limits, Func<ShardRouter> router, Func<bool> hasCaughtUp, RpcClient calls, TimeProvider time)
+    public Gatherer(
+        TimeSeriesStore store, QueryLimits limits, Func<ShardRouter> router, Func<bool> hasCaughtUp,
+        Func<NodeId, bool> isCutOff, RpcClient calls, TimeProvider time)
     {
-        (_time, Running) = (time, new RunningQueries(time) { Node = NodeAmongOthers });
+        (_time, Running) = (time, new RunningQueries(time, NodeAmongOthers));
         var answers = new PartAnswers(store, limits, hasCaughtUp) { Running = Running };
-        (_router, _hasCaughtUp, _unreachable) = (router, hasCaughtUp, new UnreachableNodes(time));
+        (_router, _hasCaughtUp, _unreachable) = (router, hasCaughtUp, new UnreachableNodes(isCutOff, time));
         _open = (node, question, news, stop) => node == router().Self
             ? new LocalParts(answers.Answer(question, stop))
             : new RemoteParts((asked, take, ended) => CallAsync(node, asked, take, ended), question, news, stop);
@@ -40,13 +42,16 @@ internal sealed class Gatherer : IDisposable
 
     /// <param name="router">Returns the current shard map.</param>
     /// <param name="hasCaughtUp">True once this node has the writes it missed.</param>
+    /// <param name="isCutOff">Whether the link to a node is known to be broken.</param>
     /// <param name="open">Queries a node, given a callback for new data and a cancellation token.</param>
     /// <param name="time">The clock.</param>
-    internal Gatherer(Func<ShardRouter> router, Func<bool> hasCaughtUp, Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> open, TimeProvider time)
+    internal Gatherer(
+        Func<ShardRouter> router, Func<bool> hasCaughtUp, Func<NodeId, bool> isCutOff,
+        Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> open, TimeProvider time)
     {
         (_router, _hasCaughtUp, _open, _unreachable, Handlers) =
-            (router, hasCaughtUp, open, new UnreachableNodes(time), []);
-        (_time, Running) = (time, new RunningQueries(time) { Node = NodeAmongOthers });
+            (router, hasCaughtUp, open, new UnreachableNodes(isCutOff, time), []);
+        (_time, Running) = (time, new RunningQueries(time, NodeAmongOthers));
     }
 
     /// <summary>The RPC handlers that serve other nodes.</summary>
@@ -57,9 +62,6 @@ internal sealed class Gatherer : IDisposable
 
     /// <summary>The fewest owners that a shard has.</summary>
     internal int Copies => _router().Shards.Min(shard => shard.Owners.Count);
-
-    /// <inheritdoc cref="UnreachableNodes.IsCutOff"/>
-    internal Func<NodeId, bool> IsCutOff { get => _unreachable.IsCutOff; init => _unreachable.IsCutOff = value; }
 
     /// <summary>Null unless a node hosts this.</summary>
     internal BarrierDriver? Barriers { get; init; }

@@ -39,24 +39,16 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
     private volatile TaskCompletionSource? _held;
 
     /// <summary>Creates the API. <paramref name="failed"/> receives any exception that ends a request.</summary>
-    public TimeSeriesApi(Action<string, Exception> failed) =>
-        (_failed, _requests) = (failed, _metrics.Register(Metrics));
+    public TimeSeriesApi(PortStatus status, Action<string, Exception> failed) =>
+        (Status, _failed, _requests) = (status, failed, _metrics.Register(Metrics));
+
+    internal PortStatus Status { get; }
 
     internal MetricRegistry Metrics { get; } = new();
 
     internal Timings Queries { get; init; } = new();
 
     internal Timings Writes { get; init; } = new();
-
-    /// <summary>Why this node serves no points, such as not having joined or having left; null if it does.</summary>
-    internal Func<string?> NotJoined { get; set; } = static () => null;
-
-    internal DiskGate Disk { get; init; } = new();
-
-    internal RoleGate Role { get; init; } = new();
-
-    /// <summary>Why the node as a whole is not ready; empty if it is.</summary>
-    internal Func<IReadOnlyList<string>> Unready { get; init; } = static () => [];
 
     internal HttpGuard Guard { get; init; } = HttpGuard.Open();
 
@@ -94,7 +86,7 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
         (_metrics.Service, _metrics.Coordinator) = (service, coordinator);
         service.Queries.Sink = async (database, policy, batch) =>
         {
-            if (Role.WriteRefusal() is { } role)
+            if (Status.Role.WriteRefusal() is { } role)
             {
                 throw new QueryFailure(role);
             }
@@ -241,12 +233,12 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
                 return null;
         }
 
-        if (_held is { Task.IsCompleted: false } held && NotJoined() is null)
+        if (_held is { Task.IsCompleted: false } held && Status.NotJoined() is null)
         {
             await held.Task.WaitAsync(Patience, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        var stall = Disk.Enter(context, out var entry);
+        var stall = Status.Disk.Enter(context, out var entry);
         using var entered = entry;
         if ((stall ?? Obstacle) is { } obstacle)
         {
@@ -254,8 +246,8 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
         }
 
         // Every request counts as a write, because a query can be one.
-        using var write = Role.BeginWrite();
-        var refusal = identity.Rule.Writes ? write.Refusal : Role.ReadRefusal();
+        using var write = Status.Role.BeginWrite();
+        var refusal = identity.Rule.Writes ? write.Refusal : Status.Role.ReadRefusal();
         return refusal is not null && path != "/ping"
             ? new Refusal(StatusCodes.Status503ServiceUnavailable, refusal)
             : await ServeAsync(_opened!, context, identity, path);
@@ -300,7 +292,7 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
 
     /// <summary>Why requests are refused now; null if they are served.</summary>
     internal string? Obstacle =>
-        (_closed ?? NotJoined()) is { } reason ? reason
+        (_closed ?? Status.NotJoined()) is { } reason ? reason
         : _held is { Task.IsCompleted: false } ? "time-series shards are not assigned yet: try again"
         : _opened is null ? "starting: loading points from disk"
         : null;
@@ -308,7 +300,7 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <summary>The InfluxDB 2 health check, for load balancers.</summary>
     private Task HealthAsync(HttpContext context)
     {
-        var obstacle = Obstacle ?? (Unready() is [_, ..] reasons ? string.Join("; ", reasons) : null);
+        var obstacle = Obstacle ?? (Status.Unready() is [_, ..] reasons ? string.Join("; ", reasons) : null);
         return HealthAsync(context, obstacle ?? (_stopping.IsCancellationRequested ? "stopping" : null));
     }
 

@@ -76,7 +76,7 @@ internal sealed class WriteRoute(
     /// <remarks>A write that needs a peer anyway waits briefly for one that has just started to confirm the time.</remarks>
     public async ValueTask<string?> ClockRefusalAsync(WriteTarget target)
     {
-        for (var polls = 0; service.QuorumClockRefusal() is { } doubt && NeedsPeer(); polls++)
+        for (var polls = 0; service.Host.QuorumClockRefusal is { } doubt && NeedsPeer(); polls++)
         {
             if (polls == ClockPolls)
             {
@@ -86,7 +86,7 @@ internal sealed class WriteRoute(
             await Task.Delay(ClockPoll, service.Time);
         }
 
-        return service.ClockRefusal();
+        return service.Host.ClockRefusal();
 
         bool NeedsPeer() => coordinator?.NeedsPeer(target.Consistency) == true;
     }

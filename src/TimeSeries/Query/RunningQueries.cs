@@ -6,7 +6,8 @@ using Trefoil.TimeSeries.InfluxQl;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>The queries that run now: SHOW QUERIES and KILL QUERY.</summary>
-internal sealed class RunningQueries(TimeProvider clock)
+/// <remarks><paramref name="node"/> returns this node, or null while it is alone.</remarks>
+internal sealed class RunningQueries(TimeProvider clock, Func<NodeId?> node)
 {
     internal static readonly IReadOnlyList<string> Columns = ["qid", "query", "database", "duration", "status"];
 
@@ -19,13 +20,10 @@ internal sealed class RunningQueries(TimeProvider clock)
     /// <summary>How many.</summary>
     public int Count => _queries.Count;
 
-    /// <summary>This node, or null while it is alone.</summary>
-    internal Func<NodeId?> Node { get; init; } = static () => null;
-
     internal RunningQuery Add(QueryRequest request, TimeSpan timeout, CancellationToken cancel)
     {
         var id = Interlocked.Increment(ref _lastId);
-        id = Node() is { } node ? (id * NodeDigits) + (Hash64.Of(Encoding.UTF8.GetBytes($"{node}")) % NodeDigits) : id;
+        id = node() is { } self ? (id * NodeDigits) + (Hash64.Of(Encoding.UTF8.GetBytes($"{self}")) % NodeDigits) : id;
         var query = new RunningQuery(request, clock, timeout, () => _queries.TryRemove(id, out _), cancel);
         _queries[id] = query;
         return query;

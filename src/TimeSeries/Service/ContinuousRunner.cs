@@ -35,7 +35,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
     public required Func<RunnerView> View { get; init; }
 
     /// <summary>The shard map and the peers; null on a standalone node.</summary>
-    public Func<(ShardRouter Map, SchemaPeers Peers)?> Cluster { get; init; } = static () => null;
+    public required Func<(ShardRouter Map, SchemaPeers Peers)?> Cluster { get; init; }
 
     /// <summary>This node's name in a query's status.</summary>
     public required Func<string> Name { get; init; }

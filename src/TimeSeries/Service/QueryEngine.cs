@@ -14,10 +14,13 @@ namespace Trefoil.TimeSeries.Service;
 /// <param name="store">The store to read.</param>
 /// <param name="change">Applies a change and completes when it is durable; see
 /// <see cref="TimeSeriesPump.ChangeAsync"/>.</param>
+/// <param name="schemaCheck">Brings the schema up to date.</param>
 /// <param name="limits">Resource limits per statement.</param>
 /// <param name="clock">The source of now().</param>
 /// <param name="cluster">Reads the other nodes' points; null if this store has them all.</param>
-internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<ChangeResult>> change, QueryLimits limits, TimeProvider clock, Gatherer? cluster = null)
+internal sealed class QueryEngine(
+    TimeSeriesStore store, Func<StoreChange, Task<ChangeResult>> change, ISchemaCheck schemaCheck, QueryLimits limits,
+    TimeProvider clock, Gatherer? cluster = null)
 {
     private const long NsPerTick = 100;
 
@@ -30,19 +33,13 @@ internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<
     private const int BytesPerSeries = 160;
 
     /// <summary>The queries that run now.</summary>
-    public RunningQueries Running { get; } = cluster?.Running ?? new(clock);
+    public RunningQueries Running { get; } = cluster?.Running ?? new(clock, node: () => null);
 
     /// <summary>Stores the output of SELECT INTO; null if writing is not possible.</summary>
     internal PointSink? Sink { get; set; }
 
-    /// <summary>Fetches the peers' schema. Returns whether a majority replied and whether one is required.</summary>
-    internal Func<Task<(bool HasMajority, bool NeedsMajority)>>? CatchUp { get; set; }
-
-    /// <summary>See <see cref="BarrierDriver.PassSchemaAsync"/>. Longer if strict; null without a schema log.</summary>
-    internal Func<bool, Task<bool>?> Confirm { get; set; } = static _ => null;
-
     /// <summary>For writes and remote reads too.</summary>
-    internal SchemaLookup Lookup { get; } = new(store);
+    internal SchemaLookup Lookup { get; } = new(store) { Refresh = schemaCheck.RefreshAsync };
 
     /// <summary>Runs statements from <see cref="ParsedQuery.Parse"/> in order. The first failure ends the query, and
     /// the rest get "not executed". <paramref name="cancel"/> fires when the client disconnects or the server
@@ -137,7 +134,7 @@ internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<
         var refusal = IncompleteAnswer.RefusalOf(hasTimedOut: false, mayBeStale: rule is not null);
         return isStrict ? (null, new(refusal) { IsUnconfirmed = true }) : (IncompleteAnswer.Warning, null);
 
-        Task<bool> AskAsync() => Confirm(isStrict) ?? Task.FromResult(true);
+        Task<bool> AskAsync() => schemaCheck.Confirm(isStrict) ?? Task.FromResult(true);
     }
 
     private static bool ReadsPoints(Statement? statement) =>
@@ -284,7 +281,7 @@ internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<
     {
         var isChange = statement is Statement.CreateDatabase or Statement.WritePolicy or Statement.DropPolicy
             or Statement.CreateContinuous;
-        if (!isChange || Confirm(true) is not { } confirmation)
+        if (!isChange || schemaCheck.Confirm(isStrict: true) is not { } confirmation)
         {
             return false;
         }
@@ -296,9 +293,8 @@ internal sealed class QueryEngine(TimeSeriesStore store, Func<StoreChange, Task<
 
     /// <summary>CREATE and ALTER depend on the current schema, and this node may have missed changes to it.</summary>
     private async Task<bool> LacksMajorityAsync(Statement statement) =>
-        CatchUp is not null
-        && statement is Statement.CreateDatabase or Statement.WritePolicy or Statement.CreateContinuous
-        && await CatchUp().ConfigureAwait(false) switch
+        statement is Statement.CreateDatabase or Statement.WritePolicy or Statement.CreateContinuous
+        && await schemaCheck.CatchUpAsync().ConfigureAwait(false) switch
         {
             (HasMajority: false, NeedsMajority: true) => throw new QueryFailure(SchemaCoordinator.NoMajority.Error),
             var (hasMajority, _) => !hasMajority,

@@ -1,8 +1,6 @@
-using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Rpc.Barriers;
-using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Gather;
@@ -15,7 +13,7 @@ namespace Trefoil.TimeSeries.Service;
 
 /// <summary>The store behind the routes. Writes and changes go through the pump; queries read committed data.</summary>
 /// <remarks>Disposing it closes the pump, which commits pending writes, and then the store.</remarks>
-internal sealed class TimeSeriesService : IDisposable
+internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
 {
     private const long NsPerTick = 100;
 
@@ -28,6 +26,7 @@ internal sealed class TimeSeriesService : IDisposable
 
     /// <summary>Starts the pump.</summary>
     /// <param name="store">An open store with no other writer.</param>
+    /// <param name="host">The node.</param>
     /// <param name="clock">Returns strictly increasing readings, also across restarts.</param>
     /// <param name="time">The wall clock.</param>
     /// <param name="limits">Resource limits per statement.</param>
@@ -36,14 +35,14 @@ internal sealed class TimeSeriesService : IDisposable
     /// <param name="peers">The nodes that must agree on databases, policies, types and deletions; null if none.</param>
     /// <param name="pump">The limits of group commit; null for the defaults.</param>
     public TimeSeriesService(
-        TimeSeriesStore store, Func<HybridTime> clock, TimeProvider time, QueryLimits limits,
+        TimeSeriesStore store, IPointHost host, Func<HybridTime> clock, TimeProvider time, QueryLimits limits,
         Action<IOException> diskFailed, Gatherer? cluster = null, SchemaPeers? peers = null,
         TimeSeriesPumpOptions? pump = null)
     {
         pump ??= new();
-        (Store, _time, _peers) = (store, time, peers);
-        Pump = new TimeSeriesPump(store, pump, clock, diskFailed);
-        Queries = new QueryEngine(store, ChangeAsync, limits, time, cluster) { Sink = WriteAsync };
+        (Store, Host, _time, _peers) = (store, host, time, peers);
+        Pump = new TimeSeriesPump(store, pump, clock, () => host.RetentionMs, diskFailed);
+        Queries = new QueryEngine(store, ChangeAsync, this, limits, time, cluster) { Sink = WriteAsync };
     }
 
     /// <summary>For reads and metrics. Only <see cref="Pump"/> writes to it.</summary>
@@ -55,8 +54,7 @@ internal sealed class TimeSeriesService : IDisposable
     /// <summary>Runs InfluxQL queries.</summary>
     public QueryEngine Queries { get; }
 
-    /// <summary>The current shards, whose states may forbid a deletion; null if they have none.</summary>
-    internal Func<ShardRouter>? Shards { get; init; }
+    internal IPointHost Host { get; }
 
     /// <summary>Null unless a node hosts this service.</summary>
     internal BarrierDriver? Barriers { get; init; }
@@ -64,19 +62,8 @@ internal sealed class TimeSeriesService : IDisposable
     /// <summary>Null until a node has made this service a member of its cluster.</summary>
     internal SchemaDriver? Schema { get; set; }
 
-    /// <summary>Whether the node waits for a peer to confirm its clock.</summary>
-    internal Func<bool> IsClockDoubted { get; init; } = static () => false;
-
-    /// <summary>Why writes and changes are refused meanwhile; null if they are not.</summary>
-    internal Func<string?> ClockRefusal { get; init; } = static () => null;
-
-    /// <summary>Why a write that needs another node anyway is refused meanwhile; null if it is not.</summary>
-    internal Func<string?> QuorumClockRefusal { get; init; } = static () => null;
-
-    /// <summary>Whether the cluster has recorded this node as the only owner; null where no node can join.</summary>
-    internal Func<Task<bool>>? BecomeSoleOwner { get; init; }
-
-    internal RoleGate Role { get; init; } = new();
+    /// <summary>Merges the schema of peers into this node's. Null while it is alone, and so has all of it.</summary>
+    internal SchemaAnswers? Answers { get; set; }
 
     internal TimeProvider Time => _time;
 
@@ -87,13 +74,11 @@ internal sealed class TimeSeriesService : IDisposable
     /// <remarks>A node that joined before the record of the only owner would count as a copy of these points.</remarks>
     public async Task<WriteResult> WriteAsync(string database, string policy, PointBatch batch)
     {
-        if (BecomeSoleOwner?.Invoke() is { } recorded)
+        var recorded = Host.BecomeSoleOwnerAsync();
+        await ((Task)recorded).WaitAsync(OwnerWait, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!recorded.IsCompleted || !await recorded)
         {
-            await ((Task)recorded).WaitAsync(OwnerWait, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!recorded.IsCompleted || !await recorded)
-            {
-                return Unassigned;
-            }
+            return Unassigned;
         }
 
         return await Pump.WriteAsync(database, policy, batch).ConfigureAwait(false);
@@ -102,18 +87,18 @@ internal sealed class TimeSeriesService : IDisposable
     /// <summary>Makes a change on all reachable nodes, in a managed cluster only if a majority commits it.</summary>
     public async Task<ChangeResult> ChangeAsync(StoreChange change)
     {
-        using var write = change is StoreChange.Repeat ? default : Role.BeginWrite();
+        using var write = change is StoreChange.Repeat ? default : Host.Role.BeginWrite();
         if (write.Refusal is { } role)
         {
             return new ChangeResult.Refused(role);
         }
 
-        if (Shards is not null && ClosedShards.Refusal(Shards(), change) is { } closed)
+        if (ClosedShards.Refusal(Host.Shards, change) is { } closed)
         {
             return new ChangeResult.Refused(closed);
         }
 
-        if (ClockRefusal() is { } doubt)
+        if (Host.ClockRefusal() is { } doubt)
         {
             return new ChangeResult.Refused($"nothing was changed, because {doubt}");
         }
@@ -145,6 +130,17 @@ internal sealed class TimeSeriesService : IDisposable
             ? SchemaCoordinator.Unknown
             : result;
     }
+
+    public Task<bool>? Confirm(bool isStrict) => Schema is { IsOrdered: true }
+        ? Barriers!.PassSchemaAsync(isStrict ? BarrierDriver.StrictWait : Barriers.DefaultWait)
+        : null;
+
+    Task<(bool HasMajority, bool NeedsMajority)> ISchemaCheck.CatchUpAsync() => Answers is { } here
+        ? _peers!.CatchUpAsync(here)
+        : Task.FromResult((HasMajority: true, NeedsMajority: false));
+
+    Task<bool> ISchemaCheck.RefreshAsync() =>
+        Confirm(isStrict: false) ?? (Answers is { } here ? _peers!.RefreshAsync(here) : Task.FromResult(true));
 
     /// <summary>Whether the store has the schema log up to an index, or gets it in time.</summary>
     internal async ValueTask<bool> ReachesSchemaAsync(ulong index, TimeSpan within) =>

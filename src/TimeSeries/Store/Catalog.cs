@@ -8,7 +8,11 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Databases, policies, measurements and series, as the records of the log made them. One thread changes it, any thread reads what it shows.</summary>
-internal sealed partial class Catalog(IOrderedReader stored)
+/// <param name="stored">Has the cold index.</param>
+/// <param name="isPartitioned">
+/// Whether all blocks are in partitions, so that <see cref="DroppedPolicies"/> can find a policy's.
+/// </param>
+internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartitioned)
 {
     private readonly Dictionary<uint, Policy> _policies = []; // looked up, never walked
     private readonly SeriesNumbers _series = new();
@@ -67,9 +71,6 @@ internal sealed partial class Catalog(IOrderedReader stored)
     public IndexEpoch Epoch => _epoch;
 
     public IEnumerable<Policy> Policies => Databases.SelectMany(database => database.Policies);
-
-    /// <summary>Whether all blocks are in partitions, so that <see cref="DroppedPolicies"/> can find a policy's.</summary>
-    public Func<bool> IsPartitioned { get; init; } = static () => false;
 
     private ColdReader Cold => _cold ??= new(stored, this, _epoch, ulong.MaxValue);
 
@@ -323,7 +324,7 @@ internal sealed partial class Catalog(IOrderedReader stored)
         }
 
         Drop([.. policy.Series.All()], lsn);
-        if (IsPartitioned())
+        if (isPartitioned())
         {
             _removed.AddRange(policy.Measurements); // They stay in the policy, for readers that have begun.
         }

@@ -149,7 +149,7 @@ internal static class CatalogTables
         value.Byte(Format);
         if (!stored.TryGet([All], value))
         {
-            WriteDatabases(value, new Catalog(stored));
+            WriteDatabases(value, new Catalog(stored, isPartitioned: () => false));
         }
 
         batch.Put([All], value.Written);

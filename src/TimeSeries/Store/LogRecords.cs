@@ -137,7 +137,7 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
             Append(wal, policy, _late.Rest, at);
         }
 
-        return _late.LostTo > 0 && parts.Options.ReportsRivals() ? result with { LostTo = _late.LostTo } : result;
+        return _late.LostTo > 0 && parts.Host.ReportsRivals ? result with { LostTo = _late.LostTo } : result;
     }
 
     private void Append(Wal wal, Policy policy, PointBatch batch, HybridTime at)

@@ -6,7 +6,7 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>Moves the blocks of an older store into partitions, one step at the start of a flush.</summary>
 /// <remarks>Blocks move unchanged, in the order of their keys. Each batch raises the watermark with the blocks that it
 /// moves, so after a crash every block is where the watermark says.</remarks>
-internal sealed class PartitionMigration(BlockStore blocks, TimeSeriesOptions options)
+internal sealed class PartitionMigration(BlockStore blocks, TimeSeriesOptions options, IStoreHost host)
 {
     private const int BatchesPerStep = 16;
 
@@ -16,19 +16,14 @@ internal sealed class PartitionMigration(BlockStore blocks, TimeSeriesOptions op
     private long _unfreedBytes;
     private long _mostUnfreedBytes;
 
-    /// <summary>Whether a compaction is running or due.</summary>
-    public Func<bool> IsReclaiming { get; set; } = static () => false;
-
-    public Func<bool> HasRoom { get; set; } = static () => true;
-
     /// <summary>The next flush should take a step. Ask only while none runs.</summary>
-    public bool IsDue => !blocks.Layout.IsMigrated && options.MayMigrate() && HasRoom()
-        && (_unfreedBytes <= _mostUnfreedBytes || !IsReclaiming());
+    public bool IsDue => !blocks.Layout.IsMigrated && host.MayMigrate
+        && (_unfreedBytes <= _mostUnfreedBytes || !host.IsReclaiming);
 
     /// <summary>Returns the ranges that it has emptied.</summary>
     public List<Garbage> Step(BlockChanges changes)
     {
-        _unfreedBytes = IsReclaiming() ? _unfreedBytes : 0;
+        _unfreedBytes = host.IsReclaiming ? _unfreedBytes : 0;
         _mostUnfreedBytes = blocks.Ordered.ApproximateBytes([BlockKeys.Table], []) / UnfreedShare;
         var (batch, emptied) = (new OrderedBatch(), new List<Garbage>());
         if (blocks.Layout.Watermark.Length == 0)

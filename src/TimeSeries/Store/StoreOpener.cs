@@ -26,9 +26,9 @@ internal abstract record StoreOpenResult
 internal sealed record StoreReport(ulong SealedLsn, long Replayed, long ReplayedBytes, long TornBytes, string TornAt);
 
 /// <summary>Opens a time-series store: loads the catalog, replays the WAL and checks the placement.</summary>
-internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions options)
+internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions options, IStoreHost host)
 {
-    private readonly LogRecords _records = new(new StoreParts(ordered, options), new FlushSpace());
+    private readonly LogRecords _records = new(new StoreParts(ordered, options, host), new FlushSpace());
 
     private ShardSums Sums => _records.Stored.Sums;
 

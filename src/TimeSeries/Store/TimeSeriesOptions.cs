@@ -42,12 +42,6 @@ internal sealed record TimeSeriesOptions
     /// <summary>A random number for a new log: records are clients' bytes, and must not pass for groups of it (<c>WalOptions.Salt</c>).</summary>
     public uint Salt { get; init; }
 
-    /// <summary>Whether the feature level allows <see cref="WriteResult.Stored.LostTo"/>. Any thread.</summary>
-    internal Func<bool> ReportsRivals { get; init; } = static () => true;
-
-    /// <summary>Whether the cluster has been raised, so that blocks may move into partitions.</summary>
-    internal Func<bool> MayMigrate { get; init; } = static () => true;
-
     /// <summary>Keeps flushed segments of the WAL for archives; null keeps none.</summary>
     internal Storage.Files.WalHold? Hold { get; init; }
 

@@ -15,9 +15,6 @@ internal sealed record TimeSeriesPumpOptions
 
     /// <summary>A commit takes batches until it has so many bytes: later ones wait for the next, earlier ones do not wait for all.</summary>
     public long CommitBytes { get; init; } = 4 << 20;
-
-    /// <summary>The wall clock. The pump's clock may follow a peer's that is ahead, which must expire nothing.</summary>
-    internal Func<long> WallMs { get; init; } = static () => long.MaxValue;
 }
 
 /// <summary>The thread that owns a <see cref="TimeSeriesStore"/>: what is posted while it waits for the disk shares the next commit.</summary>
@@ -54,10 +51,13 @@ internal sealed class TimeSeriesPump : IDisposable
     /// <param name="store">Read by others, written by this only. It is not closed by this.</param>
     /// <param name="options">Limits.</param>
     /// <param name="clock">Read on the pump's thread, once for each batch and change.</param>
+    /// <param name="wallMs">Nothing expires by a later time, since the clock may follow a peer's that is ahead.</param>
     /// <param name="fatal">Told of a failing disk; it must end the process.</param>
-    public TimeSeriesPump(TimeSeriesStore store, TimeSeriesPumpOptions options, Func<HybridTime> clock, Action<IOException> fatal)
+    public TimeSeriesPump(
+        TimeSeriesStore store, TimeSeriesPumpOptions options, Func<HybridTime> clock, Func<long> wallMs,
+        Action<IOException> fatal)
     {
-        (_store, _clock, _wallMs) = (store, clock, options.WallMs);
+        (_store, _clock, _wallMs) = (store, clock, wallMs);
         _store.SeriesAdded = new SeriesPromotion().Count;
         _writer = new(new WriteSize(options.MaxWaitingBytes), new WriteSize(options.CommitBytes), Commit, fatal)
         {

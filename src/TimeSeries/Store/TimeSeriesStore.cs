@@ -138,9 +138,7 @@ internal sealed class TimeSeriesStore : IDisposable
 
     internal SumRebuild Rebuild { get; }
 
-    internal PartitionMigration Migration => _stored.Migration;
-
-    private bool WantsMigration => _ordered.AppliedLsn > 0 && Migration.IsDue;
+    private bool WantsMigration => _ordered.AppliedLsn > 0 && _stored.Migration.IsDue;
 
     private bool HasDroppedPolicy => _stored.DroppedPolicies.Next(policy => _catalog.Find(policy) is not null) is not null;
 
@@ -161,9 +159,10 @@ internal sealed class TimeSeriesStore : IDisposable
 
     /// <summary>Recovers a store from the WAL in <paramref name="directory"/> (such as <c>wal/ts</c>) and a freshly
     /// opened ordered store. On success the store owns both.</summary>
-    public static StoreOpenResult Open(IDisk disk, string directory, IOrderedStore ordered, TimeSeriesOptions options)
+    public static StoreOpenResult Open(
+        IDisk disk, string directory, IOrderedStore ordered, TimeSeriesOptions options, IStoreHost host)
     {
-        return new StoreOpener(ordered, options).Open(disk, directory);
+        return new StoreOpener(ordered, options, host).Open(disk, directory);
     }
 
     /// <summary>Stages a batch for the WAL. An empty <paramref name="policy"/> means the default retention policy.

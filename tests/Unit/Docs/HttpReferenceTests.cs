@@ -6,6 +6,7 @@ using Trefoil.Gateway.Http;
 using Trefoil.Http;
 using Trefoil.Node.Observability;
 using Trefoil.TimeSeries.Http;
+using Trefoil.Unit.TimeSeries;
 using Xunit;
 using static Trefoil.Unit.Docs.ReferenceTests;
 
@@ -78,8 +79,8 @@ public sealed class HttpReferenceTests
     [Fact]
     public void The_metrics_page_is_current()
     {
-        using var claims = new AssertionApi(() => null!, ApiLimits.Default, (_, _) => { });
-        using var points = new TimeSeriesApi((_, _) => { });
+        using var claims = new AssertionApi(() => null!, () => [], ApiLimits.Default, (_, _) => { });
+        using var points = new TimeSeriesApi(new FakePointHost().Port, (_, _) => { });
         using var gateway = new MetricRegistry();
         using var node = new MetricRegistry();
         NodeMetrics.Register(node, node: null!);

@@ -10,6 +10,7 @@ using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Store;
+using Trefoil.Unit.TimeSeries;
 using Trefoil.Unit.TimeSeries.Store;
 using Xunit;
 using ClaimsOpened = Trefoil.Assertions.Store.StoreOpenResult;
@@ -67,7 +68,8 @@ public sealed class MalformedRecordTests
         var disk = LogTargets.DiskWith(
             LogTargets.Join([.. records, isCut ? records[^1][..^3] : StoredPointTargets.RecordOf(agreement)]));
 
-        Assert.IsType<PointsOpened.Refused>(TimeSeriesStore.Open(disk, "wal", new MemoryOrderedStore(), new()));
+        Assert.IsType<PointsOpened.Refused>(TimeSeriesStore.Open(
+            disk, "wal", new MemoryOrderedStore(), new(), new FakePointHost()));
     }
 
     [Theory]
@@ -77,8 +79,7 @@ public sealed class MalformedRecordTests
     public void A_block_that_does_not_fit_its_group(string field, string block)
     {
         using var world = SeriesWorld.Open();
-        world.Options = world.Options with { MayMigrate = () => false };
-        world.Restart();
+        world.Host.MayMigrate = false; // so that the key of a block has no partition
         world.Write("m f=1.5,s=text 10", "m f=2.5,s=text 20");
         world.Seal();
         var key = new byte[BlockKeys.Size];

@@ -9,6 +9,7 @@ using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
+using Trefoil.Unit.TimeSeries;
 using Trefoil.Unit.TimeSeries.Store;
 
 namespace Trefoil.Unit.Fuzz;
@@ -27,7 +28,8 @@ internal static class StoredPointTargets
     public static FuzzTarget Records() => new(input =>
     {
         using var ordered = new MemoryOrderedStore();
-        if (TimeSeriesStore.Open(LogTargets.DiskWith(input), "wal", ordered, Options) is StoreOpenResult.Opened opened)
+        if (TimeSeriesStore.Open(
+            LogTargets.DiskWith(input), "wal", ordered, Options, new FakePointHost()) is StoreOpenResult.Opened opened)
         {
             using var store = opened.Store;
             using var reader = store.Read();
@@ -48,8 +50,7 @@ internal static class StoredPointTargets
     public static FuzzTarget Blocks()
     {
         var world = SeriesWorld.Open(Placement);
-        world.Options = world.Options with { MayMigrate = () => false };
-        world.Restart();
+        world.Host.MayMigrate = false; // so that the key of a block begins with its table
         world.Merge(5, [.. Points, .. Enumerable.Range(30, 40).Select(n => $"m,h=a f={1.0 / n},n={n * n}i {n}")]);
         world.Merge(7, "m,h=a s=more 35");
         world.Seal();

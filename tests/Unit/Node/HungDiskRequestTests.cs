@@ -18,7 +18,7 @@ public sealed class HungDiskRequestTests
     public async Task Requests_in_progress_are_closed_and_new_ones_are_refused_until_the_disk_answers()
     {
         await using var store = await ServedStore.StartAsync();
-        var (gate, running, ended) = (store.Api.Disk, new Lifetime(), new Lifetime());
+        var (gate, running, ended) = (store.Api.Status.Disk, new Lifetime(), new Lifetime());
         Assert.Null(gate.Enter(running.Context(), out _));
         Assert.Null(gate.Enter(ended.Context(), out var entry));
         await entry.DisposeAsync();

@@ -153,7 +153,8 @@ internal sealed class ServedCluster : IAsyncDisposable
             service,
             new ClusterAccess(alone => new ClusterMap(self, node.Topology, other => other != Member(Dead), alone), (_, _) => throw new InvalidOperationException("nothing is agreed on here"), new SyncClient(_calls)),
             _time);
-        var api = new AssertionApi(() => new ClusterView("test", "", 1, [], []), Limits, (_, fault) => Faults.Add(fault));
+        var api = new AssertionApi(
+            () => new ClusterView("test", "", 1, [], []), () => [], Limits, (_, fault) => Faults.Add(fault));
         api.Open(service, node.Cluster);
         node.Port = Ranges.Topology.Find(self)!.Endpoints.ApiPort;
         node.Listener = await AssertionListener.StartAsync(api, new IPEndPoint(IPAddress.Loopback, node.Port), CancellationToken.None);

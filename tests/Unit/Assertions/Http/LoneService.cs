@@ -1,7 +1,6 @@
 using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.Unit.Assertions.Store;
@@ -28,11 +27,11 @@ internal static class LoneService
         var opened = (StoreOpenResult.Opened)AssertionStore.Open(
             new MemoryDisk(), StoreWorld.LogDirectory, new MemoryOrderedStore(), new AssertionStoreOptions());
         var node = self ?? Self;
-        return new AssertionService(opened.Store, node, clock ?? (() => new HybridTime(1, 0, node)), time, error => throw error)
+        var host = new FakeClaimHost(level, closed);
+        clock ??= () => new HybridTime(1, 0, node);
+        return new AssertionService(opened.Store, node, host, clock, time, error => throw error)
         {
             Signatures = new(requireSignatures),
-            Level = level ?? (() => FeatureLevel.Newest),
-            Role = new() { ReadRefusal = () => closed },
         };
     }
 }

@@ -11,6 +11,7 @@ using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
+using Trefoil.Unit.Assertions;
 using Trefoil.Unit.Assertions.Store;
 using Trefoil.Unit.Rpc;
 using Trefoil.Unit.Sharding.Ranges;
@@ -60,13 +61,14 @@ internal sealed class ClaimNodes(RangeCluster ranges) : IClusterLink, IAsyncDisp
 
         var ordered = new MemoryOrderedStore();
         var opened = (StoreOpenResult.Opened)AssertionStore.Open(new MemoryDisk(), StoreWorld.LogDirectory, ordered, new());
-        var service = new AssertionService(opened.Store, self, () => new(1, 0, self), TimeProvider.System, error => throw error);
+        var service = new AssertionService(
+            opened.Store, self, new FakeClaimHost(), () => new(1, 0, self), TimeProvider.System, error => throw error);
         var rpc = await RpcWorld.StartAsync(SyncService.Handlers(service, null, _ => { }));
         var access = new ClusterAccess(
             alone => new(self, ranges.Topology, IsUp, alone), (_, _) => throw new NotSupportedException(), new(rpc.Client));
         var store = _stores[self] = new Store(service, new AssertionCluster(service, access, TimeProvider.System), rpc);
         new ClaimReads(service, ordered, () => store.Hints).AddTo(store.Calls);
-        new ClaimRestore(service, store.Cluster, _ => { }).AddTo(store.Calls);
+        new ClaimRestore(service, store.Cluster, _ => { }, awaitsAll: () => true).AddTo(store.Calls);
         var endpoints = new NodeEndpoints("127.0.0.1", ApiPort: number, RpcPort: rpc.Peer.Port);
         ranges.Cluster.Do(id => new TopologyCommand.UpdateNode(id, self, endpoints, ""));
     }

@@ -29,8 +29,12 @@ public sealed class PointCallTests : IDisposable
     public PointCallTests()
     {
         var placement = new ShardPlacement(new ShardingStrategy.BySeries(), 4);
-        var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = placement });
-        _service = new TimeSeriesService(opened.Store, () => new HybridTime(1, 0, default), new FakeClock(), new QueryLimits(), error => throw error);
+        var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(
+            new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = placement },
+            new FakePointHost());
+        _service = new TimeSeriesService(
+            opened.Store, new FakePointHost(), () => new HybridTime(1, 0, default), new FakeClock(), new QueryLimits(),
+            error => throw error);
         _calls = new PointCalls(_service, placement, _observed.Add);
     }
 

@@ -174,10 +174,13 @@ internal sealed class PointCluster : IAsyncDisposable
         {
             _peers = new SchemaPeers(Calls, router, Observe, patience);
             (Number, Id, _router) = (number, new NodeId(1, (ulong)number + 1), router);
-            var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = Placement });
-            Service = new TimeSeriesService(opened.Store, Read, TimeProvider.System, new QueryLimits(), error => throw error, cluster: null, _peers);
-            Agreed = new SchemaAnswers(Service, Observe, replaced);
-            _peers.Advise(Service.Queries, Agreed, isOrdered: () => false);
+            var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(
+                new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = Placement },
+                new FakePointHost());
+            Service = new TimeSeriesService(
+                opened.Store, new FakePointHost(), Read, TimeProvider.System, new QueryLimits(), error => throw error,
+                cluster: null, _peers);
+            Service.Answers = Agreed = new SchemaAnswers(Service, Observe, replaced);
         }
 
         public int Number { get; }
@@ -224,7 +227,7 @@ internal sealed class PointCluster : IAsyncDisposable
         public void Join() => Replication = PointReplication.Start(
             Service, _router, Read, new NodeConfig(), NullLogger.Instance,
             new MemoryDisk(), new Prng(1), TimeProvider.System, error => throw error, () => RpcWorld.NewClient(),
-            _ => false, out _)!;
+            out _)!;
 
         public void Observe(HybridTime at) => Interlocked.Exchange(ref _ticks, Math.Max(_ticks, at.PhysicalMs));
 

@@ -94,13 +94,15 @@ internal sealed class ContinuousNode : IAsyncDisposable
 
     private void Open()
     {
-        var store = ((StoreOpenResult.Opened)TimeSeriesStore.Open(Disk, "wal/ts", _ordered, _options)).Store;
+        var store = ((StoreOpenResult.Opened)TimeSeriesStore.Open(
+            Disk, "wal/ts", _ordered, _options, new FakePointHost())).Store;
         Service = new TimeSeriesService(
-            store, () => new(Clock.GetUtcNow().ToUnixTimeMilliseconds(), ++_counter, Self), Clock, new QueryLimits(),
-            error => throw error);
+            store, new FakePointHost(), () => new(Clock.GetUtcNow().ToUnixTimeMilliseconds(), ++_counter, Self), Clock,
+            new QueryLimits(), error => throw error);
         Runner = new ContinuousRunner(Service, TimeSpan.FromMinutes(5), Clock)
         {
             View = () => new(Self, [Self], IsReady: true),
+            Cluster = () => null,
             Name = () => "here",
             Faulted = fault => Assert.Fail(fault.ToString()),
         };

@@ -34,10 +34,10 @@ internal sealed class AskedCluster : IDisposable
         foreach (var node in Nodes)
         {
             var router = Router(node);
-            Gatherer Gather() => new(() => router, () => _stores[node].HasCaughtUp, Open, TimeProvider.System)
+            Gatherer Gather() => new(
+                () => router, () => _stores[node].HasCaughtUp, CutOff.Contains, Open, TimeProvider.System)
             {
                 PrefersSelf = prefersSelf,
-                IsCutOff = CutOff.Contains,
             };
             _stores[node] = new AskedStore(limits, placement: placement, cluster: _ => Gather());
         }

@@ -24,8 +24,12 @@ public sealed class RemoteQuestionTests
     public async Task Points_of_another_node_come_whole_however_long_they_are()
     {
         using var there = new AskedStore(placement: Placement);
-        await using var world = await RpcWorld.StartAsync(new Gatherer(there.Store, new QueryLimits(), () => Router(Nodes[1], default), () => true, RpcWorld.NewClient(), TimeProvider.System).Handlers);
-        using var here = new AskedStore(placement: Placement, cluster: store => new Gatherer(store, new QueryLimits(), () => Router(Nodes[0], world.Peer), () => true, world.Client, TimeProvider.System));
+        await using var world = await RpcWorld.StartAsync(new Gatherer(
+            there.Store, new QueryLimits(), () => Router(Nodes[1], default), () => true, _ => false,
+            RpcWorld.NewClient(), TimeProvider.System).Handlers);
+        using var here = new AskedStore(placement: Placement, cluster: store => new Gatherer(
+            store, new QueryLimits(), () => Router(Nodes[0], world.Peer), () => true, _ => false,
+            world.Client, TimeProvider.System));
         var text = new string('x', 6 << 20); // longer than a message
         here.Write(Enumerable.Range(0, 1000).Select(i => $"m,host=a v={i} {i}"));
         there.Write([.. Enumerable.Range(1000, 1000).Select(i => $"m,host=a v={i} {i}"), $"m,host=b s=\"{text}\" 1000"]);
@@ -41,10 +45,14 @@ public sealed class RemoteQuestionTests
     {
         using var there = new AskedStore(placement: Placement);
         var map = Router(Nodes[0], default);
-        await using var world = await RpcWorld.StartAsync(new Gatherer(there.Store, new QueryLimits(), () => map, () => true, RpcWorld.NewClient(), TimeProvider.System).Handlers);
+        await using var world = await RpcWorld.StartAsync(new Gatherer(
+            there.Store, new QueryLimits(), () => map, () => true, _ => false,
+            RpcWorld.NewClient(), TimeProvider.System).Handlers);
         string Ask()
         {
-            using var here = new AskedStore(placement: Placement, cluster: store => new Gatherer(store, new QueryLimits(), () => Router(Nodes[0], world.Peer), () => true, world.Client, TimeProvider.System));
+            using var here = new AskedStore(placement: Placement, cluster: store => new Gatherer(
+                store, new QueryLimits(), () => Router(Nodes[0], world.Peer), () => true, _ => false,
+                world.Client, TimeProvider.System));
             return here.Ask("SELECT v FROM m")[0];
         }
 

@@ -60,7 +60,9 @@ public sealed class GoneClientTests
     public async Task A_long_write_keeps_no_buffers_however_few_its_points_are()
     {
         using var world = SeriesWorld.Open();
-        using var service = new TimeSeriesService(world.Store, () => SeriesWorld.At(1), TimeProvider.System, new QueryLimits(), failure => throw failure);
+        using var service = new TimeSeriesService(
+            world.Store, new FakePointHost(), () => SeriesWorld.At(1), TimeProvider.System, new QueryLimits(),
+            failure => throw failure);
         var route = new WriteRoute(service, null, new ApiMetrics(), new PortLimits());
 
         await WriteAsync("m s=\"short\" 1");

@@ -28,7 +28,8 @@ public sealed class OverloadTests
         using var world = SeriesWorld.Open();
         var clock = new FakeClock();
         using var service = new TimeSeriesService(
-            world.Store, () => SeriesWorld.At(1), clock, new QueryLimits(), failure => throw failure);
+            world.Store, new FakePointHost(), () => SeriesWorld.At(1), clock, new QueryLimits(),
+            failure => throw failure);
         var route = new WriteRoute(service, null, new ApiMetrics(), new PortLimits());
         var busy = new TaskCompletionSource();
         var held = service.Pump.RunAsync(_ => Block(busy.Task));
@@ -130,7 +131,8 @@ public sealed class OverloadTests
     {
         using var world = SeriesWorld.Open();
         using var service = new TimeSeriesService(
-            world.Store, () => SeriesWorld.At(1), new FakeClock(), new QueryLimits(), failure => throw failure);
+            world.Store, new FakePointHost(), () => SeriesWorld.At(1), new FakeClock(), new QueryLimits(),
+            failure => throw failure);
         var write = PointMessages.Write(SeriesWorld.Database, "", 1, world.Batch("m v=1 1"));
         var writes = Enumerable.Repeat(write, new HintLimits().BatchBytes / write.CalculateSize()).ToList();
         var busy = new TaskCompletionSource();
@@ -152,7 +154,8 @@ public sealed class OverloadTests
         using var world = SeriesWorld.Open();
         var clock = new FakeClock();
         using var service = new TimeSeriesService(
-            world.Store, () => SeriesWorld.At(1), clock, new QueryLimits(), failure => throw failure);
+            world.Store, new FakePointHost(), () => SeriesWorld.At(1), clock, new QueryLimits(),
+            failure => throw failure);
         using var route = new QueryRoute(service, maxAtOnce: 1, CancellationToken.None);
         var busy = new TaskCompletionSource();
         var held = service.Pump.RunAsync(_ => Block(busy.Task));

@@ -50,17 +50,19 @@ internal sealed class ServedStore : IAsyncDisposable
     public static async Task<ServedStore> StartingAsync()
     {
         var faults = new ConcurrentQueue<Exception>();
-        var api = new TimeSeriesApi((_, fault) => faults.Enqueue(fault));
+        var api = new TimeSeriesApi(new FakePointHost().Port, (_, fault) => faults.Enqueue(fault));
         var port = Loopback.FreePort();
         return new ServedStore(api, await TimeSeriesListener.StartAsync(api, new IPEndPoint(IPAddress.Loopback, port), CancellationToken.None), port, faults);
     }
 
     public void Open(TimeSeriesOptions options, QueryLimits? limits = null)
     {
-        var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), options);
+        var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(
+            new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), options, new FakePointHost());
         var ticks = 0L;
-        _service = new TimeSeriesService(opened.Store, () => new HybridTime(++ticks, 0, new NodeId(1, 1)),
-            TimeProvider.System, limits ?? new QueryLimits(), error => throw error);
+        _service = new TimeSeriesService(
+            opened.Store, new FakePointHost(), () => new HybridTime(++ticks, 0, new NodeId(1, 1)), TimeProvider.System,
+            limits ?? new QueryLimits(), error => throw error);
         Api.Open(_service);
     }
 

@@ -22,8 +22,11 @@ internal sealed class AskedStore : IDisposable
     public AskedStore(QueryLimits? limits = null, TimeProvider? clock = null, ShardPlacement? placement = null, Func<TimeSeriesStore, Gatherer>? cluster = null)
     {
         var options = new TimeSeriesOptions { Placement = placement };
-        _store = Assert.IsType<StoreOpenResult.Opened>(TimeSeriesStore.Open(new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), options)).Store;
-        Engine = new QueryEngine(_store, Change, limits ?? new QueryLimits(), clock ?? TimeProvider.System, cluster?.Invoke(_store));
+        _store = Assert.IsType<StoreOpenResult.Opened>(TimeSeriesStore.Open(
+            new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), options, new FakePointHost())).Store;
+        Engine = new QueryEngine(
+            _store, Change, new FakePointHost(), limits ?? new QueryLimits(), clock ?? TimeProvider.System,
+            cluster?.Invoke(_store));
         Parts = new PartAnswers(_store, limits ?? new QueryLimits(), () => HasCaughtUp) { Running = Engine.Running };
         Change(new StoreChange.CreateDatabase("g"));
     }

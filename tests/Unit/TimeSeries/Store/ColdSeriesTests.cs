@@ -358,7 +358,9 @@ public sealed class ColdSeriesTests
 
     private static string Ask(SeriesWorld world, string query)
     {
-        var engine = new QueryEngine(world.Store, change => Task.FromResult(world.Change(change)), new(), TimeProvider.System);
+        var engine = new QueryEngine(
+            world.Store, change => Task.FromResult(world.Change(change)), new FakePointHost(), new(),
+            TimeProvider.System);
         var results = engine.RunAsync(AskedStore.Parse(query), new() { Database = SeriesWorld.Database });
         return string.Join('\n', AskedStore.Lines(results.ToBlockingEnumerable(), exactly: true));
     }

@@ -15,7 +15,8 @@ public class ConcurrentReaderTests
     public async Task Readers_beside_the_writer_see_whole_commits_and_never_fewer_than_before()
     {
         using var world = SeriesWorld.Open();
-        using var pump = new TimeSeriesPump(world.Store, new TimeSeriesPumpOptions(), () => SeriesWorld.At(1), failure => throw failure);
+        using var pump = new TimeSeriesPump(
+            world.Store, new(), () => SeriesWorld.At(1), () => long.MaxValue, failure => throw failure);
         var done = false;
         var readers = Enumerable.Range(0, 2).Select(_ => Task.Run(() => Look(world.Store, () => Volatile.Read(ref done)), TestContext.Current.CancellationToken)).ToArray();
         for (var time = 0; time < Soak.Times(600, 50_000); time++)

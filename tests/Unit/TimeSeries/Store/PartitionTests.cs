@@ -18,14 +18,14 @@ public sealed class PartitionTests : IDisposable
     private readonly RocksStore _rocks;
     private readonly TimeSeriesStore _store;
     private readonly GarbageRanges _garbage;
-    private bool _isUpgraded;
+    private readonly FakePointHost _host = new() { MayMigrate = false };
 
     public PartitionTests()
     {
         var opened = RocksStore.Open(_folder.FullName, new() { TablePrefixBytes = Partition.SlotSize });
         _rocks = (RocksStore)((OrderedOpenResult.Opened)opened).Store;
-        var options = new TimeSeriesOptions { MayMigrate = () => _isUpgraded, SealBatchBytes = 1 };
-        _store = ((StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal", _rocks, options)).Store;
+        var options = new TimeSeriesOptions { SealBatchBytes = 1 };
+        _store = ((StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal", _rocks, options, _host)).Store;
         _garbage = new(_rocks);
         _store.Removed = garbage => _garbage.Add(garbage);
         _store.Stage(new StoreChange.CreateDatabase("db"), default);
@@ -41,7 +41,7 @@ public sealed class PartitionTests : IDisposable
     [Fact]
     public void Expiry_frees_old_points_and_rewrites_no_newer_ones()
     {
-        _isUpgraded = true;
+        _host.MayMigrate = true;
         Fill();
         var (tables, bytes) = (_rocks.LiveTables(), _rocks.LiveBytes);
 
@@ -58,7 +58,7 @@ public sealed class PartitionTests : IDisposable
     [Fact]
     public void Expiry_in_small_steps_asks_to_rewrite_no_more_than_it_frees()
     {
-        _isUpgraded = true;
+        _host.MayMigrate = true;
         Fill();
         var (bytes, written) = (_rocks.LiveBytes, 0L);
 
@@ -80,7 +80,7 @@ public sealed class PartitionTests : IDisposable
     [Fact]
     public void Expiry_rewrites_no_other_partition_after_RocksDB_has_merged_the_tables_of_level_0()
     {
-        _isUpgraded = true;
+        _host.MayMigrate = true;
         Fill();
         var (bytes, nowMs) = (_rocks.LiveBytes, (FirstDay + Days) * DayMs);
         var tables = _rocks.LiveTables();
@@ -102,11 +102,11 @@ public sealed class PartitionTests : IDisposable
     {
         Fill();
         var bytes = _rocks.LiveBytes;
-        _isUpgraded = true;
+        _host.MayMigrate = true;
         while (_store.WantsUpkeep())
         {
             Flush();
-            _store.Migration.IsReclaiming = () => true;
+            _host.IsReclaiming = true;
             while (_store.WantsUpkeep())
             {
                 Flush();
@@ -115,7 +115,7 @@ public sealed class PartitionTests : IDisposable
             Assert.InRange(_rocks.LiveBytes, 0, bytes * 1.4);
             Assert.Equal(Days * RowsPerDay, Count());
             Compact();
-            _store.Migration.IsReclaiming = () => false;
+            _host.IsReclaiming = false;
         }
 
         var catalog = new ByteWriter();

@@ -38,7 +38,6 @@ public sealed class RandomStoreTests
         private readonly PointModel _model = new();
         private readonly SeriesHistory _history = new(random, Span);
         private readonly long _unitNs = 3L << (36 + random.Below(15));
-        private bool _isUpgraded = random.Chance(0.4);
         private long _nowMs = StartMs;
         private long _expiredNs = long.MinValue;
 
@@ -48,10 +47,10 @@ public sealed class RandomStoreTests
 
         public void Play()
         {
+            _world.Host.MayMigrate = random.Chance(0.4);
             _world.Options = SeriesWorld.Small with
             {
                 KeepsPlacement = true,
-                MayMigrate = () => _isUpgraded,
                 ColdAfterNs = random.Chance(0.5) ? 0 : long.MaxValue,
                 SealBatchBytes = 1 + random.Below(200),
             };
@@ -69,7 +68,7 @@ public sealed class RandomStoreTests
                 step();
             }
 
-            _isUpgraded = true;
+            _world.Host.MayMigrate = true;
             _world.Cool();
             Check();
             Assert.Equal(0, _world.KeysBetween("B"u8.ToArray(), "C"u8.ToArray()));
@@ -156,7 +155,7 @@ public sealed class RandomStoreTests
 
         private void Advance()
         {
-            _isUpgraded |= random.Chance(0.3);
+            _world.Host.MayMigrate |= random.Chance(0.3);
             Assert.Null(random.Chance(0.5) ? Store.Place(Placement, Now()) : null);
             Store.Commit();
         }

@@ -127,8 +127,7 @@ public class SealedFormatTests
     private static SeriesWorld Fill(ShardPlacement? placement)
     {
         var world = SeriesWorld.Open(placement);
-        world.Options = world.Options with { MayMigrate = () => false };
-        world.Restart();
+        world.Host.MayMigrate = false;
         world.Write([.. Enumerable.Range(0, 40).Select(i => $"m,host=a f={i / 4.0},i={i * i}i,u={i}u,b={(i % 3 == 0 ? "true" : "false")},s=text{i % 3} {i * 10}")]);
         world.Write("m,host=b f=1.5 10", "m,host=b f=2.5,g=0.3333333333333333 20", "n s=x -5");
         world.Seal();

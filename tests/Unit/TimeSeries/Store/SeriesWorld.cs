@@ -33,6 +33,8 @@ internal sealed class SeriesWorld : IDisposable
     /// <summary>How the store is opened the next time.</summary>
     public TimeSeriesOptions Options { get; set; } = Small;
 
+    public FakePointHost Host { get; } = new();
+
     /// <summary>The time at which seals end.</summary>
     public long SealMs { get; set; } = 1;
 
@@ -58,7 +60,7 @@ internal sealed class SeriesWorld : IDisposable
 
     public StoreOpenResult TryStart()
     {
-        var result = TimeSeriesStore.Open(Disk, LogDirectory, Substitute ?? Ordered, Options);
+        var result = TimeSeriesStore.Open(Disk, LogDirectory, Substitute ?? Ordered, Options, Host);
         Store = result is StoreOpenResult.Opened(var store, _) ? store : Store;
         return result;
     }

@@ -31,7 +31,8 @@ public sealed class TimeSeriesPumpTests : IDisposable
         {
             var store = Start(ordered);
             Assert.Equal(written, Count(store));
-            using (var pump = new TimeSeriesPump(store, new TimeSeriesPumpOptions(), () => SeriesWorld.At(1), failure => throw failure))
+            using (var pump = new TimeSeriesPump(
+                store, new(), () => SeriesWorld.At(1), () => long.MaxValue, failure => throw failure))
             {
                 await pump.ChangeAsync(new StoreChange.CreateDatabase("db"));
                 var clients = Enumerable.Range(0, 4).Select(client => WriteAsync(pump, client, written, 50)).ToArray();
@@ -55,7 +56,8 @@ public sealed class TimeSeriesPumpTests : IDisposable
         const int MoreThanAFlush = 20_000;
         using var ordered = new InterruptedStore();
         using var store = Start(ordered);
-        using var pump = new TimeSeriesPump(store, new(), () => SeriesWorld.At(1), failure => throw failure);
+        using var pump = new TimeSeriesPump(
+            store, new(), () => SeriesWorld.At(1), () => long.MaxValue, failure => throw failure);
         await pump.ChangeAsync(new StoreChange.CreateDatabase("db"));
         var (written, flushed) = (0, new TaskCompletionSource());
         ordered.BeforeFlush = flushed.Task.Wait;
@@ -91,7 +93,8 @@ public sealed class TimeSeriesPumpTests : IDisposable
     {
         using var world = SeriesWorld.Open();
         var (held, entered) = (new ManualResetEventSlim(), new ManualResetEventSlim());
-        var pump = new TimeSeriesPump(world.Store, new TimeSeriesPumpOptions { MaxWaitingBytes = 1 }, Clock, failure => throw failure);
+        var pump = new TimeSeriesPump(
+            world.Store, new() { MaxWaitingBytes = 1 }, Clock, () => long.MaxValue, failure => throw failure);
         var first = pump.WriteAsync(SeriesWorld.Database, "", Batch("m"u8, 1, 1));
         entered.Wait(TestContext.Current.CancellationToken);
         var second = pump.WriteAsync(SeriesWorld.Database, "", Batch("m"u8, 2, 1));
@@ -123,7 +126,8 @@ public sealed class TimeSeriesPumpTests : IDisposable
         using var world = new SeriesWorld();
         world.Options = new() { MaxSeriesPerDatabase = maxSeries, MaxValuesPerTag = maxValues };
         world.Start();
-        using var pump = new TimeSeriesPump(world.Store, new(), () => SeriesWorld.At(30 * dayMs), failure => throw failure);
+        using var pump = new TimeSeriesPump(
+            world.Store, new(), () => SeriesWorld.At(30 * dayMs), () => long.MaxValue, failure => throw failure);
         await pump.ChangeAsync(new StoreChange.CreateDatabase("db"));
 
         foreach (var day in Enumerable.Range(0, 20))
@@ -188,6 +192,7 @@ public sealed class TimeSeriesPumpTests : IDisposable
     private TimeSeriesStore Start(IOrderedStore ordered)
     {
         var options = new TimeSeriesOptions { SegmentBytes = 100_000, SealBytes = 200_000 };
-        return Assert.IsType<StoreOpenResult.Opened>(TimeSeriesStore.Open(new FileDisk(_log), SeriesWorld.LogDirectory, ordered, options)).Store;
+        return Assert.IsType<StoreOpenResult.Opened>(TimeSeriesStore.Open(
+            new FileDisk(_log), SeriesWorld.LogDirectory, ordered, options, new FakePointHost())).Store;
     }
 }

@@ -14,7 +14,8 @@ public sealed class UnsealedSeriesTests
     {
         using var world = new SeriesWorld();
         var ordered = new UnreadableSnapshots(world.Ordered);
-        using var store = ((StoreOpenResult.Opened)TimeSeriesStore.Open(new MemoryDisk(), "wal", ordered, new())).Store;
+        using var store = ((StoreOpenResult.Opened)TimeSeriesStore.Open(
+            new MemoryDisk(), "wal", ordered, new(), new FakePointHost())).Store;
         store.Stage(new StoreChange.CreateDatabase(SeriesWorld.Database), default);
         store.Stage(SeriesWorld.Database, "", world.Batch("m,h=b v=1 1", "m,h=a v=2 2"), default);
         store.Commit();

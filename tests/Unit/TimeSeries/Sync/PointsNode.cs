@@ -52,8 +52,11 @@ internal sealed class PointsNode : IAsyncDisposable
     public static async Task<PointsNode> StartAsync(int number, long nowMs = 1)
     {
         var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(
-            new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = Placement, SealBytes = 1500 });
-        var service = new TimeSeriesService(opened.Store, () => new HybridTime(nowMs, 0, Member(number)), TimeProvider.System, new QueryLimits(), error => throw error);
+            new MemoryDisk(), "wal/ts", new MemoryOrderedStore(),
+            new TimeSeriesOptions { Placement = Placement, SealBytes = 1500 }, new FakePointHost());
+        var service = new TimeSeriesService(
+            opened.Store, new FakePointHost(), () => new HybridTime(nowMs, 0, Member(number)), TimeProvider.System,
+            new QueryLimits(), error => throw error);
         var answers = new ShardAnswers(service, Placement, _ => { });
         PointsNode? node = null;
         var calls = new ShardCalls(answers.AnswerAsync, asker => node?._syncer?.Asked(asker), Placement)

@@ -1,0 +1,19 @@
+using Trefoil.Node.Context;
+using Trefoil.Sharding;
+using Trefoil.Storage.Files;
+using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Node.TimeSeries;
+
+/// <summary>A node as its store of points sees it.</summary>
+internal sealed class PointStoreHost(NodeContext node, Reclaimer reclaimer) : IStoreHost
+{
+    public bool ReportsRivals => Level >= FeatureLevel.Restamps;
+
+    public bool MayMigrate => Level >= FeatureLevel.Oldest && node.Status.Room.Disk.Level == DiskLevel.Ample;
+
+    public bool IsReclaiming => reclaimer.IsBusy;
+
+    private int Level => FeatureLevel.Of(node.Cluster.Topology, isStatic: node.Control is null);
+}

@@ -1,0 +1,14 @@
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>What a <see cref="TimeSeriesStore"/> needs to know of its node. Any thread.</summary>
+internal interface IStoreHost
+{
+    /// <summary>Whether the feature level allows <see cref="WriteResult.Stored.LostTo"/>.</summary>
+    bool ReportsRivals { get; }
+
+    /// <summary>Whether blocks may move into partitions now: the cluster is raised, and the disk has room.</summary>
+    bool MayMigrate { get; }
+
+    /// <summary>Whether a compaction is running or due.</summary>
+    bool IsReclaiming { get; }
+}

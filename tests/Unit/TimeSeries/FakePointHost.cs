@@ -1,0 +1,45 @@
+using Trefoil.Http;
+using Trefoil.Primitives;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Http;
+using Trefoil.TimeSeries.Service;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Unit.TimeSeries;
+
+/// <summary>A healthy node at the newest feature level, which has all of the schema.</summary>
+internal sealed class FakePointHost : IPointHost, IStoreHost, ISchemaCheck
+{
+    public ShardRouter Shards { get; } = ShardRouter.Alone(new NodeId(0, 1), new NodeEndpoints("127.0.0.1"));
+
+    public RoleGate Role { get; } = new(writeRefusal: () => null, readRefusal: () => null);
+
+    public PortStatus Port => new(NotJoined: () => null, Unready: () => [], Role, new DiskGate());
+
+    public bool IsClockDoubted => false;
+
+    public string? QuorumClockRefusal => null;
+
+    public long RetentionMs => long.MaxValue;
+
+    public bool ReportsRivals => true;
+
+    public bool MayMigrate { get; set; } = true;
+
+    public bool IsReclaiming { get; set; }
+
+    public string? ClockRefusal() => null;
+
+    public Task<bool> BecomeSoleOwnerAsync() => Task.FromResult(true);
+
+    public bool IsUp(NodeId node) => true;
+
+    public bool LacksRoom(NodeId node) => false;
+
+    public Task<bool>? Confirm(bool isStrict) => null;
+
+    public Task<(bool HasMajority, bool NeedsMajority)> CatchUpAsync() => Task.FromResult((true, false));
+
+    public Task<bool> RefreshAsync() => Task.FromResult(true);
+}
