@@ -250,13 +250,14 @@ public sealed class NodeHost : IAsyncDisposable
         var conditions = new PeerConditions(node, PeerCalls.NewClient(node));
         node.Stops.Push(Shutdown.Step(conditions.Calls.Dispose));
         var (api, failure) = await ApiPort.ListenAsync(node, cancellation);
-        failure ??= await StartCoreAsync(node, conditions, cancellation);
+        var findings = new OwnFindings(node);
+        failure ??= await StartCoreAsync(node, conditions, findings, cancellation);
         if ((failure ??= await LossWatch.StartAsync(node, conditions.Calls, cancellation)) is not null)
         {
             return failure;
         }
 
-        OwnFindings.Start(node);
+        findings.Start();
         ActiveRoute.Start(node);
         await JumpWatch.StartAsync(node, conditions, cancellation);
         var keys = new KeyHosting(node, stopRequested);
@@ -300,11 +301,11 @@ public sealed class NodeHost : IAsyncDisposable
 
     /// <summary>Opens <c>rpc_port</c> and, unless the cluster is static, starts the control plane.</summary>
     private static async Task<StartFailure?> StartCoreAsync(
-        NodeContext node, PeerConditions conditions, CancellationToken cancellation)
+        NodeContext node, PeerConditions conditions, OwnFindings findings, CancellationToken cancellation)
     {
         var (config, control) = (node.Config, node.Control);
-        control?.Source.Report = node.PeerFields;
-        (node.Cluster as StaticClusterSource)?.Report = node.PeerFields;
+        control?.Source.Report = PeerFields;
+        (node.Cluster as StaticClusterSource)?.Report = PeerFields;
         var (transport, failure) = control is null ? StaticNode.Listen(node) : (null, control.Start());
         if (failure is not null)
         {
@@ -322,6 +323,9 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         return null;
+
+        IEnumerable<KeyValuePair<string, string>> PeerFields() =>
+            findings.Fields().Concat(node.Status.Fields()).Concat(node.Restore.Fields());
     }
 
     internal static string BindIs(string bind) =>

@@ -26,10 +26,11 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.Node.Assertions;
 
 /// <summary>The assertion model of a node.</summary>
-internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataModel, IAsyncDisposable
+internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataModel, IReplicationProbe, IAsyncDisposable
 {
     private const string Log = "wal/assertions";
     private const string Hints = "wal/hints";
+    private const string Clock = "hlc";
 
     /// <summary>Timeout of one request to a peer, whose reply (at most 3 MiB) may wait for its disk.</summary>
     private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(20);
@@ -47,6 +48,12 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private HintKeeper? _hints;
     private ClockFile? _clock;
     private RangeSyncer? _syncer;
+
+    TimeSpan IReplicationProbe.OwnLag => _service!.Barriers!.Lag;
+
+    long IReplicationProbe.HintBytes => _hints!.Bytes;
+
+    TimeSpan IReplicationProbe.LagOf(NodeId peer) => _hints!.LagOf(peer, _cluster!.Backlog);
 
     public Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
@@ -81,14 +88,11 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     {
         var (_, _, time, stops, source, disk, random) = node;
         var began = time.GetTimestamp();
-        if (ClockFile.Open(disk, source.Self, time, node.DiskFailed, out var refusal) is not { } clock)
+        if (ClockFile.Open(node, ModelStore.Claims, Clock, out var refusal) is not { } clock)
         {
             return StartFailure.Failed(refusal);
         }
 
-        stops.Push(clock.DisposeAsync);
-        clock.Register(node.Status.Clock, ModelStore.Claims);
-        clock.FloorMs = () => node.Role.Current.ClockMs;
         var options = new AssertionStoreOptions { Salt = (uint)random.Next() };
         var store = ModelStore.Claims.TryRead(() => AssertionStore.Open(disk, Log, _ordered, options), out var failure);
         if (store is not StoreOpenResult.Opened { Store: var recovered, Report: var report })
@@ -140,8 +144,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         };
         service.Purger = _purger = new(node, service, (RocksStore)_ordered!, _hints);
         var probe = node.Probes.Assertions;
-        (probe.IsOn, probe.HintBytes) = (true, () => _hints.Bytes);
-        probe.LagOf = peer => _hints.LagOf(peer, cluster.Backlog);
+        (probe.IsOn, probe.Replication) = (true, this);
     }
 
     private void OpenBarriers(AssertionCluster cluster)
@@ -150,7 +153,6 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             node, RangeKind.Assertions, () => cluster.Map.Ownership, BarrierSchema.None,
             id => cluster.Map.Find(id)?.Rpc);
         node.Barriers.Open(RangeKind.Assertions, barriers);
-        node.Probes.Assertions.OwnLag = () => barriers.Lag;
     }
 
     /// <summary>Indexes contested subjects in the background. After a fault, queries still do it themselves.</summary>
@@ -184,7 +186,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             _service.WallClock,
             problem => NodeLog.ClockJudged(_log, problem ?? "this node's clock is in sync again"));
         stops.Push(clocks.DisposeAsync);
-        node.Status.Clock.ClaimProblem = () => _cluster!.ClockProblem;
+        node.Status.Clock.Claims = _cluster;
         source.OnPeerLost(() =>
         {
             foreach (var peer in source.Topology.Machines.Where(peer => source.IsUp(peer.Id)))

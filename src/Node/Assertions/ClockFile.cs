@@ -21,26 +21,44 @@ internal sealed class ClockFile : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly HybridClock _clock;
     private readonly Action<IOException> _diskFailed;
+    private readonly ClockRules _rules;
+    private readonly bool _hasBound;
     private Task _writing = Task.CompletedTask;
-    private Func<bool> _ignoresWall = static () => false;
     private long _writeAtMs;
     private bool _isStopping;
 
-    private ClockFile(IDisk disk, string path, TimeProvider time, HybridClock clock, Action<IOException> diskFailed) =>
-        (_disk, _path, _time, _clock, _diskFailed) = (disk, path, time, clock, diskFailed);
+    private ClockFile(
+        IDisk disk, string path, TimeProvider time, HybridClock clock, ClockRules rules, Action<IOException> diskFailed)
+    {
+        (_disk, _path, _time, _clock, _rules, _diskFailed) = (disk, path, time, clock, rules, diskFailed);
+        _hasBound = clock.BoundToPersist > 0;
+    }
 
-    /// <summary>Every reading is later than this Unix time. A promoted standby has writes of other clocks up to
-    /// it.</summary>
-    public Func<long> FloorMs { get; set; } = static () => 0;
+    /// <summary>Opens the clock of a node's store, which stops with the node.</summary>
+    public static ClockFile? Open(NodeContext node, ModelStore store, string path, out string refusal)
+    {
+        var rules = ClockRules.Of(node, store);
+        var file = Open(node.Disk, node.Cluster.Self, node.Time, rules, node.DiskFailed, out refusal, path);
+        if (file is not null)
+        {
+            node.Stops.Push(file.DisposeAsync);
+            node.Status.Clock.Bounds[store] = () => file._clock.BoundToPersist;
+        }
+
+        return file;
+    }
 
     /// <summary>Reads the bound back; null, and why, if the file is not what was written.</summary>
     /// <param name="disk">The data directory.</param>
     /// <param name="self">Whose readings they are.</param>
     /// <param name="time">The wall clock.</param>
+    /// <param name="rules">When readings do not follow it.</param>
     /// <param name="diskFailed">Told when a bound cannot be written; must end the process.</param>
     /// <param name="refusal">Why not.</param>
     /// <param name="path">The file; each leaf that stamps records has one, so that none waits for another's disk writes.</param>
-    public static ClockFile? Open(IDisk disk, NodeId self, TimeProvider time, Action<IOException> diskFailed, out string refusal, string path = "hlc")
+    public static ClockFile? Open(
+        IDisk disk, NodeId self, TimeProvider time, ClockRules rules, Action<IOException> diskFailed,
+        out string refusal, string path = "hlc")
     {
         refusal = "";
         var bound = 0L;
@@ -68,16 +86,7 @@ internal sealed class ClockFile : IAsyncDisposable
                 break;
         }
 
-        return new ClockFile(disk, path, time, new HybridClock(self, bound), diskFailed);
-    }
-
-    /// <summary>Makes the clock count on from its bound while the store takes no writes for a doubted time.</summary>
-    public void Register(ClockStatus status, ModelStore store)
-    {
-        var hasBound = _clock.BoundToPersist > 0;
-        _ignoresWall = () => status.WriteRefusal(store.Kind!.Value) is not null
-            || (hasBound && status.HasOnlyUpkeep(store));
-        status.Bounds[store] = () => _clock.BoundToPersist;
+        return new ClockFile(disk, path, time, new HybridClock(self, bound), rules, diskFailed);
     }
 
     /// <summary>The next reading, later than all before. Any thread; may wait for the disk.</summary>
@@ -88,8 +97,8 @@ internal sealed class ClockFile : IAsyncDisposable
             Task writing;
             lock (_gate)
             {
-                var wallMs = _ignoresWall() ? 0 : _time.GetUtcNow().ToUnixTimeMilliseconds();
-                wallMs = FloorMs() is > 0 and var floorMs ? Math.Max(wallMs, floorMs + 1) : wallMs;
+                var wallMs = _rules.IgnoresWall(_hasBound) ? 0 : _time.GetUtcNow().ToUnixTimeMilliseconds();
+                wallMs = _rules.FloorMs() is > 0 and var floorMs ? Math.Max(wallMs, floorMs + 1) : wallMs;
                 var isRead = _clock.TryRead(wallMs, out var reading);
                 if (_writing.IsCompleted && (!isRead || (reading.PhysicalMs >= _writeAtMs && !_isStopping)))
                 {

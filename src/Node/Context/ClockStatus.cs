@@ -44,8 +44,8 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
     /// <summary>How the wall clock differs from the peers' by over a second; null if it does not.</summary>
     public string? Disagreement { get; set; }
 
-    /// <summary>The verdict of the claims' stricter comparison.</summary>
-    public Func<string?> ClaimProblem { get; set; } = static () => null;
+    /// <summary>Has the verdict of the claims' stricter comparison; null while no claims are served.</summary>
+    public AssertionCluster? Claims { get; set; }
 
     /// <summary>The stored bound of each store's hybrid clock, in Unix milliseconds.</summary>
     public ConcurrentDictionary<ModelStore, Func<long>> Bounds { get; } = [];
@@ -67,7 +67,7 @@ internal sealed class ClockStatus(IClusterSource cluster, TimeProvider time)
     public string? BlockingDoubt => cluster.Topology.Machines.Count > ClockComparison.FewestPeers ? Doubt : null;
 
     public string? Problem =>
-        Doubt ?? Disagreement ?? ClaimProblem() ?? Unready ?? StoresAhead.Select(Describe).FirstOrDefault();
+        Doubt ?? Disagreement ?? Claims?.ClockProblem ?? Unready ?? StoresAhead.Select(Describe).FirstOrDefault();
 
     public IEnumerable<ModelStore> StoresAhead => ModelStore.All.Where(IsAhead);
 

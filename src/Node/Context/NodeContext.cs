@@ -25,7 +25,7 @@ internal sealed record NodeContext(
     NodeConfig Config, ILogger Log, TimeProvider Time, Stack<Func<ValueTask>> Stops, IClusterSource Cluster,
     IDisk Disk, Prng Random)
 {
-    public NodeStatus Status { get; } = new(Cluster, Config, Time);
+    public NodeStatus Status => field ??= new(Cluster, Config, Security, Time);
 
     public NodeRole Role { get; init; } = new(Cluster, Topology.Empty);
 
@@ -71,9 +71,6 @@ internal sealed record NodeContext(
 
     /// <summary>The gRPC server. A model adds its methods once it has recovered.</summary>
     public RpcServer Calls { get; set; } = null!;
-
-    /// <summary>What this node adds to TREFOIL.PEER.</summary>
-    public IEnumerable<KeyValuePair<string, string>> PeerFields() => Status.Fields().Concat(Restore.Fields());
 
     /// <summary>For the routes of points, which are ready once <paramref name="model"/> is, or all models.</summary>
     public PortStatus PointPort(IDataModel? model) => new(

@@ -7,6 +7,7 @@ using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Recovery;
+using Trefoil.Node.Security;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
@@ -14,7 +15,7 @@ using Trefoil.Sharding.Ranges;
 namespace Trefoil.Node.Context;
 
 /// <summary>Whether a node may serve claims and points, and whether it is ready. Any thread.</summary>
-internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, TimeProvider time)
+internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, NodeSecurity security, TimeProvider time)
 {
     private readonly TaskCompletionSource<string> _restart = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isStopping;
@@ -33,12 +34,6 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Time
     public HandOverWatch HandOver { get; } = new(cluster);
 
     public ClockStatus Clock { get; } = new(cluster, time);
-
-    /// <summary>The fields of TREFOIL.PEER with this node's own findings and its settings.</summary>
-    public Func<IEnumerable<KeyValuePair<string, string>>> Findings { get; set; } = static () => [];
-
-    /// <summary>Why new clients cannot connect; null unless the certificate has ended.</summary>
-    public Func<string?> CertificateProblem { get; set; } = static () => null;
 
     /// <summary>Completes when the node should start again at once. It is unready from then on.</summary>
     public Task RestartWanted => _restart.Task;
@@ -81,11 +76,6 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Time
     /// <summary>The fields that TREFOIL.PEER adds for <c>trefoil cluster</c>.</summary>
     public IEnumerable<KeyValuePair<string, string>> Fields()
     {
-        foreach (var finding in Findings())
-        {
-            yield return finding;
-        }
-
         if (Damage.Reasons is [_, ..] reasons)
         {
             yield return new(Departures.DamageField, string.Join(' ', reasons));
@@ -165,13 +155,22 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Time
             LostClaims,
             .. Damage.Reasons,
             _restart.Task.IsCompleted ? $"this node must restart, because {_restart.Task.Result}" : null,
-            CertificateProblem(),
+            CertificateEnding(within: TimeSpan.Zero),
             Clock.Unready,
             .. models!.Select(model => model.Unready()),
             cluster.Topology.IsManaged() && !cluster.HasMajority ? "a majority of the Raft voters is down" : null,
             config.ClusterFile.Length == 0 ? Clock.BlockingDoubt : null, // A static node serves keys without a lease.
         ];
         return [.. reasons.OfType<string>()];
+    }
+
+    /// <summary>Null unless the certificate ends within a time. After that, new clients cannot connect.</summary>
+    public string? CertificateEnding(TimeSpan within)
+    {
+        var end = security.Tls is { } tls ? ProcessMetrics.EndOf(tls) : DateTimeOffset.MaxValue;
+        var left = end - time.GetUtcNow();
+        return left > within ? null
+            : $"this node's or its CA's certificate {(left.Ticks > 0 ? "ends" : "ended")} at {end:u}";
     }
 
     /// <summary>Why too few nodes are up to write to any range of a kind; null if there are enough.</summary>

@@ -69,10 +69,23 @@ internal sealed class ModelProbe(string name)
 
     public Timings Writes { get; } = new();
 
-    public Func<NodeId, TimeSpan> LagOf { get; set; } = static _ => TimeSpan.Zero;
+    /// <summary>Null until the model replicates. Nothing lags until then.</summary>
+    public IReplicationProbe? Replication { get; set; }
 
+    public TimeSpan LagOf(NodeId peer) => Replication?.LagOf(peer) ?? TimeSpan.Zero;
+
+    public TimeSpan OwnLag() => Replication?.OwnLag ?? TimeSpan.Zero;
+
+    public long HintBytes() => Replication?.HintBytes ?? 0;
+}
+
+/// <summary>How far the copies of a data model are behind.</summary>
+internal interface IReplicationProbe
+{
     /// <summary>For how long this node may have been missing acknowledged writes.</summary>
-    public Func<TimeSpan> OwnLag { get; set; } = static () => TimeSpan.Zero;
+    TimeSpan OwnLag { get; }
 
-    public Func<long> HintBytes { get; set; } = static () => 0;
+    long HintBytes { get; }
+
+    TimeSpan LagOf(NodeId peer);
 }

@@ -30,7 +30,7 @@ using Trefoil.TimeSeries.Sync;
 namespace Trefoil.Node.TimeSeries;
 
 /// <summary>The time-series model of a node.</summary>
-internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoints, IAsyncDisposable
+internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoints, IReplicationProbe, IAsyncDisposable
 {
     private const string Log = "wal/ts";
     private const string Clock = "hlc-ts";
@@ -70,6 +70,12 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
     private Task _looked = Task.CompletedTask; // for databases and the like that were made while this node was away
 
     DeletionProgress? IOpenPoints.Deletions => _agreed is null ? _outdated.Progress : null;
+
+    TimeSpan IReplicationProbe.OwnLag => _barriers!.Lag;
+
+    long IReplicationProbe.HintBytes => _replication!.Coordinator.HintBytes();
+
+    TimeSpan IReplicationProbe.LagOf(NodeId peer) => _replication!.LagOf(peer);
 
     public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
@@ -188,14 +194,11 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
         }
 
         var began = time.GetTimestamp();
-        if (ClockFile.Open(node.Disk, node.Cluster.Self, time, node.DiskFailed, out var refusal, Clock) is not { } clock)
+        if (ClockFile.Open(node, ModelStore.Points, Clock, out var refusal) is not { } clock)
         {
             return StartFailure.Failed(refusal);
         }
 
-        _stops.Push(clock.DisposeAsync);
-        clock.Register(node.Status.Clock, ModelStore.Points);
-        clock.FloorMs = () => node.Role.Current.ClockMs;
         if (PointReplication.HintProblem(node) is { } problem)
         {
             return StartFailure.Failed(problem);
@@ -462,9 +465,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
         node.Barriers.Open(RangeKind.TimeSeries, _barriers!);
         _looked = syncing.StartSchema(_peers!, _replication.Coordinator.HintBytes).Looked;
         _syncer = syncing.Start(_looked);
-        var probe = node.Probes.TimeSeries;
-        (probe.LagOf, probe.HintBytes) = (_replication.LagOf, _replication.Coordinator.HintBytes);
-        probe.OwnLag = () => _barriers!.Lag;
+        node.Probes.TimeSeries.Replication = this;
         return _replication.Coordinator;
     }
 }

@@ -21,16 +21,15 @@ internal sealed class OwnFindings(NodeContext node)
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RenewWithin = TimeSpan.FromDays(30);
 
-    public static void Start(NodeContext node)
+    /// <summary>Logs a certificate that ends soon, now and every few hours.</summary>
+    public void Start()
     {
-        var findings = new OwnFindings(node);
-        node.Status.Findings = findings.Fields;
-        node.Status.CertificateProblem = () => findings.CertificateEnding(within: TimeSpan.Zero);
-        var timer = node.Time.CreateTimer(_ => findings.LogCertificate(), null, TimeSpan.Zero, TimeSpan.FromHours(6));
+        var timer = node.Time.CreateTimer(_ => LogCertificate(), null, TimeSpan.Zero, TimeSpan.FromHours(6));
         node.Stops.Push(timer.DisposeAsync);
     }
 
-    private IEnumerable<KeyValuePair<string, string>> Fields() => Findings()
+    /// <summary>The fields of TREFOIL.PEER with this node's own findings and its settings.</summary>
+    public IEnumerable<KeyValuePair<string, string>> Fields() => Findings()
         .Select(found => KeyValuePair.Create(MemberView.FindingPrefix + found.Code, found.Text))
         .Concat((node.Probes.Keys?.Shared.Reported ?? [])
             .Select(setting => KeyValuePair.Create(MemberView.SettingPrefix + setting.Key, setting.Value)))
@@ -54,7 +53,7 @@ internal sealed class OwnFindings(NodeContext node)
             (FindingKind.ReadsUnconfirmed, UnconfirmedReads()),
             (FindingKind.WritesUnsynced, UnsyncedWrites()),
             (FindingKind.StaleReads, node.Config.AllowsStaleReads ? StaleReads : null),
-            (FindingKind.CertificateEnding, CertificateEnding(RenewWithin)),
+            (FindingKind.CertificateEnding, status.CertificateEnding(RenewWithin)),
             (FindingKind.ArchiveBehind, node.Backup.Metrics.ArchiveProblem(node.Time.GetUtcNow().ToUnixTimeMilliseconds())),
             (FindingKind.UserWithheld, WithheldUser()),
         ];
@@ -99,17 +98,9 @@ internal sealed class OwnFindings(NodeContext node)
         ? $"The source has changed or lacks the user '{name}', and this cluster keeps its own for the follower's login"
         : null;
 
-    private string? CertificateEnding(TimeSpan within)
-    {
-        var end = node.Security.Tls is { } tls ? ProcessMetrics.EndOf(tls) : DateTimeOffset.MaxValue;
-        var left = end - node.Time.GetUtcNow();
-        return left > within ? null
-            : $"this node's or its CA's certificate {(left.Ticks > 0 ? "ends" : "ended")} at {end:u}";
-    }
-
     private void LogCertificate()
     {
-        if (CertificateEnding(RenewWithin) is { } ending)
+        if (node.Status.CertificateEnding(RenewWithin) is { } ending)
         {
             NodeLog.CertificateEnding(node.Log, ending);
         }

@@ -10,6 +10,7 @@ namespace Trefoil.Unit.Node;
 public class ClockFileTests
 {
     private static readonly NodeId Self = new(1, 2);
+    private static readonly ClockRules Plain = new(FloorMs: () => 0, IgnoresWall: _ => false);
 
     [Fact]
     public void No_reading_is_given_twice_even_with_the_wall_clock_set_back_between_two_starts()
@@ -37,7 +38,7 @@ public class ClockFileTests
     {
         var (disk, time, token) = (new GatedDisk(), new FakeClock(), TestContext.Current.CancellationToken);
         var deadline = TimeSpan.FromSeconds(30);
-        var clock = ClockFile.Open(disk, Self, time, error => throw error, out _)!;
+        var clock = ClockFile.Open(disk, Self, time, Plain, error => throw error, out _)!;
         var first = clock.Read();
         disk.Freeze();
 
@@ -64,10 +65,12 @@ public class ClockFileTests
             file.Write(file.Length - 1, [0xFF]);
         }
 
-        Assert.Null(ClockFile.Open(disk, Self, TimeProvider.System, _ => { }, out var refusal));
+        Assert.Null(ClockFile.Open(disk, Self, TimeProvider.System, Plain, _ => { }, out var refusal));
         Assert.Contains("hlc", refusal, StringComparison.Ordinal);
     }
 
     private static ClockFile Open(IDisk disk, long wallMs) =>
-        ClockFile.Open(disk, Self, new FakeClock(DateTimeOffset.FromUnixTimeMilliseconds(wallMs)), error => throw error, out _)!;
+        ClockFile.Open(
+            disk, Self, new FakeClock(DateTimeOffset.FromUnixTimeMilliseconds(wallMs)), Plain,
+            error => throw error, out _)!;
 }
