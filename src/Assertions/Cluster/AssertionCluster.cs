@@ -4,7 +4,6 @@ using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
-using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Rpc;

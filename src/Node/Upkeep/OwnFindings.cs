@@ -1,6 +1,5 @@
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
-using Trefoil.Http;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;

@@ -2,7 +2,6 @@ using Trefoil.Assertions.Rpc;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
 using Trefoil.Replication.Merkle;
-using Trefoil.Rpc;
 using Xunit;
 using static Trefoil.Cluster.Lifecycle.NodeCalls;
 using static Trefoil.Cluster.Managed.SeededNodes;

@@ -1,6 +1,5 @@
 using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
-using Trefoil.Rpc;
 using Trefoil.TimeSeries.Cluster;
 using Xunit;
 

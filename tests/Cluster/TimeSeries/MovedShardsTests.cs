@@ -3,7 +3,6 @@ using System.Text;
 using Trefoil.Client;
 using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
-using Trefoil.Rpc;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Sync;

@@ -4,7 +4,6 @@ using Trefoil.Client;
 using Trefoil.Node;
 using Trefoil.Node.Configuration;
 using Trefoil.Primitives;
-using Trefoil.Rpc;
 using Trefoil.Unit.Rpc;
 using Trefoil.Unit.Testing;
 using Xunit;

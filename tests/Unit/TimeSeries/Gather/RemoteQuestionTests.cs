@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Trefoil.Primitives;
-using Trefoil.Rpc;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Gather;
