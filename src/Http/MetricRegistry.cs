@@ -101,9 +101,9 @@ internal sealed class MetricRegistry : IDisposable
         return text.AppendJoin("", _included.Select(other => other.Scrape())).ToString();
     }
 
-    public Task AnswerAsync(HttpContext context, string more = "")
+    public Task AnswerAsync(HttpContext context)
     {
-        var body = Encoding.UTF8.GetBytes(Scrape() + more);
+        var body = Encoding.UTF8.GetBytes(Scrape());
         var response = context.Response;
         (response.ContentType, response.ContentLength) = ("text/plain; version=0.0.4; charset=utf-8", body.Length);
         response.Headers.CacheControl = "no-store";

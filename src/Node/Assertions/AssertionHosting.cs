@@ -17,6 +17,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
@@ -25,10 +26,11 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.Node.Assertions;
 
 /// <summary>The assertion model of a node.</summary>
-internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataModel, IAsyncDisposable
+internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataModel, IReplicationProbe, IAsyncDisposable
 {
     private const string Log = "wal/assertions";
     private const string Hints = "wal/hints";
+    private const string Clock = "hlc";
 
     /// <summary>Timeout of one request to a peer, whose reply (at most 3 MiB) may wait for its disk.</summary>
     private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(20);
@@ -46,6 +48,12 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private HintKeeper? _hints;
     private ClockFile? _clock;
     private RangeSyncer? _syncer;
+
+    TimeSpan IReplicationProbe.OwnLag => _service!.Barriers!.Lag;
+
+    long IReplicationProbe.HintBytes => _hints!.Bytes;
+
+    TimeSpan IReplicationProbe.LagOf(NodeId peer) => _hints!.LagOf(peer, _cluster!.Backlog);
 
     public Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
@@ -80,14 +88,11 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     {
         var (_, _, time, stops, source, disk, random) = node;
         var began = time.GetTimestamp();
-        if (ClockFile.Open(disk, source.Self, time, node.DiskFailed, out var refusal) is not { } clock)
+        if (ClockFile.Open(node, ModelStore.Claims, Clock, out var refusal) is not { } clock)
         {
             return StartFailure.Failed(refusal);
         }
 
-        stops.Push(clock.DisposeAsync);
-        clock.Register(node.Status.Clock, ModelStore.Claims);
-        clock.FloorMs = () => node.Role.Current.ClockMs;
         var options = new AssertionStoreOptions { Salt = (uint)random.Next() };
         var store = ModelStore.Claims.TryRead(() => AssertionStore.Open(disk, Log, _ordered, options), out var failure);
         if (store is not StoreOpenResult.Opened { Store: var recovered, Report: var report })
@@ -95,32 +100,21 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             return failure ?? ModelStore.Claims.Refused(((StoreOpenResult.Refused)store!).Refusal);
         }
 
-        _service = new AssertionService(recovered, source.Self, clock.Read, time, node.DiskFailed)
+        _service = new AssertionService(recovered, source.Self, new ClaimHost(node), clock.Read, time, node.DiskFailed)
         {
             Signatures = new(_config.Security.RequiresSignatures),
-            DiskHangs = () => node.Status.Disk.Stall is not null,
             WallClock = SteadyClock.WallOf(time),
-            Role = node.Role.Claims,
-            SourceThroughMs = () => node.Role.Current.Applied.ClaimsMs,
-
-            // The nodes of a static cluster share no assertions.
-            Level = () => FeatureLevel.Of(source.Topology, source is StaticClusterSource),
         };
         _service.Pump.Room = new(node.Status.Room.Disk);
         _clock = clock;
         _calls = PeerCalls.NewClient(node);
         _records = new SyncClient(_calls);
-        _cluster = new AssertionCluster(_service, new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records), time)
-        {
-            NotJoined = () => node.Status.Refusal ?? node.Status.LostClaims,
-            ClockDoubt = () => node.Status.Clock.WriteRefusal(RangeKind.Assertions),
-            Disk = node.Status.Requests,
-            LacksRoom = node.Status.Room.LacksRoom,
-        };
+        var access = new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records);
+        _cluster = new AssertionCluster(_service, access, time);
         _cluster.Http.Dialer = node.Security.Tls?.Dialer;
         source.TopologyChanged += _cluster.Changed;
         OpenBarriers(_cluster);
-        var opened = HintStore.Open(disk, Hints, _config.Hints, random.Fork());
+        var opened = HintStore.Open(disk, Hints, _config.Hints, () => node.Status.Clock.Doubt is null, random.Fork());
         if (opened is not HintOpenResult.Opened { Store: var hints })
         {
             return StartFailure.Failed(HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints));
@@ -131,7 +125,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         Index(stops);
         port.Api.Open(_service, _cluster); // only now does the cluster know that this node must catch up
         new ClaimReads(_service, _ordered, () => _hints.Pending).AddTo(node.Backup);
-        new ClaimRestore(_service, _cluster, clock.Observe) { AwaitsAll = () => node.Role.Current.Kind != RoleKind.Standby }
+        new ClaimRestore(_service, _cluster, clock.Observe, () => node.Role.Current.Kind != RoleKind.Standby)
             .AddTo(node.Backup);
         NodeLog.AssertionsReady(
             _log, new HostPort(_config.Bind, _config.ApiPort).ToString(), _service.Counts.Claims, _service.Counts.Records,
@@ -142,7 +136,6 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     [MemberNotNull(nameof(_hints))]
     private void KeepHints(HintStore hints, AssertionService service, AssertionCluster cluster)
     {
-        hints.MayExpire = () => node.Status.Clock.Doubt is null;
         _hints = new HintKeeper(
             hints, new ClaimHintRoutes(() => cluster.Map), DeliverAsync, node.Time, node.DiskFailed,
             lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable))
@@ -151,16 +144,15 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         };
         service.Purger = _purger = new(node, service, (RocksStore)_ordered!, _hints);
         var probe = node.Probes.Assertions;
-        (probe.IsOn, probe.HintBytes) = (true, () => _hints.Bytes);
-        probe.LagOf = peer => _hints.LagOf(peer, cluster.Backlog);
+        (probe.IsOn, probe.Replication) = (true, this);
     }
 
     private void OpenBarriers(AssertionCluster cluster)
     {
         var barriers = _service!.Barriers = PeerCalls.NewBarriers(
-            node, RangeKind.Assertions, () => cluster.Map.Ownership, id => cluster.Map.Find(id)?.Rpc);
+            node, RangeKind.Assertions, () => cluster.Map.Ownership, BarrierSchema.None,
+            id => cluster.Map.Find(id)?.Rpc);
         node.Barriers.Open(RangeKind.Assertions, barriers);
-        node.Probes.Assertions.OwnLag = () => barriers.Lag;
     }
 
     /// <summary>Indexes contested subjects in the background. After a fault, queries still do it themselves.</summary>
@@ -194,7 +186,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             _service.WallClock,
             problem => NodeLog.ClockJudged(_log, problem ?? "this node's clock is in sync again"));
         stops.Push(clocks.DisposeAsync);
-        node.Status.Clock.ClaimProblem = () => _cluster!.ClockProblem;
+        node.Status.Clock.Claims = _cluster;
         source.OnPeerLost(() =>
         {
             foreach (var peer in source.Topology.Machines.Where(peer => source.IsUp(peer.Id)))
@@ -211,7 +203,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     /// <summary>Stores hints for an unreachable member, outside all local ranges and hidden from reads.</summary>
     /// <remarks>A leaving node accepts none, because it may already have reported that it holds nothing.</remarks>
     private Task<bool> KeepAsync(NodeId target, IReadOnlyList<Record> records) =>
-        _cluster!.Map is var map && (map.Topology.IsLeaving(map.Self) || _cluster.LacksRoom(map.Self))
+        _cluster!.Map is var map && (map.Topology.IsLeaving(map.Self) || _cluster.Host.LacksRoom(map.Self))
         ? Task.FromResult(false)
         : _hints!.KeepAsync(target, [.. records.Select(record => (ReadOnlyMemory<byte>)RecordCodec.Encode(record))]);
 

@@ -14,7 +14,7 @@ using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
-using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Http;
 
 namespace Trefoil.Node.Context;
 
@@ -25,7 +25,7 @@ internal sealed record NodeContext(
     NodeConfig Config, ILogger Log, TimeProvider Time, Stack<Func<ValueTask>> Stops, IClusterSource Cluster,
     IDisk Disk, Prng Random)
 {
-    public NodeStatus Status { get; } = new(Cluster, Config, Time);
+    public NodeStatus Status => field ??= new(Cluster, Config, Security, Time);
 
     public NodeRole Role { get; init; } = new(Cluster, Topology.Empty);
 
@@ -39,11 +39,8 @@ internal sealed record NodeContext(
 
     public BarrierService Barriers { get; } = new();
 
-    /// <summary>What a node of a static cluster tells its peers in each call; null elsewhere.</summary>
-    public Func<DeletionProgress?> Deletions { get; set; } = static () => null;
-
-    /// <summary>Why a call for points is refused: this store, or the caller's, may be outdated. Null if it is served.</summary>
-    public Func<DeletionProgress?, string?> PointRefusal { get; set; } = static _ => null;
+    /// <summary>Null until the store of points is open, and if time series are off.</summary>
+    public IOpenPoints? Points { get; set; }
 
     public required NodeSecurity Security { get; init; }
 
@@ -75,8 +72,12 @@ internal sealed record NodeContext(
     /// <summary>The gRPC server. A model adds its methods once it has recovered.</summary>
     public RpcServer Calls { get; set; } = null!;
 
-    /// <summary>What this node adds to TREFOIL.PEER.</summary>
-    public IEnumerable<KeyValuePair<string, string>> PeerFields() => Status.Fields().Concat(Restore.Fields());
+    /// <summary>For the routes of points, which are ready once <paramref name="model"/> is, or all models.</summary>
+    public PortStatus PointPort(IDataModel? model) => new(
+        NotJoined: () => Status.Refusal ?? Status.LostPoints ?? Status.Clock.PointRefusal(),
+        Unready: () => Status.Unready(model),
+        Role.Points,
+        Status.Requests);
 
     public IPEndPoint Endpoint(int port) => new(IPAddress.Parse(Config.Bind), port);
 

@@ -10,6 +10,7 @@ using Trefoil.Node.Backup;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
+using Trefoil.Node.Upkeep;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Sharding;
@@ -56,7 +57,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
             DiskFailed = node.DiskFailed,
             Gate = node.Control is null ? ServingGate.AlwaysOpen() : new(),
             StopRequested = stopRequested,
-            Member = { NodeFields = node.PeerFields },
+            Member = { NodeFields = new OwnFindings(node).Fields },
         };
         server.Member.HasSystemTimestamps = SteadyClock.WallOf(time) == TimeProvider.System;
         server.Scripts.Log.Sink = (level, line) => KeyNotices.FromScript(log, level, line);

@@ -33,7 +33,7 @@ internal sealed class PointReplication : IAsyncDisposable
     public static string? HintProblem(NodeContext node)
     {
         var opened = node.Disk.List(Hints).Count == 0 ? null
-            : HintStore.Open(node.Disk, Hints, node.Config.Hints, node.Random.Fork());
+            : HintStore.Open(node.Disk, Hints, node.Config.Hints, mayExpire: () => false, node.Random.Fork());
         (opened as HintOpenResult.Opened)?.Store.Dispose();
         return opened is HintOpenResult.Refused refused ? HintKeeper.Refusal(refused, Hints) : null;
     }
@@ -42,10 +42,11 @@ internal sealed class PointReplication : IAsyncDisposable
     public static PointReplication? Start(
         TimeSeriesService service, Func<ShardRouter> router, Func<HybridTime> clock, NodeConfig config, ILogger log,
         IDisk disk, Prng random, TimeProvider time, Action<IOException> diskFailed, Func<RpcClient> newClient,
-        Func<NodeId, bool> lacksRoom, out string refusal)
+        out string refusal)
     {
         refusal = "";
-        var opened = HintStore.Open(disk, Hints, config.Hints with { LongestPause = LongestPause }, random);
+        var limits = config.Hints with { LongestPause = LongestPause };
+        var opened = HintStore.Open(disk, Hints, limits, mayExpire: () => !service.Host.IsClockDoubted, random);
         if (opened is not HintOpenResult.Opened { Store: var store })
         {
             refusal = HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints);
@@ -57,7 +58,6 @@ internal sealed class PointReplication : IAsyncDisposable
             WaitingBytes = PointLimits.OfPort(config).QueueBytes,
             Backlog = new(time),
         };
-        store.MayExpire = () => !service.IsClockDoubted();
         var hints = new HintKeeper(
             store, new PointHintRoutes(router, peers.IsThere), DeliverAsync, time, diskFailed, lost =>
             {
@@ -71,13 +71,14 @@ internal sealed class PointReplication : IAsyncDisposable
         {
             HintBytes = () => hints.Bytes,
             KeepOnlyCopy = (node, points) => KeepAsync(node, points, expires: false),
-            LacksRoom = lacksRoom,
         };
         return new PointReplication(peers, hints, coordinator);
 
         // Hints for a full node would fill this one too. Anti-entropy repair brings it the points.
         Task<bool> KeepAsync(NodeId node, ReadOnlyMemory<byte> points, bool expires) =>
-            lacksRoom(node) || lacksRoom(router().Self) ? Task.FromResult(false) : hints.KeepAsync(node, [points], expires);
+            service.Host.LacksRoom(node) || service.Host.LacksRoom(router().Self)
+                ? Task.FromResult(false)
+                : hints.KeepAsync(node, [points], expires);
 
         Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended)
         {

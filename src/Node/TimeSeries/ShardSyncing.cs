@@ -46,7 +46,7 @@ internal sealed class ShardSyncing(
         stops.Push(Shutdown.Step(driver.Dispose));
         WakeOnNewMap(driver.Wake);
         node.Calls.Add([.. new SchemaCalls(answers).Handlers, driver.Handler]);
-        peers.Advise(service.Queries, answers, isOrdered: () => driver.IsOrdered);
+        service.Answers = answers;
         _askSchema = (peer, step, ended) =>
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request) : peers.AskAsync(peer, step.Request, ended);
         var syncer = new SchemaSyncer(map, answers, peers, Tell, NewPrng(), node.Time, Tell);
@@ -69,10 +69,9 @@ internal sealed class ShardSyncing(
             new SyncSurroundings(
                 map, clock.Read, answers.AnswerAsync, AskAsync, ActAsync, Tell, () => service.Store.Rules)
             {
-                UsesGroups = () => service.Store.UsesGroups,
                 TakeLack = service.Pump.Room.TakeLack,
                 IsUp = IsUp,
-                Barriers = service.Barriers,
+                Barriers = service.Barriers!,
                 PullSchema = PullSchemaAsync,
                 Promote = PromoteAsync,
             },
@@ -92,10 +91,7 @@ internal sealed class ShardSyncing(
     public async Task<bool> PullAsync(ShardNode peer, IReadOnlySet<int> shards, CancellationToken ended)
     {
         var hasSchema = await PullSchemaAsync(peer, ended);
-        var points = new ShardSession(shards, SyncSide.Remote, ulong.MaxValue, new TakenWindows())
-        {
-            UsesGroups = service.Store.UsesGroups,
-        };
+        var points = new ShardSession(shards, SyncSide.Remote, ulong.MaxValue, new TakenWindows());
         while (hasSchema && points.Next() is { } step)
         {
             points.Handle(await _askPoints(peer, step, ended));

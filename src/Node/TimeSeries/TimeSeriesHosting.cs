@@ -11,7 +11,6 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Rpc.Barriers;
-using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
@@ -30,7 +29,7 @@ using Trefoil.TimeSeries.Sync;
 namespace Trefoil.Node.TimeSeries;
 
 /// <summary>The time-series model of a node.</summary>
-internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDisposable
+internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoints, IReplicationProbe, IAsyncDisposable
 {
     private const string Log = "wal/ts";
     private const string Clock = "hlc-ts";
@@ -66,7 +65,16 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     private volatile ShardSyncer? _syncer;
     private SchemaPeers? _peers;
     private OutdatedStore _outdated = null!;
+    private AgreedShards? _agreed; // null in a static cluster
     private Task _looked = Task.CompletedTask; // for databases and the like that were made while this node was away
+
+    DeletionProgress? IOpenPoints.Deletions => _agreed is null ? _outdated.Progress : null;
+
+    TimeSpan IReplicationProbe.OwnLag => _barriers!.Lag;
+
+    long IReplicationProbe.HintBytes => _replication!.Coordinator.HintBytes();
+
+    TimeSpan IReplicationProbe.LagOf(NodeId peer) => _replication!.LagOf(peer);
 
     public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
@@ -109,6 +117,11 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         return _replication?.Coordinator.HintBytes() > 0 ? "hints of points" : null;
     }
 
+    string? IOpenPoints.Refusal(DeletionProgress? caller) =>
+        _agreed is null ? node.Status.LostPoints ?? _outdated.Refusal(caller)
+        : _agreed.Withholds(node.Cluster.Topology) ? OutdatedStore.Withheld
+        : node.Status.Clock.PointRefusal();
+
     /// <summary>Stops the store's users, closes the port, commits pending writes, then closes the store.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -144,16 +157,12 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
 
     private async Task<StartFailure?> ListenAsync(CancellationToken cancellation)
     {
-        _api = new TimeSeriesApi((request, fault) =>
+        _api = new TimeSeriesApi(node.PointPort(this), (request, fault) =>
         {
             node.Status.Damage.Notice(ModelStore.Points, fault);
             NodeLog.PointRequestFaulted(_log, request, fault);
         })
         {
-            NotJoined = () => node.Status.Refusal ?? node.Status.LostPoints ?? node.Status.Clock.PointRefusal(),
-            Disk = node.Status.Requests,
-            Role = node.Role.Points,
-            Unready = () => node.Status.Unready(this),
             Guard = node.Guard,
             Grace = QueryGrace,
             Limits = PointLimits.OfPort(_config),
@@ -184,45 +193,43 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
 
         var began = time.GetTimestamp();
-        if (ClockFile.Open(node.Disk, node.Cluster.Self, time, node.DiskFailed, out var refusal, Clock) is not { } clock)
+        if (ClockFile.Open(node, ModelStore.Points, Clock, out var refusal) is not { } clock)
         {
             return StartFailure.Failed(refusal);
         }
 
-        _stops.Push(clock.DisposeAsync);
-        clock.Register(node.Status.Clock, ModelStore.Points);
-        clock.FloorMs = () => node.Role.Current.ClockMs;
         if (PointReplication.HintProblem(node) is { } problem)
         {
             return StartFailure.Failed(problem);
         }
 
         _hold = node.Status.Room.Holds.Open(node.Disk, Log, HoldReport.Points, () => node.Cluster.Self);
-        var opened = ModelStore.Points.TryRead(() => TimeSeriesStore.Open(node.Disk, Log, _ordered, NewStoreOptions()), out var failure);
+        var storeHost = new PointStoreHost(node, _reclaimer!);
+        var opened = ModelStore.Points.TryRead(
+            () => TimeSeriesStore.Open(node.Disk, Log, _ordered, NewStoreOptions(), storeHost), out var failure);
         if (opened is not StoreOpenResult.Opened { Store: var store, Report: var report })
         {
             return failure ?? ModelStore.Points.Refused(((StoreOpenResult.Refused)opened!).Refusal);
         }
 
         _outdated = new(node, store);
-        var agreed = _staticPeers is not null ? null : new AgreedShards(
+        var agreed = _agreed = _staticPeers is not null ? null : new AgreedShards(
             node.Cluster, Announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0,
             Announcement.Of(_config), () => store.Position ?? _outdated.Assumed);
-        Func<ShardRouter> shards = () => agreed?.Current ?? node.StaticShards!.Router;
+        var host = new PointHost(node, agreed);
+        Func<ShardRouter> shards = () => host.Shards;
         Connect(store, shards, clock);
-        _service = NewService(store, shards, clock, agreed);
+        _service = NewService(store, host, clock);
         var syncing = new ShardSyncing(node, _service, shards, clock, _stops)
         {
             IsUp = IsUp,
             Outdated = _outdated,
         };
         ServeBackups(syncing, shards);
-        _continuous =
-            ContinuousHosting.Start(node, _api, _service, _peers!, shards, IsUp, () => _syncer?.HasCaughtUp == true);
+        _continuous = ContinuousHosting.Start(node, _api, _service, _peers!, shards, IsUp, HasCaughtUp);
+        node.Points = this;
         if (agreed is null)
         {
-            node.Deletions = () => _outdated.Progress;
-            node.PointRefusal = caller => node.Status.LostPoints ?? _outdated.Refusal(caller);
             if (Share(syncing, shards, clock, out refusal) is not { } coordinator)
             {
                 return StartFailure.Failed(refusal);
@@ -233,8 +240,6 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         }
         else
         {
-            node.PointRefusal = _ =>
-                agreed.Withholds(node.Cluster.Topology) ? OutdatedStore.Withheld : node.Status.Clock.PointRefusal();
             _following = FollowAsync(agreed, () => (Share(syncing, shards, clock, out var reason), reason), time);
             _ready = agreed.Needed.IsCompleted && !agreed.Placed.IsCompleted ? Task.CompletedTask : Task.WhenAny(_served.Task, Task.Delay(Patience, time));
         }
@@ -244,65 +249,51 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         return null;
     }
 
-    private TimeSeriesService NewService(
-        TimeSeriesStore store, Func<ShardRouter> shards, ClockFile clock, AgreedShards? agreed)
+    private TimeSeriesService NewService(TimeSeriesStore store, PointHost host, ClockFile clock)
     {
         var time = node.Time;
         store.Backlog = new ChangeBacklog(time);
         store.Removed = _reclaimer!.Request;
-        store.Migration.IsReclaiming = () => _reclaimer.IsBusy;
-        store.Migration.HasRoom = () => node.Status.Room.Disk.Level == DiskLevel.Ample;
         var service = new TimeSeriesService(
-            store, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, _peers,
-            new() { MaxWaitingBytes = _api.Limits.QueueBytes, WallMs = RetentionMs })
+            store, host, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, _peers,
+            new() { MaxWaitingBytes = _api.Limits.QueueBytes })
         {
-            IsClockDoubted = () => node.Status.Clock.Doubt is not null,
-            ClockRefusal = node.Status.Clock.AdmitPoints,
-            QuorumClockRefusal = () => node.Status.Clock.BlockingDoubt,
-            Role = node.Role.StoredPoints,
-            Shards = shards,
-            BecomeSoleOwner = agreed is null ? null : agreed.BecomeSoleOwnerAsync,
             Barriers = _barriers,
         };
         service.Pump.Room = new(node.Status.Room.Disk);
         return service;
-
-        long RetentionMs() =>
-            node.Status.Clock.Doubt is null ? node.Role.RetentionMs(time.GetUtcNow().ToUnixTimeMilliseconds()) : 0;
     }
 
     /// <summary>Creates what calls other nodes.</summary>
     private void Connect(TimeSeriesStore store, Func<ShardRouter> shards, ClockFile clock)
     {
         _calls = PeerCalls.NewClient(node);
-        _barriers =
-            PeerCalls.NewBarriers(node, RangeKind.TimeSeries, () => shards().Ownership, id => shards().Find(id)?.Rpc);
-        _barriers.SchemaIndex = () => store.SchemaIndex;
-        _barriers.ReachesSchema = (index, within) => _service?.ReachesSchemaAsync(index, within) ?? new(false);
+        var schema = new BarrierSchema(
+            () => store.SchemaIndex, (index, within) => _service?.ReachesSchemaAsync(index, within) ?? new(false));
+        _barriers = PeerCalls.NewBarriers(
+            node, RangeKind.TimeSeries, () => shards().Ownership, schema, id => shards().Find(id)?.Rpc);
         _gatherer = NewGatherer(store, shards);
         _peers = new SchemaPeers(_calls, shards, clock.Observe, node.Time) { Barriers = _barriers };
     }
 
     private bool IsUp(NodeId peer) => _staticPeers?.IsUp(peer) ?? node.Cluster.IsUp(peer);
 
-    private int Level() => FeatureLevel.Of(node.Cluster.Topology, _staticPeers is not null);
+    private bool HasCaughtUp() => _syncer?.HasCaughtUp == true;
+
+    private bool IsCutOff(NodeId peer) => node.Control?.Source.IsCutOff(peer) == true || _barriers!.IsSilent(peer);
 
     private TimeSeriesOptions NewStoreOptions() => _config.PointLimits.Store with
     {
         Placement = _staticPeers?.Router.Placement,
         KeepsPlacement = _staticPeers is null,
-        UsesGroups = () => Level() >= FeatureLevel.Oldest,
-        ReportsRivals = () => Level() >= FeatureLevel.Restamps,
-        UsesPartitions = () => Level() >= FeatureLevel.Oldest,
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         Hold = _hold,
     };
 
     private Gatherer NewGatherer(TimeSeriesStore store, Func<ShardRouter> shards) =>
-        new(store, _config.PointLimits.Queries, shards, () => _syncer?.HasCaughtUp == true, _calls!, node.Time)
+        new(store, _config.PointLimits.Queries, shards, HasCaughtUp, IsCutOff, _calls!, node.Time)
         {
             PrefersSelf = true,
-            IsCutOff = id => node.Control?.Source.IsCutOff(id) == true || _barriers!.IsSilent(id),
             Barriers = _barriers,
         };
 
@@ -430,7 +421,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
     {
         for (var isOpen = false; !shards.Needed.IsCompleted && !_stopping.IsCancellationRequested;)
         {
-            if (!isOpen && _api.NotJoined() is null && shards.IsAlone)
+            if (!isOpen && _api.Status.NotJoined() is null && shards.IsAlone)
             {
                 isOpen = true;
                 _api.Open(_service!);
@@ -461,7 +452,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         _replication = PointReplication.Start(
             service, shards, clock.Read, _config, _log, node.Disk, random, time, node.DiskFailed,
-            () => PeerCalls.NewClient(node), node.Status.Room.LacksRoom, out refusal);
+            () => PeerCalls.NewClient(node), out refusal);
         if (_replication is null)
         {
             return null;
@@ -473,10 +464,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IAsyncDi
         node.Barriers.Open(RangeKind.TimeSeries, _barriers!);
         _looked = syncing.StartSchema(_peers!, _replication.Coordinator.HintBytes).Looked;
         _syncer = syncing.Start(_looked);
-        var probe = node.Probes.TimeSeries;
-        (probe.LagOf, probe.HintBytes) = (_replication.LagOf, _replication.Coordinator.HintBytes);
-        probe.OwnLag = () => _barriers!.Lag;
-        _replication.Coordinator.IsUp = node.Cluster.IsUp;
+        node.Probes.TimeSeries.Replication = this;
         return _replication.Coordinator;
     }
 }

@@ -1,6 +1,5 @@
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
-using Trefoil.Http;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
@@ -21,20 +20,21 @@ internal sealed class OwnFindings(NodeContext node)
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RenewWithin = TimeSpan.FromDays(30);
 
-    public static void Start(NodeContext node)
+    /// <summary>Logs a certificate that ends soon, now and every few hours.</summary>
+    public void Start()
     {
-        var findings = new OwnFindings(node);
-        node.Status.Findings = findings.Fields;
-        node.Status.CertificateProblem = () => findings.CertificateEnding(within: TimeSpan.Zero);
-        var timer = node.Time.CreateTimer(_ => findings.LogCertificate(), null, TimeSpan.Zero, TimeSpan.FromHours(6));
+        var timer = node.Time.CreateTimer(_ => LogCertificate(), null, TimeSpan.Zero, TimeSpan.FromHours(6));
         node.Stops.Push(timer.DisposeAsync);
     }
 
-    private IEnumerable<KeyValuePair<string, string>> Fields() => Findings()
+    /// <summary>What the node adds to TREFOIL.PEER: its own findings, its settings and its status.</summary>
+    public IEnumerable<KeyValuePair<string, string>> Fields() => Findings()
         .Select(found => KeyValuePair.Create(MemberView.FindingPrefix + found.Code, found.Text))
         .Concat((node.Probes.Keys?.Shared.Reported ?? [])
             .Select(setting => KeyValuePair.Create(MemberView.SettingPrefix + setting.Key, setting.Value)))
-        .Append(KeyValuePair.Create(MemberView.ChosenField, string.Join(',', node.Control?.Chosen.Keys ?? [])));
+        .Append(KeyValuePair.Create(MemberView.ChosenField, string.Join(',', node.Control?.Chosen.Keys ?? [])))
+        .Concat(node.Status.Fields())
+        .Concat(node.Restore.Fields());
 
     private IEnumerable<Finding> Findings()
     {
@@ -54,7 +54,7 @@ internal sealed class OwnFindings(NodeContext node)
             (FindingKind.ReadsUnconfirmed, UnconfirmedReads()),
             (FindingKind.WritesUnsynced, UnsyncedWrites()),
             (FindingKind.StaleReads, node.Config.AllowsStaleReads ? StaleReads : null),
-            (FindingKind.CertificateEnding, CertificateEnding(RenewWithin)),
+            (FindingKind.CertificateEnding, status.CertificateEnding(RenewWithin)),
             (FindingKind.ArchiveBehind, node.Backup.Metrics.ArchiveProblem(node.Time.GetUtcNow().ToUnixTimeMilliseconds())),
             (FindingKind.UserWithheld, WithheldUser()),
         ];
@@ -99,17 +99,9 @@ internal sealed class OwnFindings(NodeContext node)
         ? $"The source has changed or lacks the user '{name}', and this cluster keeps its own for the follower's login"
         : null;
 
-    private string? CertificateEnding(TimeSpan within)
-    {
-        var end = node.Security.Tls is { } tls ? ProcessMetrics.EndOf(tls) : DateTimeOffset.MaxValue;
-        var left = end - node.Time.GetUtcNow();
-        return left > within ? null
-            : $"this node's or its CA's certificate {(left.Ticks > 0 ? "ends" : "ended")} at {end:u}";
-    }
-
     private void LogCertificate()
     {
-        if (CertificateEnding(RenewWithin) is { } ending)
+        if (node.Status.CertificateEnding(RenewWithin) is { } ending)
         {
             NodeLog.CertificateEnding(node.Log, ending);
         }

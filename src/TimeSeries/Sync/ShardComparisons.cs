@@ -26,9 +26,6 @@ internal abstract record ShardOutcome
     {
     }
 
-    /// <summary>This node has all that a shard has, and may become an owner of it.</summary>
-    public sealed record CaughtUp(int Shard) : ShardOutcome;
-
     /// <summary>All owners of a shard have what is here of it, and this node is none: its points may go, if they still come to this digest.</summary>
     public sealed record LetGo(int Shard, ulong Digest) : ShardOutcome;
 }
@@ -62,16 +59,13 @@ internal sealed class ShardComparisons
     private SortedDictionary<NodeId, SharedShards> _shared = [];
     private ShardRouter? _map;
 
-    public ShardComparisons(Prng random, BarrierRound? barriers = null, Func<NodeId, bool>? isUp = null) =>
-        Round = new(Rules, barriers ?? new(new Prng(0)), random) { IsUp = isUp ?? (_ => false) };
+    public ShardComparisons(Prng random, BarrierRound barriers, Func<NodeId, bool> isUp) =>
+        Round = new(Rules, barriers, isUp, random);
 
     /// <summary>This node has what was written while it was away, as far as the others that are there have it.</summary>
     public bool HasCaughtUp => Round.HasCaughtUp;
 
     internal RepairRound Round { get; }
-
-    /// <inheritdoc cref="ShardSession.UsesGroups"/>
-    internal Func<bool> UsesGroups { get; init; } = static () => false;
 
     /// <summary>This node was not there until now, or others may have thought so: they wrote without it.</summary>
     public void Return(TimeSpan now) => Round.Return(now);
@@ -106,23 +100,10 @@ internal sealed class ShardComparisons
         var settled = new HybridTime(clock.PhysicalMs - (long)Settling.TotalMilliseconds, 0, clock.Node).Packed;
         var through = job.Mark is null ? settled : ulong.MaxValue;
         var session = job.Target.IsHandoff
-            ? new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken)
-            {
-                UsesGroups = UsesGroups(),
-                Addressee = shared.Peer.Id,
-            }
-            : new ShardSession(shared.Takes, SyncSide.Remote, through, taken) { UsesGroups = UsesGroups() };
+            ? new ShardSession(shared.Gives, SyncSide.Local, ulong.MaxValue, taken) { Addressee = shared.Peer.Id }
+            : new ShardSession(shared.Takes, SyncSide.Remote, through, taken);
         _running[session] = new(job, Values: 0, Bytes: 0);
         return new ShardComparison(job.Pair, shared.Peer, session, now) { IsForBarriers = job.Mark is not null };
-    }
-
-    /// <summary>A comparison is over, or was broken off. Outcomes come again with later ones until the map, or what is here, has changed.</summary>
-    public IReadOnlyList<ShardOutcome> End(ShardComparison comparison, TimeSpan now)
-    {
-        var drops = Finish(comparison, now);
-        return comparison.Pair.Set == Giving
-            ? drops
-            : [.. Round.Promotions.Ready.Select(range => new ShardOutcome.CaughtUp(range.Shard))];
     }
 
     /// <summary>Another node asks for what is here. A node that lacks a shard does not wait for it.</summary>
@@ -167,7 +148,7 @@ internal sealed class ShardComparisons
         }
     }
 
-    /// <summary>As <see cref="End"/>, for a driver that takes its promotions from the <see cref="Round"/>.</summary>
+    /// <summary>A comparison is over, or was broken off. Outcomes come again until the map or store changes.</summary>
     internal List<ShardOutcome> Finish(ShardComparison comparison, TimeSpan now)
     {
         Advance(comparison, now);

@@ -2,7 +2,6 @@ using Trefoil.Assertions.Rpc;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Managed;
 using Trefoil.Replication.Merkle;
-using Trefoil.Rpc;
 using Xunit;
 using static Trefoil.Cluster.Lifecycle.NodeCalls;
 using static Trefoil.Cluster.Managed.SeededNodes;
@@ -120,7 +119,7 @@ public sealed class RemovalTests
     /// <summary>What a peer with an old topology does when it takes the node for an owner.</summary>
     private static async Task<SyncAnswer> StoreAsPeerAsync(SeededNode node)
     {
-        using var calls = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null);
+        using var calls = OutsideCalls.NewClient();
         return await new SyncClient(calls).AskAsync(
             node.Rpc, new SyncRequest.StoreRecords(default, []), Deadline, CancellationToken.None);
     }

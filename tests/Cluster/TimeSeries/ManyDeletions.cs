@@ -1,6 +1,5 @@
 using Trefoil.Cluster.Harness;
 using Trefoil.Primitives;
-using Trefoil.Rpc;
 using Trefoil.TimeSeries.Cluster;
 using Xunit;
 
@@ -23,7 +22,7 @@ internal static class ManyDeletions
 
     public static async Task AwaitForgottenAsync(HostPort node)
     {
-        using var calls = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null);
+        using var calls = OutsideCalls.NewClient();
         var remembered = await CountRecordsAsync();
         Assert.True(remembered > 10_400);
         await Eventually.See(
