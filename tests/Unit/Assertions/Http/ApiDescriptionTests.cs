@@ -22,7 +22,8 @@ public class ApiDescriptionTests
     [Fact]
     public void Every_written_part_of_the_description_belongs_to_a_route()
     {
-        var (parts, routes) = (OpenApi.ReadParts(), RouteTable.Of(null, null, null, new ApiMetrics(), default));
+        var parts = OpenApi.ReadParts();
+        var routes = RouteTable.Of(null, null, null, new ApiMetrics(), TestContext.Current.CancellationToken);
         foreach (var (name, operation) in parts["operations"]!.AsObject())
         {
             var route = Assert.Single(routes, route => $"{route.Method} {route.Pattern}" == name);
