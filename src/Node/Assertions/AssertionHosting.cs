@@ -93,6 +93,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             return StartFailure.Failed(refusal);
         }
 
+        stops.Push(clock.DisposeAsync);
         var options = new AssertionStoreOptions { Salt = (uint)random.Next() };
         var store = ModelStore.Claims.TryRead(() => AssertionStore.Open(disk, Log, _ordered, options), out var failure);
         if (store is not StoreOpenResult.Opened { Store: var recovered, Report: var report })

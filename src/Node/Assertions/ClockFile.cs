@@ -34,14 +34,13 @@ internal sealed class ClockFile : IAsyncDisposable
         _hasBound = clock.BoundToPersist > 0;
     }
 
-    /// <summary>Opens the clock of a node's store, which stops with the node.</summary>
+    /// <summary>Opens the clock of a node's store, and lets the node's status judge its bound.</summary>
     public static ClockFile? Open(NodeContext node, ModelStore store, string path, out string refusal)
     {
         var rules = ClockRules.Of(node, store);
         var file = Open(node.Disk, node.Cluster.Self, node.Time, rules, node.DiskFailed, out refusal, path);
         if (file is not null)
         {
-            node.Stops.Push(file.DisposeAsync);
             node.Status.Clock.Bounds[store] = () => file._clock.BoundToPersist;
         }
 

@@ -198,6 +198,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
             return StartFailure.Failed(refusal);
         }
 
+        _stops.Push(clock.DisposeAsync);
         if (PointReplication.HintProblem(node) is { } problem)
         {
             return StartFailure.Failed(problem);

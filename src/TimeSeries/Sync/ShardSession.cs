@@ -189,8 +189,7 @@ internal sealed class ShardSession(IReadOnlySet<int> shards, SyncSide from, ulon
         switch (parent.Level)
         {
             case DigestLevel.Shards:
-                pairs.Where(pair => shards.Contains((int)pair.There.Key)).ToList()
-                    .ForEach(OpenShard);
+                pairs.Where(pair => shards.Contains((int)pair.There.Key)).ToList().ForEach(OpenShard);
                 break;
 
             case DigestLevel.Windows:
