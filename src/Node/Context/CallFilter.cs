@@ -11,8 +11,7 @@ internal sealed class CallFilter(NodeContext node) : ICallFilter
 {
     public string? Refusal => Removal ?? node.Status.Disk.Stall;
 
-    private string? Removal =>
-        node.Control is null ? null : Readiness.Removal(node.Cluster.Topology, node.Cluster.Self);
+    private string? Removal => Readiness.Removal(node.Cluster.Topology, node.Cluster.Self);
 
     /// <remarks>A removed node keeps calling until it learns of its removal, and its data may be outdated.</remarks>
     public string? RefusalOf(string path, string? caller)

@@ -30,8 +30,7 @@ internal static class KeyRecovery
             AppendOnly = config.AppendOnly,
             Sync = SyncPolicies.Parse(config.AppendFsync)!.Value,
             Follows = config.ClusterFile.Length == 0,
-            HasPeers = config.ClusterFile.Length == 0 && topology.ShardOf(cluster.Self) is { } shard
-                && topology.MembersOf(shard).Count() > 1,
+            HasPeers = topology.ShardOf(cluster.Self) is { } shard && topology.MembersOf(shard).Count() > 1,
             Cluster = topology.ClusterId,
             PageCache = PageCache.NameOf(config.DataDir),
             MemoryRoom = HeapLimit.KeyRoom > 0 ? Math.Max(1, HeapLimit.KeyRoom - usedBytes) : 0,

@@ -1,6 +1,7 @@
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Client;
+using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -84,8 +85,8 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
     {
         var (now, _) = watcher.Look();
         var topology = now.Topology;
-        var answers = await calls.AskAsync(topology.Find(now.Self) is null && node.Control is { Source: var source }
-            ? [.. topology.Nodes, new() { Id = now.Self, Endpoints = source.Endpoints }]
+        var answers = await calls.AskAsync(topology.Find(now.Self) is null
+            ? [.. topology.Nodes, new() { Id = now.Self, Endpoints = Announcement.Of(node.Config) }]
             : topology.Nodes);
         var view = ViewOf(now, answers);
 

@@ -49,8 +49,8 @@ internal sealed class OutdatedStore(NodeContext node, TimeSeriesStore store)
             + $"and move 'wal/hints-ts', {ModelStore.Points.Directories} aside";
 
     /// <summary>A store without a position may come from another cluster.</summary>
-    private bool HadSecondCopies => node.Control is not null && store.Position is not null
-        && node.Cluster.Topology.HadSecondCopies(RangeKind.TimeSeries);
+    private bool HadSecondCopies =>
+        store.Position is not null && node.Cluster.Topology.HadSecondCopies(RangeKind.TimeSeries);
 
     /// <summary>Judges a call from a peer in a static cluster. Null if it is served.</summary>
     public string? Refusal(DeletionProgress? caller)

@@ -280,7 +280,7 @@ internal sealed class TimeSeriesHosting(NodeContext node) : IDataModel, IOpenPoi
 
     private bool HasCaughtUp() => _syncer?.HasCaughtUp == true;
 
-    private bool IsCutOff(NodeId peer) => node.Control?.Source.IsCutOff(peer) == true || _barriers!.IsSilent(peer);
+    private bool IsCutOff(NodeId peer) => node.Cluster.HealthOf(peer).IsCutOff || _barriers!.IsSilent(peer);
 
     private TimeSeriesOptions NewStoreOptions() => _config.PointLimits.Store with
     {

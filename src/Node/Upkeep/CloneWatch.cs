@@ -1,3 +1,4 @@
+using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Node.Upkeep.Messages;
 using Trefoil.Primitives;
@@ -15,7 +16,8 @@ internal sealed class CloneWatch(NodeContext node)
     {
         using var held = _gate.EnterScope();
         var topology = node.Cluster.Topology;
-        if (node.Control is { } control && peer.CallerAddress == $"{control.Address}")
+        var own = Announcement.Of(node.Config);
+        if (peer.CallerAddress == $"{new HostPort(own.Host, own.RpcPort)}")
         {
             _recorded = (topology.ClusterId, Math.Max(peer.TopologyVersion, topology.Version));
         }

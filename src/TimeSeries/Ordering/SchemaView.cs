@@ -21,15 +21,15 @@ internal sealed record SchemaView(ShardRouter Map, Topology Topology, bool IsSta
     public IEnumerable<ShardNode> Peers => Map.Nodes.Where(node => node.Id != Map.Self);
 
     /// <summary>Whether Raft orders the changes. Otherwise every node makes its own, and they merge.</summary>
-    public bool IsOrdered => HasLevel && !IsStatic && Topology.MinCopies() > 1;
+    public bool IsOrdered => HasLevel && Topology.MinCopies() > 1;
 
     /// <summary>Whether a change of the default policy that a member has missed is fenced before it is answered.</summary>
     public bool FencesOldDefaults => IsOrdered && FeatureLevel.Of(Topology) >= FeatureLevel.DefaultFences;
 
     /// <summary>Whether this node's store keeps a position in this cluster.</summary>
-    public bool IsActive => HasLevel && (IsStatic || IsMember);
+    public bool IsActive => IsStatic || (HasLevel && IsMember);
 
-    private bool HasLevel => FeatureLevel.Of(Topology, IsStatic) >= FeatureLevel.Oldest;
+    private bool HasLevel => FeatureLevel.Of(Topology) >= FeatureLevel.Oldest;
 
     private bool IsMember => !Topology.IsRemoved() && Map.Ownership.Cluster == Cluster
         && Topology.Find(Map.Self) is { } self && Topology.HasPointsOn(self);
