@@ -65,12 +65,6 @@ internal static class FeatureLevel
 
     public static int Of(Topology topology) => Parse(topology.SettingOf(Key));
 
-    /// <summary>
-    /// The level of what a node may store. A static cluster has the newest, unless its file pins one.
-    /// </summary>
-    public static int Of(Topology topology, bool isStatic) =>
-        isStatic && topology.SettingOf(Key) is null ? Newest : Of(topology);
-
     /// <summary>Whether a cluster with Raft has yet to be raised to <see cref="Oldest"/>.</summary>
     public static bool AwaitsRaise(this Topology topology) => topology.Machines.Count > 0 && Of(topology) < Oldest;
 

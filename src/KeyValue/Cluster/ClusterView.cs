@@ -153,18 +153,18 @@ internal sealed class ClusterView
 
         var covered = !requireFullCoverage || (topology.AssignedSlots == HashSlot.Count && lost == 0);
         var primary = topology.Find(source.Self)?.PrimaryId ?? NodeId.None;
-        var loss = (source as StaticClusterSource)?.RefusalReason;
+        var loss = source.LossError;
         return new ClusterView(topology, source.Self)
         {
             LossError = loss,
-            Level = FeatureLevel.Of(topology, source is StaticClusterSource),
+            Level = source.LevelIn(topology),
             HasMarks = topology.Marks.Count > 0,
             Hidden = HiddenIn(topology, source.Self),
             IsReplica = !primary.IsNone,
             Primary = primary,
             IsInSet = topology.ShardOf(source.Self)?.ReplicaSet.Contains(source.Self) ?? true,
             MemoryShare = topology.HasHostedMembers() ? ShareIn(topology, source.Self) : 1,
-            MarksDisks = source is not StaticClusterSource,
+            MarksDisks = source.MarksDisks,
             LacksRoom = topology.ShardOf(source.Self) is { } own && !topology.HasRoomForKeys(own),
             SlotsOk = ok,
             SlotsSuspect = suspect,

@@ -1,9 +1,11 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
 
 namespace Trefoil.KeyValue.Cluster;
 
-/// <summary>The cluster as this node sees it, and the way to change it. Two implementations: consensus-backed (Node) and <see cref="StaticClusterSource"/>.</summary>
+/// <summary>The cluster as this node sees it, and the way to change it.</summary>
+/// <remarks>Members with a body answer for a cluster with Raft. A static cluster has its own answers.</remarks>
 public interface IClusterSource
 {
     /// <summary>This node.</summary>
@@ -62,6 +64,27 @@ public interface IClusterSource
 
     /// <summary>This node as <c>TREFOIL.PEER</c> tells it to one that was asked to meet it.</summary>
     internal PeerDescription Describe();
+
+    /// <summary>The feature level of what a node may store under a snapshot of this cluster.</summary>
+    internal int LevelIn(Topology topology) => FeatureLevel.Of(topology);
+
+    /// <summary>The error for this node's own keys once it has lost their only copy; otherwise null.</summary>
+    internal string? LossError => null;
+
+    /// <summary>Whether the topology shows the full disks of other nodes.</summary>
+    internal bool MarksDisks => true;
+
+    /// <summary>Whether the WAL must sync every write. Replication syncs durable writes whatever the policy.</summary>
+    internal bool NeedsSyncedLog => false;
+
+    /// <summary>The states of the time-series shards, as CONFIG shows them.</summary>
+    internal string ShardStatesText => Topology.SettingOf(ShardStates.Key) ?? "";
+
+    /// <summary>Why CONFIG SET can change none of them; null if it can.</summary>
+    internal string? ShardStatesRefusal => null;
+
+    /// <summary>A node's labels.</summary>
+    internal IReadOnlyList<Setting> TagsOf(NodeId id) => [];
 }
 
 /// <summary>Liveness as Redis' flags show it.</summary>

@@ -43,13 +43,30 @@ internal sealed class StaticClusterSource(NodeId self, Topology topology) : IClu
     public bool AcceptsWrites => _loss is null;
 
     /// <inheritdoc/>
-    public string? RefusalReason => _loss is { } loss ? $"CLUSTERDOWN {loss}" : null;
+    public string? RefusalReason => LossError;
+
+    public string? LossError => _loss is { } loss ? $"CLUSTERDOWN {loss}" : null;
+
+    public bool MarksDisks => false;
+
+    public bool NeedsSyncedLog => Topology.SyncsKeys();
+
+    public string ShardStatesText => $"{_file?.States}";
+
+    public string ShardStatesRefusal => "set read_only_shards or offline_shards in the cluster file";
 
     /// <inheritdoc/>
     public ClusterStatistics Statistics => ClusterStatistics.None;
 
     /// <inheritdoc/>
     public IReadOnlyList<KeyValuePair<string, string>> Consensus => [];
+
+    /// <summary>The newest level, unless the file pins one.</summary>
+    public int LevelIn(Topology topology) =>
+        topology.SettingOf(FeatureLevel.Key) is null ? FeatureLevel.Newest : FeatureLevel.Of(topology);
+
+    public IReadOnlyList<Setting> TagsOf(NodeId id) =>
+        _file?.Nodes.FirstOrDefault(node => node.Record.Id == id)?.Tags ?? [];
 
     /// <summary>Nobody watches a static map: everyone it names is taken to be there.</summary>
     public NodeHealth HealthOf(NodeId id) =>

@@ -2,7 +2,6 @@ using Trefoil.Assertions.Service;
 using Trefoil.Http;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Node.Assertions;
@@ -10,7 +9,7 @@ namespace Trefoil.Node.Assertions;
 /// <summary>A node as its claims see it.</summary>
 internal sealed class ClaimHost(NodeContext context) : IClaimHost
 {
-    public int Level => FeatureLevel.Of(context.Cluster.Topology, isStatic: context.Control is null);
+    public int Level => context.Level;
 
     public string? NotJoined => context.Status.Refusal ?? context.Status.LostClaims;
 

@@ -29,6 +29,9 @@ internal sealed record NodeContext(
 
     public NodeRole Role { get; init; } = new(Cluster, Topology.Empty);
 
+    /// <summary>The feature level of what this node may store.</summary>
+    public int Level => Cluster.LevelIn(Cluster.Topology);
+
     public Probes Probes { get; } = new();
 
     public Vitals Vitals { get; } = new();

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Trefoil.Admin.Snapshots;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Backup;
-using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
@@ -43,8 +42,6 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config, TimeP
     /// <summary>Puts this node's mark into the topology. An empty one removes it.</summary>
     public Action<string>? Publish { get; set; }
 
-    private bool HasMarks => cluster is ConsensusClusterSource;
-
     /// <summary>The free and total bytes of the data directory's file system; null if unavailable.</summary>
     public (long Free, long Size)? Read() => DiskSpace.Of(config.DataDir);
 
@@ -55,7 +52,7 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config, TimeP
         if (known is null || !ReferenceEquals(known.Topology, topology))
         {
             var full = topology.Machines.Select(machine => machine.Id).Where(id => topology.FullnessOf(id) > 0);
-            _marked = known = new Marked(topology, HasMarks ? [.. full] : null);
+            _marked = known = new Marked(topology, cluster.MarksDisks ? [.. full] : null);
         }
 
         return node == cluster.Self || known.Full is null ? Disk.Level > DiskLevel.Ample : known.Full.Contains(node);
@@ -120,7 +117,8 @@ internal sealed class RoomWatch(IClusterSource cluster, NodeConfig config, TimeP
         }
 
         _logged = level;
-        var mark = !HasMarks || level == DiskLevel.Ample ? "" : level < DiskLevel.NoKeyWrites ? FullDisks.Ranges : FullDisks.Keys;
+        var mark = !cluster.MarksDisks || level == DiskLevel.Ample ? ""
+            : level < DiskLevel.NoKeyWrites ? FullDisks.Ranges : FullDisks.Keys;
         if (mark != _published && Publish is { } publish)
         {
             publish(_published = mark);

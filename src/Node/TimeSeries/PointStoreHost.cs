@@ -9,11 +9,9 @@ namespace Trefoil.Node.TimeSeries;
 /// <summary>A node as its store of points sees it.</summary>
 internal sealed class PointStoreHost(NodeContext node, Reclaimer reclaimer) : IStoreHost
 {
-    public bool ReportsRivals => Level >= FeatureLevel.Restamps;
+    public bool ReportsRivals => node.Level >= FeatureLevel.Restamps;
 
-    public bool MayMigrate => Level >= FeatureLevel.Oldest && node.Status.Room.Disk.Level == DiskLevel.Ample;
+    public bool MayMigrate => node.Level >= FeatureLevel.Oldest && node.Status.Room.Disk.Level == DiskLevel.Ample;
 
     public bool IsReclaiming => reclaimer.IsBusy;
-
-    private int Level => FeatureLevel.Of(node.Cluster.Topology, isStatic: node.Control is null);
 }

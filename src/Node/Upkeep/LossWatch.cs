@@ -35,8 +35,7 @@ internal sealed class LossWatch(NodeContext node, KnownDirectories directories, 
     /// <summary>Await this before any data model starts. It has then spoken to every peer that is up.</summary>
     public static async Task<StartFailure?> StartAsync(NodeContext node, RpcClient calls, CancellationToken cancellation)
     {
-        if (node.StaticShards?.Router is not { } map
-            || FeatureLevel.Of(node.Cluster.Topology, isStatic: true) < FeatureLevel.SafeDefaults)
+        if (node.StaticShards?.Router is not { } map || node.Level < FeatureLevel.SafeDefaults)
         {
             return null;
         }

@@ -23,8 +23,6 @@ internal sealed class PeerConditions(NodeContext node, RpcClient calls)
     public RpcHandler Handler =>
         RpcHandler.Unary(Get, (request, _) => Task.FromResult<RpcAnswer<Condition>>(Answer(request)));
 
-    private bool IsStatic => node.Control is null;
-
     /// <summary>Null if that node does not answer.</summary>
     public async Task<Condition?> AskAsync(NodeRecord peer, TimeSpan within, CancellationToken cancellation)
     {
@@ -53,7 +51,7 @@ internal sealed class PeerConditions(NodeContext node, RpcClient calls)
             TopologyVersion = topology.Version,
             CallerAddress = caller is { Endpoints.RpcPort: > 0 } ? $"{MemberDirectory.ControlAddress(caller)}" : "",
         };
-        if (FeatureLevel.Of(topology, IsStatic) >= FeatureLevel.SafeDefaults)
+        if (node.Cluster.LevelIn(topology) >= FeatureLevel.SafeDefaults)
         {
             condition.Damaged.Add(node.Status.Damage.Names);
             condition.IsRepairDue = node.Status.Damage.IsRepairDue;

@@ -227,8 +227,7 @@ internal static class ClusterReplies
         var reply = context.Reply;
         var published = context.Member.Published;
         var hostname = published.HostnameOf(node);
-        var tags = (context.Cluster as StaticClusterSource)?.File?.Nodes
-            .FirstOrDefault(each => each.Record.Id == node.Id)?.Tags ?? [];
+        var tags = context.Cluster.TagsOf(node.Id);
         reply.Map((hostname.Length > 0 ? 8 : 7) + (context.Member.Tls is null ? 0 : 1)
             + (node.Zone.Length > 0 ? 1 : 0) + (tags.Count > 0 ? 1 : 0));
         Pair(reply, "id", node.RespId);

@@ -72,12 +72,9 @@ internal static class ConfigEffects
     public static void SetNodeTimeout(KeyValueServer server, string value) =>
         server.Member.Published.Set(NodeSettings.NodeTimeout, value);
 
-    /// <summary>A static cluster runs no replication, which elsewhere syncs durable writes whatever the policy.</summary>
-    public static void SetSyncPolicy(KeyValueServer server, string value)
-    {
-        var mustSync = server.Cluster is StaticClusterSource && server.Cluster.Topology.SyncsKeys();
-        server.Storage?.Log.Policy = mustSync ? SyncPolicy.Always : SyncPolicies.Parse(value)!.Value;
-    }
+    public static void SetSyncPolicy(KeyValueServer server, string value) =>
+        server.Storage?.Log.Policy =
+            server.Cluster.NeedsSyncedLog ? SyncPolicy.Always : SyncPolicies.Parse(value)!.Value;
 
     /// <summary>Without a WAL nothing becomes durable, so no write would be acknowledged.</summary>
     public static string? AckConflict(KeyValueServer server, string value) =>

@@ -1,4 +1,3 @@
-using Trefoil.KeyValue.Cluster;
 using Trefoil.Sharding.Routing;
 
 namespace Trefoil.KeyValue.Server.Admin;
@@ -19,13 +18,11 @@ internal static class ShardStateSetting
         Reason = "A new cluster has no time-series shards yet. Use `trefoil ts set-shards`",
     };
 
-    public static string Get(KeyValueServer server) => server.Cluster is StaticClusterSource { File: { } file }
-        ? $"{file.States}"
-        : server.Cluster.Topology.SettingOf(ShardStates.Key) ?? "";
+    public static string Get(KeyValueServer server) => server.Cluster.ShardStatesText;
 
     private static string? Conflict(KeyValueServer server, string value) => server.Cluster.Topology switch
     {
-        _ when server.Cluster is StaticClusterSource => "set read_only_shards or offline_shards in the cluster file",
+        _ when server.Cluster.ShardStatesRefusal is { } refusal => refusal,
         _ when value.Length == 0 => null,
         { Nodes.Count: < 2 } or { Placement: null } => "shards have states only where several nodes keep time series",
         { Placement.ShardCount: var count } when ShardStates.Parse(value)!.Last >= count =>
