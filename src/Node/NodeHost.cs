@@ -65,14 +65,10 @@ public sealed class NodeHost : IAsyncDisposable
             NodeLog.ConfigurationNote(log, note);
         }
 
-        if (config.ClusterFile.Length == 0 && Announcement.WithRoutableHost(config) is var routable && routable != config)
-        {
-            NodeLog.Announcing(log, routable.Announced, config.Announced);
-            config = routable;
-        }
-
-        if ((config.PlacementProblem ?? Timing.Problem(config) ?? SentinelSettings.Problem(config)
-            ?? MemberProblem(config)) is { } problem)
+        (config, var problem) = config.ClusterFile.Length > 0
+            ? (config, config.PlacementProblem ?? StaticSettings.Problem(config) ?? SentinelSettings.Problem(config))
+            : CheckMember(config, log);
+        if (problem is not null)
         {
             return (null, StartFailure.Configuration(problem));
         }
@@ -326,9 +322,21 @@ public sealed class NodeHost : IAsyncDisposable
     internal static string BindIs(string bind) =>
         $"bind must be an IP address of this machine, not '{bind}'{LookAlikes.Note(bind)}";
 
-    private static string? MemberProblem(NodeConfig config) =>
-        config.ClusterFile.Length > 0 ? null
-        : !IPAddress.TryParse(config.Bind, out _) ? BindIs(config.Bind)
+    /// <summary>The settings of a node with Raft, with a host that its peers can reach, and their problem.</summary>
+    private static (NodeConfig, string?) CheckMember(NodeConfig given, ILogger log)
+    {
+        var config = Announcement.WithRoutableHost(given);
+        if (config != given)
+        {
+            NodeLog.Announcing(log, config.Announced, given.Announced);
+        }
+
+        var problem = config.PlacementProblem ?? Timing.Problem(config) ?? SentinelSettings.Problem(config);
+        return (config, problem ?? NameProblem(config));
+    }
+
+    private static string? NameProblem(NodeConfig config) =>
+        !IPAddress.TryParse(config.Bind, out _) ? BindIs(config.Bind)
         : NameRules.ClusterName(config.ClusterName) ?? NameRules.Host("announce_host", config.Announced)
             ?? NameRules.Hostname("announce_hostname", config.AnnounceHostname) ?? NameRules.Zone(config.Zone);
 

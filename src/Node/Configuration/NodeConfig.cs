@@ -235,10 +235,6 @@ public sealed record NodeConfig
         : Sharded && !IsManaged ? "sharded = true needs placement = auto. Use 'trefoil start --sharded'"
         : Shards.Length > 0 && !KeyMembers.IsValid(Shards) ? $"shards must be {KeyMembers.ShardsForm}, not '{Shards}'"
         : Shards.Length > 0 && !IsManaged ? "shards needs placement = auto. Use 'trefoil start --shards'"
-        : IsManaged && ClusterFile.Length > 0
-            ? "cluster_file is a static map, so placement cannot be auto. Use 'trefoil serve' or --placement manual"
-        : ClusterFile.Length > 0 && ConfigKeys.FirstChanged(this, "announce_", "_port") is { } announced
-            ? $"{announced} cannot be combined with cluster_file: put the ports into that file"
         : IsManaged && IsLoopback(Announced) == true && OtherSeeds.Any(seed => IsLoopback(seed.Host) == false)
             ? $"the seeds are other machines, which cannot reach this one at {Announced}. Set bind to its own address"
         : null;

@@ -17,7 +17,6 @@ internal static class SentinelSettings
         config.SentinelPort == 0 && ConfigKeys.FirstChanged(config, "sentinel_", "") is { } key
             ? $"{key} needs sentinel_port, such as 26379"
         : config.SentinelPort == 0 ? null
-        : config.ClusterFile.Length > 0 ? "remove sentinel_port: a node with cluster_file never fails over"
         : config.IsSharded ? "remove sentinel_port: clients of a sharded cluster use the Redis Cluster protocol"
         : DataPort(config) > IPEndPoint.MaxPort
             ? $"set sentinel_data_port: sentinel_port + {DataPortOffset} is not a port"

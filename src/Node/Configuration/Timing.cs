@@ -7,19 +7,19 @@ namespace Trefoil.Node.Configuration;
 /// <summary>Turns the timing settings into the configuration of Raft and SWIM.</summary>
 internal static class Timing
 {
+    public const string UnconfirmedReads =
+        "confirm_reads needs replication_mode quorum or synchronous, and no cluster_file";
+
     private const int MaxSuspicionIntervals = 64;
 
     /// <summary>Why the settings do not fit together; null if they do.</summary>
     public static string? Problem(NodeConfig config) =>
         config.ElectionTimeoutMs < 30 || config.SwimProbeIntervalMs < 0 || config.SwimSuspicionTimeoutMs < 0
             ? "election_timeout_ms must be at least 30, and the SWIM timings cannot be negative"
-        : config.ClusterFile.Length > 0 && FirstChanged(config) is { } key
-            ? $"remove {key}: a node with cluster_file runs neither Raft nor SWIM"
         : config.LeaseMs < 3L * config.ElectionTimeoutMs
             ? $"lease_ms ({config.LeaseMs}) must be at least three times election_timeout_ms "
                 + $"({config.ElectionTimeoutMs}), or every Raft election would stop all primaries"
-        : config.ConfirmReads == true && !HasPromises(config)
-            ? "confirm_reads needs replication_mode quorum or synchronous, and no cluster_file"
+        : config.ConfirmReads == true && config.ReplicationMode == "asynchronous" ? UnconfirmedReads
         : config.SwimSuspicionTimeoutMs > 0 && SuspicionIntervals(config) is < 1 or > MaxSuspicionIntervals
             ? $"swim_suspicion_timeout_ms ({config.SwimSuspicionTimeoutMs}) must be 1 to {MaxSuspicionIntervals} "
                 + $"times the probe interval ({Probing(config).ProbeInterval.TotalMilliseconds} ms)"
@@ -35,12 +35,6 @@ internal static class Timing
     public static SwimConfig Swim(NodeConfig config) => config.SwimSuspicionTimeoutMs == 0
         ? Probing(config)
         : Probing(config) with { SuspicionMultiplier = (int)Math.Ceiling(SuspicionIntervals(config)) };
-
-    private static bool HasPromises(NodeConfig config) =>
-        config.ReplicationMode != "asynchronous" && config.ClusterFile.Length == 0;
-
-    private static string? FirstChanged(NodeConfig config) => ConfigKeys.Sections["Timing"]
-        .FirstOrDefault(key => key is ConfigKey.Number && key.Show(config) != key.Default)?.Name;
 
     private static double SuspicionIntervals(NodeConfig config) =>
         config.SwimSuspicionTimeoutMs / Probing(config).ProbeInterval.TotalMilliseconds;

@@ -37,15 +37,14 @@ public sealed class TimingTests
     public void Confirmed_reads_are_refused_where_nothing_would_confirm_them()
     {
         var quorum = new NodeConfig { ConfirmReads = true, ReplicationMode = "quorum" };
-        NodeConfig[] others =
-        [
-            quorum with { ReplicationMode = "asynchronous" },
-            quorum with { ClusterFile = "cluster.toml" },
-        ];
+        var asynchronous = quorum with { ReplicationMode = "asynchronous" };
+        var filed = quorum with { ClusterFile = "cluster.toml" };
 
         Assert.Null(Timing.Problem(quorum));
-        Assert.All(others, config => Assert.StartsWith("confirm_reads needs", Timing.Problem(config)));
-        Assert.All(others, config => Assert.Null(Timing.Problem(config with { ConfirmReads = null })));
+        Assert.StartsWith("confirm_reads needs", Timing.Problem(asynchronous));
+        Assert.StartsWith("confirm_reads needs", StaticSettings.Problem(filed));
+        Assert.Null(Timing.Problem(asynchronous with { ConfirmReads = null }));
+        Assert.Null(StaticSettings.Problem(filed with { ConfirmReads = null }));
     }
 
     [Fact]
@@ -58,8 +57,9 @@ public sealed class TimingTests
             plain with { SwimProbeIntervalMs = 500 }, plain with { SwimSuspicionTimeoutMs = 2000 },
         ];
 
-        Assert.Null(Timing.Problem(plain));
-        Assert.All(tuned, config => Assert.Matches("^remove [a-z_]+_ms: a node with cluster_file runs neither", Timing.Problem(config)));
+        Assert.Null(StaticSettings.Problem(plain));
+        Assert.All(tuned, config => Assert.Matches(
+            "^remove [a-z_]+_ms: a node with cluster_file runs neither", StaticSettings.Problem(config)));
     }
 
     [Theory]
