@@ -2,7 +2,6 @@ using Trefoil.ControlPlane;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Context;
-using Trefoil.Node.Overview;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -1,4 +1,5 @@
 using Trefoil.Admin.Snapshots;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Trefoil.Admin.Snapshots;
+using Trefoil.Node.Context;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;

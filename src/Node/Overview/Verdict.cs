@@ -1,5 +1,6 @@
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
+using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 

@@ -1,6 +1,7 @@
 using Trefoil.Admin.Checks;
 using Trefoil.Admin.Snapshots;
 using Trefoil.Client;
+using Trefoil.Node.Context;
 using Trefoil.Node.Overview;
 using Trefoil.Primitives;
 using Trefoil.Sharding;

@@ -1,4 +1,5 @@
 using Trefoil.Admin.Snapshots;
+using Trefoil.Node.Context;
 using Trefoil.Node.Observability;
 using Trefoil.Node.Overview;
 using Trefoil.Sharding;

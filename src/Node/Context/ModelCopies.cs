@@ -1,12 +1,11 @@
 using System.Text.Json.Serialization;
 using Trefoil.Admin.Snapshots;
-using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 
-namespace Trefoil.Node.Overview;
+namespace Trefoil.Node.Context;
 
 /// <summary>How well one data model is replicated. For keys a range is a shard. Pure.</summary>
 /// <remarks><c>Unwritable</c> ranges refuse writes at the default level, and include unavailable ones.</remarks>
