@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Trefoil.ControlPlane;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Assertions;
@@ -13,7 +12,6 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Node.Overview;
 using Trefoil.Node.Recovery;
 using Trefoil.Node.Security;
-using Trefoil.Node.TimeSeries;
 using Trefoil.Node.Upkeep;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -187,18 +185,10 @@ public sealed class NodeHost : IAsyncDisposable
         {
             node.Status.Stop();
             await Task.Delay(TimeSpan.FromMilliseconds(config.ShutdownDelayMs), time, CancellationToken.None);
-            await (node.Control?.Departure.RunAsync(node.Control.Roles.Values) ?? Task.CompletedTask);
+            await node.Kind.DepartAsync();
             await node.HttpLimits.Drain!.RunAsync(TimeSpan.FromMilliseconds(config.ShutdownDelayMs), time);
         });
-        if (node.Cluster is ConsensusClusterSource member)
-        {
-            StartupNotices.Watch(config, member, node.Status, log, Ready);
-        }
-        else
-        {
-            Ready();
-        }
-
+        node.Kind.WhenReady(node, Ready);
         return (new NodeHost(log, stops, node.Cluster) { StopRequested = stopRequested.Task, Status = node.Status }, null);
 
         async Task<StartFailure?> StartAllAsync()
@@ -230,6 +220,7 @@ public sealed class NodeHost : IAsyncDisposable
         return (new(config, log, time, stops, control.Source, control.Disk, control.Random)
         {
             Control = control,
+            Kind = new RaftKind(control),
             Role = new(control.Source, control.Stored),
             Security = security,
         }, null);
@@ -246,8 +237,7 @@ public sealed class NodeHost : IAsyncDisposable
         var conditions = new PeerConditions(node, PeerCalls.NewClient(node));
         node.Stops.Push(Shutdown.Step(conditions.Calls.Dispose));
         var (api, failure) = await ApiPort.ListenAsync(node, cancellation);
-        failure ??= await StartCoreAsync(node, conditions, cancellation);
-        if ((failure ??= await LossWatch.StartAsync(node, conditions.Calls, cancellation)) is not null)
+        if ((failure ??= await StartCoreAsync(node, conditions, cancellation)) is not null)
         {
             return failure;
         }
@@ -256,7 +246,7 @@ public sealed class NodeHost : IAsyncDisposable
         ActiveRoute.Start(node);
         await JumpWatch.StartAsync(node, conditions, cancellation);
         var keys = new KeyHosting(node, stopRequested);
-        IDataModel[] models = [keys, new AssertionHosting(node, api!), new TimeSeriesHosting(node)];
+        IDataModel[] models = [keys, new AssertionHosting(node, api!), node.Kind.NewTimeSeries(node)];
         foreach (var model in models)
         {
             if (await model.StartAsync(cancellation) is { } refused)
@@ -274,49 +264,28 @@ public sealed class NodeHost : IAsyncDisposable
 
         OverviewRoutes.Start(node);
         node.Backup.Serve(node, keys.Server!);
-        if ((failure = await NodeGateway.StartAsync(node)) is null && node.Control is { } control
-            && node.Config.HasOtherSeeds)
+        if ((failure = await NodeGateway.StartAsync(node)) is not null)
         {
-            var meeting = new SeedMeeting(node.Config, control.Source, control.Control, node.Disk, node.Log, node.Time);
-            node.Stops.Push(meeting.DisposeAsync);
-            meeting.Start(node.Random.Fork());
+            return failure;
         }
 
         node.Stops.Push(Shutdown.Step(Scrubber.Start(node).Dispose));
-        if (node.Control is not null)
-        {
-            var repair = new SelfRepair(node, conditions);
-            node.Stops.Push(repair.DisposeAsync);
-            repair.Start();
-        }
-
-        node.Status.Models = failure is null ? models : null;
-        return failure;
+        node.Kind.StartUpkeep(node, conditions.Calls);
+        node.Status.Models = models;
+        return null;
     }
 
-    /// <summary>Opens <c>rpc_port</c> and, unless the cluster is static, starts the control plane.</summary>
     private static async Task<StartFailure?> StartCoreAsync(
         NodeContext node, PeerConditions conditions, CancellationToken cancellation)
     {
-        var (config, control) = (node.Config, node.Control);
-        var (transport, failure) = control is null ? StaticNode.Listen(node)
-            : (null, control.Start(takesLeases: () => node.Status.Clock.BlockingDoubt is null));
+        var (transport, failure) = node.Kind.Listen(node);
         if (failure is not null)
         {
             return failure;
         }
 
-        node.Calls = await PeerCalls.ServeAsync(node, transport ?? control!.Transport, conditions.Handler, cancellation);
-        if (control is not null)
-        {
-            node.Status.Disk.Changed += isStalled => control.Control.Post(new ControlInput.DiskStalled(isStalled));
-
-            // Until the first round the topology is empty or stale, and no client may see it.
-            await control.Control.FirstRound.WaitAsync(cancellation);
-            await control.AwaitFoundingAsync(cancellation);
-        }
-
-        return null;
+        node.Calls = await PeerCalls.ServeAsync(node, transport!, conditions.Handler, cancellation);
+        return await node.Kind.AwaitClusterAsync(node, conditions.Calls, cancellation);
     }
 
     internal static string BindIs(string bind) =>

@@ -1,15 +1,14 @@
 using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
-using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
-using Trefoil.Node.Drivers.Peers;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Security;
+using Trefoil.Node.Static;
 using Trefoil.Primitives;
 using Trefoil.Security;
 using Trefoil.Sharding;
@@ -78,26 +77,9 @@ internal static class StaticNode
 
         return (new(config, log, time, stops, source, directory.Disk, random)
         {
-            StaticCluster = map,
-            StaticShards = shards,
+            Kind = new StaticKind(source, shards, directory.Disk),
             Security = security,
         }, null);
-    }
-
-    /// <summary>Opens <c>rpc_port</c>, which carries only gRPC here.</summary>
-    public static (PeerTransport?, StartFailure?) Listen(NodeContext node)
-    {
-        var config = node.Config;
-        var transport = PeerTransport.Listen(
-            config.ClusterName, node.Security.Peers, node.Endpoint(config.RpcPort), (_, _) => { }, out var problem);
-        if (transport is null)
-        {
-            return (null, StartFailure.Failed(problem!));
-        }
-
-        node.Stops.Push(Shutdown.Step(transport.Dispose));
-        transport.DescriptorCeiling = Descriptors.PeerCeiling;
-        return (transport, null);
     }
 
     /// <summary>Reads the file. Unchanged text is not parsed again.</summary>

@@ -70,7 +70,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             // Only a node that can serve assertions is given ranges.
             port.Api.HasClosedStore = Directory.Exists(Path.Combine(_config.DataDir, Log));
             port.Api.IsOff = ordered is null;
-            node.Control?.Control.Post(new ControlInput.KeepsRanges(RangeKind.Assertions, ordered is not null));
+            node.Kind.Tell(new ControlInput.KeepsRanges(RangeKind.Assertions, ordered is not null));
         }
 
         return Task.FromResult(failure);
@@ -187,7 +187,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             problem => NodeLog.ClockJudged(_log, problem ?? "this node's clock is in sync again"));
         stops.Push(clocks.DisposeAsync);
         node.Status.Clock.Claims = _cluster;
-        source.OnPeerLost(() =>
+        node.Kind.OnPeerLost(() =>
         {
             foreach (var peer in source.Topology.Machines.Where(peer => source.IsUp(peer.Id)))
             {

@@ -29,8 +29,7 @@ internal sealed class RestoreFence(NodeContext node)
     public async Task AwaitAsync(bool isMarked, CancellationToken cancellation)
     {
         var (wanted, began) = (isMarked ? Closed : null, node.Time.GetTimestamp());
-        var machines = node.Cluster.Topology.Machines.Where(each => node.Control is not null || IsSelf(each));
-        await Task.WhenAll(machines.Select(async machine =>
+        await Task.WhenAll(node.Kind.MarkedMachines.Select(async machine =>
         {
             while (!await HasStateAsync(machine, wanted, cancellation))
             {

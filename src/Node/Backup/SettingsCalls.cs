@@ -1,6 +1,5 @@
 using System.Text;
 using Trefoil.Assertions.Service;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Server.Admin;
 using Trefoil.Node.Context;
@@ -24,27 +23,28 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
         ProblemCodes.NotAgreed,
         $"storing the setting {key} was not confirmed: {(result as CommandResult.Refused)?.Error ?? Refusals.OutcomeUnknown}");
 
+    public static BackupRefusal Unrestorable(string key, string problem) =>
+        BackupRefusal.Malformed($"the setting {key} cannot be restored: {problem}");
+
     public async Task RestoreAsync(List<Setting> settings, CancellationToken cancellation)
     {
         foreach (var setting in settings.OrderBy(OrderOf))
         {
-            var (key, value) = setting;
-            if (node.Cluster is StaticClusterSource source)
-            {
-                // A static cluster's users and settings come from its files.
-                if (key == PortableSettings.RestoreKey)
-                {
-                    StoreMark(source, value);
-                }
-            }
-            else if (UserSettings.IsUser(setting))
-            {
-                await RestoreUserAsync(key[UserSettings.Prefix.Length..], value, cancellation);
-            }
-            else if (PortableSettings.Suits(node.Cluster.Topology, setting))
-            {
-                await SetAsync(key, SharedSettings.IsShared(setting) ? Restamped(setting) : value, cancellation);
-            }
+            await node.Kind.RestoreAsync(setting, this, cancellation);
+        }
+    }
+
+    /// <summary>Restores a user or a setting through Raft.</summary>
+    public async Task ReplicateAsync(Setting setting, CancellationToken cancellation)
+    {
+        var (key, value) = setting;
+        if (UserSettings.IsUser(setting))
+        {
+            await RestoreUserAsync(key[UserSettings.Prefix.Length..], value, cancellation);
+        }
+        else if (PortableSettings.Suits(node.Cluster.Topology, setting))
+        {
+            await SetAsync(key, SharedSettings.IsShared(setting) ? Restamped(setting) : value, cancellation);
         }
     }
 
@@ -71,9 +71,6 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
 
     private static Task<ReadOnlyMemory<byte>> Answer(byte[] bytes) => Task.FromResult<ReadOnlyMemory<byte>>(bytes);
 
-    private static BackupRefusal Unrestorable(string key, string problem) =>
-        BackupRefusal.Malformed($"the setting {key} cannot be restored: {problem}");
-
     private static bool IsRestorable(Setting setting) =>
         PortableSettings.Contains(setting) || setting.Key is PortableSettings.RestoreKey or PortableSettings.OriginKey;
 
@@ -94,26 +91,13 @@ internal sealed class SettingsCalls(NodeContext node, KeyValueServer keys)
             await node.Restore.AwaitAsync(isMarked: mark.Value.Length > 0, cancellation);
         }
 
-        return node.Control is null && settings.Any(UserSettings.IsUser)
-            ? throw BackupRefusal.Malformed(
-                "all data is restored, but not the backup's users: a static cluster takes them from users_file")
+        return node.Kind.UserRefusal is { } refusal && settings.Any(UserSettings.IsUser)
+            ? throw BackupRefusal.Malformed(refusal)
             : default;
     }
 
     private string Restamped(Setting foreign) =>
         keys.Shared.Adopt(foreign, out var problem) ?? throw Unrestorable(foreign.Key, problem);
-
-    private void StoreMark(StaticClusterSource source, string mark)
-    {
-        try
-        {
-            StaticMark.Store(source, node.Disk, mark);
-        }
-        catch (IOException error)
-        {
-            throw Unrestorable(PortableSettings.RestoreKey, error.Message);
-        }
-    }
 
     private async Task RestoreUserAsync(string name, string rules, CancellationToken cancellation)
     {

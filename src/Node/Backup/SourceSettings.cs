@@ -30,9 +30,9 @@ internal sealed class SourceSettings(NodeContext node, KeyValueServer keys)
 
     public void RequireRoles()
     {
-        if (node.Control is null)
+        if (node.Kind.RoleRefusal is { } refusal)
         {
-            throw BackupRefusal.Malformed("a static cluster has no role: start the nodes with 'trefoil start'");
+            throw BackupRefusal.Malformed(refusal);
         }
     }
 

@@ -118,7 +118,7 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
             : before;
         if (correctionMs != currentMs)
         {
-            node.Control?.Control.Post(new ControlInput.WallTime(clock.GetUtcNow().ToUnixTimeMilliseconds()));
+            node.Kind.Tell(new ControlInput.WallTime(clock.GetUtcNow().ToUnixTimeMilliseconds()));
         }
 
         Report(clock.JumpOf(offset), answers);

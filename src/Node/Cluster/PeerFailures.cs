@@ -13,15 +13,6 @@ internal static class PeerFailures
     public static bool IsUp(this IClusterSource cluster, NodeId node) =>
         cluster.HealthOf(node).State is not (NodeLiveness.Suspect or NodeLiveness.Dead);
 
-    /// <summary>Runs an action whenever a member is suspected or declared dead. Static maps report neither.</summary>
-    public static void OnPeerLost(this IClusterSource cluster, Action repair)
-    {
-        if (cluster is ConsensusClusterSource member)
-        {
-            member.PeerLost += repair;
-        }
-    }
-
     /// <summary>
     /// Abandons a call once its peer is declared dead, and returns null. A machine without power refuses nothing,
     /// and waiting for the timeout would hold up repair with the live peers.

@@ -25,7 +25,7 @@ internal sealed record NodeContext(
     NodeConfig Config, ILogger Log, TimeProvider Time, Stack<Func<ValueTask>> Stops, IClusterSource Cluster,
     IDisk Disk, Prng Random)
 {
-    public NodeStatus Status => field ??= new(Cluster, Config, Security, Time);
+    public NodeStatus Status => field ??= new(Cluster, Kind, Config, Security, Time);
 
     public NodeRole Role { get; init; } = new(Cluster, Topology.Empty);
 
@@ -45,6 +45,8 @@ internal sealed record NodeContext(
     /// <summary>Null until the store of points is open, and if time series are off.</summary>
     public IOpenPoints? Points { get; set; }
 
+    public required IClusterKind Kind { get; init; }
+
     public required NodeSecurity Security { get; init; }
 
     /// <summary>Shared by both HTTP ports, so that a client has one rate limit on the node.</summary>
@@ -56,12 +58,6 @@ internal sealed record NodeContext(
 
     /// <summary>The control plane; null in a static cluster.</summary>
     public ControlHosting? Control { get; init; }
-
-    /// <summary>The file that describes a static cluster; null otherwise.</summary>
-    public ClusterFile? StaticCluster { get; init; }
-
-    /// <summary>A static cluster's time-series shards, with their current states.</summary>
-    public WatchedClusterFile? StaticShards { get; init; }
 
     /// <summary>The API port. Add metrics to its <c>Metrics</c> and route handlers to its <c>NodeRoutes</c>.</summary>
     public AssertionApi Api { get; set; } = null!;

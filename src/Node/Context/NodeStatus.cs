@@ -15,11 +15,11 @@ using Trefoil.Sharding.Ranges;
 namespace Trefoil.Node.Context;
 
 /// <summary>Whether a node may serve claims and points, and whether it is ready. Any thread.</summary>
-internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, NodeSecurity security, TimeProvider time)
+internal sealed class NodeStatus(
+    IClusterSource cluster, IClusterKind kind, NodeConfig config, NodeSecurity security, TimeProvider time)
 {
     private readonly TaskCompletionSource<string> _restart = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isStopping;
-    private volatile Checked? _checked;
 
     /// <summary>The stores in which damage was found and not repaired.</summary>
     public DamageReports Damage { get; } = new(config);
@@ -42,28 +42,10 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Node
     public IReadOnlyList<IDataModel>? Models { get; set; }
 
     /// <summary>Why requests for claims and points are refused; null if they are served.</summary>
-    public string? Refusal
-    {
-        get
-        {
-            if (cluster is not ConsensusClusterSource member)
-            {
-                return null;
-            }
-
-            // Cached: this runs for every request, and the result changes only with the topology.
-            var (topology, known) = (member.Topology, _checked);
-            if (known is null || !ReferenceEquals(known.Topology, topology))
-            {
-                _checked = known = new Checked(topology, Readiness.Refusal(topology, member.Self, member.Endpoints));
-            }
-
-            return member.NotJoined ?? known.Refusal;
-        }
-    }
+    public string? Refusal => kind.Refusal;
 
     /// <summary>Why a node of a static cluster serves no claims: it has lost its only copy. Null if it has not.</summary>
-    public string? LostClaims => (cluster as StaticClusterSource)?.Loss;
+    public string? LostClaims { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The same for points, which it serves if other owners can refill all its shards.</summary>
     public string? LostPoints { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
@@ -174,8 +156,6 @@ internal sealed class NodeStatus(IClusterSource cluster, NodeConfig config, Node
     }
 
     /// <summary>Why too few nodes are up to write to any range of a kind; null if there are enough.</summary>
-    public string? Unwritable(RangeKind kind) => Readiness.Unwritable(
-        cluster.Topology, kind, node => cluster.HealthOf(node).State is NodeLiveness.Alive or NodeLiveness.Suspect);
-
-    private sealed record Checked(Topology Topology, string? Refusal);
+    public string? Unwritable(RangeKind model) => Readiness.Unwritable(
+        cluster.Topology, model, node => cluster.HealthOf(node).State is NodeLiveness.Alive or NodeLiveness.Suspect);
 }

@@ -41,7 +41,7 @@ internal static class PeerCalls
         {
             DefaultWait = TimeSpan.FromMilliseconds(Math.Max(node.Config.LeaseMs, ClusterLease.DefaultMs)),
             AllowsStaleReads = node.Config.AllowsStaleReads,
-            ReportSynced = ranges => node.Control?.Control.Post(new ControlInput.RangesSynced(model, ranges)) ?? true,
+            ReportSynced = ranges => node.Kind.Tell(new ControlInput.RangesSynced(model, ranges)),
         };
     }
 

@@ -1,6 +1,5 @@
 using Trefoil.Http;
 using Trefoil.KeyValue.Server;
-using Trefoil.Node.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Storage.Files;
@@ -29,9 +28,6 @@ internal sealed class Probes
     public ModelProbe TimeSeries { get; } = new("timeseries");
 
     public IReadOnlyList<ModelProbe> Leaderless => [Assertions, TimeSeries];
-
-    /// <summary>The only failure detector of a static cluster; null elsewhere, and without time series.</summary>
-    public StaticPeers? StaticPeers { get; set; }
 
     public IReadOnlyList<TimingSeries> Fsyncs { get; } = [.. Logs.Select(log => new TimingSeries(new(), log.Name))];
 

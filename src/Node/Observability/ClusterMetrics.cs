@@ -1,6 +1,5 @@
 using Trefoil.ControlPlane;
 using Trefoil.Http;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -17,7 +16,7 @@ internal static class ClusterMetrics
         metrics.Gauge(
             "trefoil_members", "Members, this node included, by state: alive, suspect, dead or left.", ["state"], () =>
             {
-                var states = node.Cluster.Topology.Machines.ToLookup(member => StateOf(node, member.Id));
+                var states = node.Cluster.Topology.Machines.ToLookup(member => node.Kind.StateOf(member.Id));
                 return States.Select(state => new Reading(states[state].Count(), state));
             });
         metrics.Gauge(
@@ -76,9 +75,8 @@ internal static class ClusterMetrics
         ];
     }
 
-    private static IReadOnlyList<ModelCopies> CopiesOf(NodeContext node) => node.StaticCluster is null
-        ? ModelCopies.Of(node.Cluster.Topology, id => IsUp(node, id), node.Cluster.HasMajority)
-        : ModelCopies.Of(node.Cluster.Topology, node.Probes.StaticPeers?.Router, !node.Api.IsOff, id => IsUp(node, id));
+    private static IReadOnlyList<ModelCopies> CopiesOf(NodeContext node) =>
+        node.Kind.CopiesOf(node, node.Cluster.Topology, id => IsUp(node, id), node.Cluster.HasMajority);
 
     private static void RegisterRaft(MetricRegistry metrics, NodeContext node)
     {
@@ -94,14 +92,5 @@ internal static class ClusterMetrics
             "trefoil_raft_" + name, help, () => node.Control?.Control?.Status is { } status ? read(status) : null);
     }
 
-    private static bool IsUp(NodeContext node, NodeId id) => StateOf(node, id) is "alive" or "suspect";
-
-    /// <summary>A member not heard from since this node started counts as dead.</summary>
-    private static string StateOf(NodeContext node, NodeId id) => node.Probes.StaticPeers?.IsUp(id) == false ? "dead"
-        : node.Cluster.HealthOf(id).State switch
-        {
-            NodeLiveness.Alive => "alive",
-            NodeLiveness.Suspect => "suspect",
-            _ => node.Control?.HasLeft(id) == true ? "left" : "dead",
-        };
+    private static bool IsUp(NodeContext node, NodeId id) => node.Kind.StateOf(id) is "alive" or "suspect";
 }

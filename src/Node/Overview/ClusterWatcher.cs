@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
@@ -86,13 +85,13 @@ internal sealed class ClusterWatcher : IAsyncDisposable
 
     private Moment Now()
     {
-        var (cluster, source, topology) = (_node.Cluster, _node.Control?.Source, _node.Cluster.Topology);
+        var (cluster, topology) = (_node.Cluster, _node.Cluster.Topology);
         Dictionary<NodeId, string> absent = [];
         foreach (var id in topology.Machines.Select(member => member.Id))
         {
-            if (source?.LivenessOf(id) is (NodeLiveness.Suspect or NodeLiveness.Dead) and var state)
+            if (_node.Kind.AbsenceOf(id) is { } state)
             {
-                absent[id] = state == NodeLiveness.Suspect ? "suspect" : source!.HasLeft.GetValueOrDefault(id) ? "left" : "dead";
+                absent[id] = state;
             }
         }
 

@@ -5,7 +5,6 @@ using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
-using Trefoil.Sharding.Routing;
 
 namespace Trefoil.Node.Overview;
 
@@ -16,9 +15,6 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
     private static readonly TimeSpan Fresh = TimeSpan.FromMilliseconds(900);
 
     private readonly Lock _gate = new();
-    private readonly ShardRouter? _staticPoints =
-        node.StaticCluster is { } file && node.Config.TimeSeries != false ? ShardRouter.Of(file) : null;
-
     private Task<ClusterOverview>? _latest;
     private long _began;
     private IReadOnlyList<Finding> _lastFindings = [];
@@ -94,11 +90,8 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
         (var before, _lastFindings) = (_lastFindings, [.. Check.Of(view)]);
         List<Finding> findings = [.. _lastFindings.Where(found => !MayPass(found, view) || before.Contains(found))];
         var role = node.Role.Current;
-        var isStatic = node.StaticCluster is not null;
-        var models = isStatic ? ModelCopies.Of(topology, _staticPoints, !node.Api.IsOff, view.IsUp)
-            : ModelCopies.Of(topology, view.IsUp, Verdict.HasMajority(view));
-        var (keys, points) = isStatic ? (node.StaticCluster!.ReplicationMode, node.StaticCluster.ReplicationMode)
-            : (topology.WantedMode, PointSettings.ModeOf(topology));
+        var models = node.Kind.CopiesOf(node, topology, view.IsUp, Verdict.HasMajority(view));
+        var (mode, keys, points) = node.Kind.ModesOf(topology);
         string[] asynchronous =
             [.. new[] { ("keys", keys), ("points", points) }.Where(model => model.Item2 == ReplicationMode.Asynchronous).Select(model => model.Item1)];
         var order = answers.OrderBy(answer => answer.Node.Ordinal).GroupBy(answer => answer.Node.MachineId)
@@ -107,7 +100,7 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
         return new(
             now.Time,
             new(topology.ClusterName.Length > 0 ? topology.ClusterName : node.Config.ClusterName, topology.ClusterId.ToString(),
-                isStatic ? "static" : topology.IsManaged() ? "managed" : "manual", topology.IsSharded() || models[0].Ranges > 1,
+                mode, topology.IsSharded() || models[0].Ranges > 1,
                 keys switch { ReplicationMode.Quorum => "quorum", ReplicationMode.Synchronous => "sync", _ => "async" },
                 topology.IsStandalone(), role.Name, RoleReport.LagMs(role, now.Time) / 1000.0),
             NodeRecord.RespIdOf(now.Self), Verdict.Of(view, models, findings, asynchronous), [.. order], models,
@@ -158,10 +151,10 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
         return new(
             member.RespId, MemberCalls.AddressOf(member).ToString(),
             at.ApiPort == 0 ? null : $"{(node.Security.Tls?.Dialer is null ? "http" : "https")}://{new HostPort(at.Host, at.ApiPort)}",
-            member.Zone, report?.Version, node.StaticCluster is not null && report is null ? "dead" : now.StateOf(id),
+            member.Zone, report?.Version, node.Control is null && report is null ? "dead" : now.StateOf(id),
             report is not null, notReady.Count == 0, notReady, keys.KeyRole, keys.Primary, raft, keys.Slots,
             topology.Ranges.Ranges.Count(range => range.IsOwnedBy(id)),
-            _staticPoints?.ShardsOf(id).Count() ?? topology.TimeSeries.Ranges.Count(range => range.IsOwnedBy(id)),
+            node.Kind.ShardsOn(id, topology),
             report?.UptimeSeconds, keys.Keys, details is { HasClaims: true } ? details.Claims : null, answer.Samples,
             report?.Commit, report?.MaxLevel, topology.HasHostedMembers() ? members : null);
     }

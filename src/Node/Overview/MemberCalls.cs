@@ -79,7 +79,7 @@ internal sealed class MemberCalls : IAsyncDisposable
         {
             // Nodes of a static cluster may have different files, which no version shows.
             var report = member.Id == _node.Cluster.Self ? own!
-                : ReportAsync(member, _node.StaticCluster is null ? own : null);
+                : ReportAsync(member, _node.Control is not null ? own : null);
             var details = DetailsAsync(member);
             var answer = await report with { Details = await details };
             return answer with

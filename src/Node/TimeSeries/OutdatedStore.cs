@@ -22,31 +22,28 @@ internal sealed class OutdatedStore(NodeContext node, TimeSeriesStore store)
     /// <summary>Completes when a call in a static cluster has shown that the store is outdated.</summary>
     public Task Found => _found.Task;
 
-    /// <summary>A store that was in a cluster below feature level 5 has confirmed no deletion.</summary>
-    public SchemaPosition? Assumed
-    {
-        get
-        {
-            var predatesPositions = store is { WasInCluster: true, Position: null };
-            if (node.Control is null)
-            {
-                return new(Cluster: default, 0, 0, 0) { Joined = predatesPositions ? 0 : _opened.Packed };
-            }
+    /// <summary>Stands for the position until the store has one. Null if the store is new to the cluster.</summary>
+    public SchemaPosition? AssumedWithRaft =>
+        PredatesPositions && node.Cluster.Topology is var topology && FeatureLevel.Of(topology) >= FeatureLevel.Oldest
+            ? new(topology.ClusterId, 0, 0, 0)
+            : null;
 
-            var topology = node.Cluster.Topology;
-            var hasLevel = FeatureLevel.Of(topology) >= FeatureLevel.Oldest;
-            return predatesPositions && hasLevel ? new(topology.ClusterId, 0, 0, 0) : null;
-        }
-    }
+    /// <summary>The same in a static cluster.</summary>
+    public SchemaPosition AssumedWithFile =>
+        new(Cluster: default, 0, 0, 0) { Joined = PredatesPositions ? 0 : _opened.Packed };
 
     /// <summary>Of a store in a static cluster.</summary>
-    public DeletionProgress Progress => (store.Position is { Cluster.IsNone: true } stored ? stored : Assumed!).Progress;
+    public DeletionProgress Progress =>
+        (store.Position is { Cluster.IsNone: true } stored ? stored : AssumedWithFile).Progress;
 
     /// <summary>What users are told.</summary>
     public string Advice => HadSecondCopies
         ? $"{Problem}. They are set aside and refilled once enough owners of every shard are up"
         : $"{Problem}. It may have the only copy of other points. To refill it from the other nodes, stop it "
             + $"and move 'wal/hints-ts', {ModelStore.Points.Directories} aside";
+
+    /// <summary>A store that was in a cluster below feature level 5 has confirmed no deletion.</summary>
+    private bool PredatesPositions => store is { WasInCluster: true, Position: null };
 
     /// <summary>A store without a position may come from another cluster.</summary>
     private bool HadSecondCopies =>

@@ -7,10 +7,11 @@ using Trefoil.TimeSeries.Service;
 
 namespace Trefoil.Node.TimeSeries;
 
-/// <summary>A node as its writes of points see it. <paramref name="agreed"/> is null in a static cluster.</summary>
-internal sealed class PointHost(NodeContext context, AgreedShards? agreed) : IPointHost
+/// <summary>A node as its writes of points see it.</summary>
+internal sealed class PointHost(NodeContext context, Func<ShardRouter> shards, Func<Task<bool>> becomeSoleOwner)
+    : IPointHost
 {
-    public ShardRouter Shards => agreed?.Current ?? context.StaticShards!.Router;
+    public ShardRouter Shards => shards();
 
     public RoleGate Role => context.Role.StoredPoints;
 
@@ -23,8 +24,7 @@ internal sealed class PointHost(NodeContext context, AgreedShards? agreed) : IPo
 
     public string? ClockRefusal() => context.Status.Clock.AdmitPoints();
 
-    /// <remarks>No node can join a static cluster.</remarks>
-    public Task<bool> BecomeSoleOwnerAsync() => agreed?.BecomeSoleOwnerAsync() ?? Task.FromResult(true);
+    public Task<bool> BecomeSoleOwnerAsync() => becomeSoleOwner();
 
     public bool IsUp(NodeId node) => context.Cluster.IsUp(node);
 

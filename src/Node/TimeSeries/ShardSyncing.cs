@@ -10,6 +10,7 @@ using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
 using Trefoil.TimeSeries.Sync;
@@ -29,13 +30,15 @@ internal sealed class ShardSyncing(
 
     public required OutdatedStore Outdated { get; init; }
 
+    public required Func<SchemaView> View { get; init; }
+
     /// <summary>Starts the ordering and the anti-entropy repair of databases, policies, field types and deletions.</summary>
     public SchemaSyncer StartSchema(SchemaPeers peers, Func<long> hintBytes)
     {
         var answers = new SchemaAnswers(service, clock.Follow, Tell);
         var driver = service.Schema = new(service, node.Time)
         {
-            View = () => new(map(), node.Cluster.Topology, IsStatic: node.Control is null) { Assumed = Outdated.Assumed },
+            View = View,
             Peers = peers,
             Here = answers,
             Clock = clock.Read,
@@ -79,7 +82,7 @@ internal sealed class ShardSyncing(
         stops.Push(syncer.DisposeAsync);
         WakeOnNewMap(syncer.Wake);
         node.Calls.Add(new ShardCalls(answers.AnswerAsync, syncer.Asked, placement) { Self = map().Self }.Handlers);
-        node.Cluster.OnPeerLost(syncer.Repair);
+        node.Kind.OnPeerLost(syncer.Repair);
         return syncer;
 
         async Task<ShardAnswer> AskAsync(HostPort peer, ShardRequest request, CancellationToken ended) =>

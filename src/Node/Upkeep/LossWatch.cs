@@ -10,7 +10,9 @@ using Trefoil.Sharding.Routing;
 namespace Trefoil.Node.Upkeep;
 
 /// <summary>Makes a wiped node of a static cluster refuse the data that only it had, until that loss is accepted.</summary>
-internal sealed class LossWatch(NodeContext node, KnownDirectories directories, RpcClient calls) : IAsyncDisposable
+internal sealed class LossWatch(
+    NodeContext node, StaticClusterSource source, ShardRouter map, KnownDirectories directories, RpcClient calls)
+    : IAsyncDisposable
 {
     private const string Remedy = "Put the old directory back, or accept the loss: delete the file "
         + $"'{KnownDirectories.LossFile}' in the new one";
@@ -25,17 +27,16 @@ internal sealed class LossWatch(NodeContext node, KnownDirectories directories, 
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
-    private readonly ShardRouter _map = node.StaticShards!.Router;
-    private readonly StaticClusterSource _source = (StaticClusterSource)node.Cluster;
 
     // The peers that have told this process that they have their data.
     private readonly HashSet<NodeId> _intact = [];
     private Task _running = Task.CompletedTask;
 
     /// <summary>Await this before any data model starts. It has then spoken to every peer that is up.</summary>
-    public static async Task<StartFailure?> StartAsync(NodeContext node, RpcClient calls, CancellationToken cancellation)
+    public static async Task<StartFailure?> StartAsync(
+        NodeContext node, StaticClusterSource source, ShardRouter map, RpcClient calls, CancellationToken cancellation)
     {
-        if (node.StaticShards?.Router is not { } map || node.Level < FeatureLevel.SafeDefaults)
+        if (node.Level < FeatureLevel.SafeDefaults)
         {
             return null;
         }
@@ -48,7 +49,7 @@ internal sealed class LossWatch(NodeContext node, KnownDirectories directories, 
             return StartFailure.Failed(refusal);
         }
 
-        var watch = new LossWatch(node, directories, calls);
+        var watch = new LossWatch(node, source, map, directories, calls);
         node.Stops.Push(watch.DisposeAsync);
         await watch.StartAsync(peers, cancellation);
         return null;
@@ -97,8 +98,8 @@ internal sealed class LossWatch(NodeContext node, KnownDirectories directories, 
 
     private Introduction Answer(Introduction told)
     {
-        var isPeer = NodeId.TryParse(told.Node, out var peer) && peer != _map.Self && _map.Find(peer) is not null;
-        if (isPeer && told.Addressee == $"{_map.Self}")
+        var isPeer = NodeId.TryParse(told.Node, out var peer) && peer != map.Self && map.Find(peer) is not null;
+        if (isPeer && told.Addressee == $"{map.Self}")
         {
             Update((peer, told));
         }
@@ -144,19 +145,20 @@ internal sealed class LossWatch(NodeContext node, KnownDirectories directories, 
 
     private void Publish(bool isLost)
     {
-        var lost = $"node '{node.StaticCluster!.Self.Name}' has lost its data directory";
+        var lost = $"node '{source.File!.Self.Name}' has lost its data directory";
         List<int> shards = !isLost ? []
-            : [.. _map.LocalShards.Where(shard => !shard.Owners.Any(_intact.Contains)).Select(shard => shard.Id)];
+            : [.. map.LocalShards.Where(shard => !shard.Owners.Any(_intact.Contains)).Select(shard => shard.Id)];
         node.Status.LostPoints =
             shards.Count == 0 ? null : $"{lost}, and {Numbers.Plural("shard", shards)} no other known copy. {Remedy}";
-        var wasLost = _source.Loss is not null;
+        var wasLost = source.Loss is not null;
         if (isLost == wasLost)
         {
             return;
         }
 
-        _source.Loss = isLost ? $"{lost}, with the only copy of its keys and claims. {Remedy}" : null;
-        if (_source.Loss is { } loss)
+        node.Status.LostClaims = isLost ? $"{lost}, with the only copy of its keys and claims. {Remedy}" : null;
+        source.Loss = node.Status.LostClaims;
+        if (source.Loss is { } loss)
         {
             NodeLog.StoreDamaged(node.Log, loss);
         }

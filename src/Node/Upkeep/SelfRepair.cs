@@ -1,4 +1,5 @@
 using Trefoil.Node.Context;
+using Trefoil.Node.Drivers.Control;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Recovery;
 using Trefoil.Node.Upkeep.Messages;
@@ -9,7 +10,7 @@ using Trefoil.Sharding;
 namespace Trefoil.Node.Upkeep;
 
 /// <summary>Restarts a damaged node for a <see cref="StoreRepair"/>, once that loses nothing.</summary>
-internal sealed class SelfRepair(NodeContext node, PeerConditions conditions) : IAsyncDisposable
+internal sealed class SelfRepair(NodeContext node, ControlDriver control, PeerConditions conditions) : IAsyncDisposable
 {
     private const string Planned = "The node will repair itself from its peers.";
 
@@ -128,7 +129,7 @@ internal sealed class SelfRepair(NodeContext node, PeerConditions conditions) : 
     private string? ObstacleAmong(Dictionary<NodeId, Condition> peers)
     {
         var (topology, self, healthy) = (node.Cluster.Topology, node.Cluster.Self, peers.Keys.ToHashSet());
-        var hasOtherVoters = node.Control!.Control.Status is { Leader.IsNone: false, Voters: { Count: > 1 } voters }
+        var hasOtherVoters = control.Status is { Leader.IsNone: false, Voters: { Count: > 1 } voters }
             && voters.All(voter => voter == self || healthy.Contains(voter));
         if (!hasOtherVoters || !_damage.Stores.All(store => RepairRules.IsCovered(topology, self, store, healthy)))
         {

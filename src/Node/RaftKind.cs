@@ -1,0 +1,114 @@
+using Trefoil.ControlPlane;
+using Trefoil.KeyValue.Cluster;
+using Trefoil.Node.Backup;
+using Trefoil.Node.Cluster;
+using Trefoil.Node.Context;
+using Trefoil.Node.Drivers.Peers;
+using Trefoil.Node.Lifetime;
+using Trefoil.Node.TimeSeries;
+using Trefoil.Node.Upkeep;
+using Trefoil.Primitives;
+using Trefoil.Rpc;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
+
+namespace Trefoil.Node;
+
+/// <summary>A cluster that agrees by Raft, and detects failures by SWIM.</summary>
+internal sealed class RaftKind(ControlHosting hosting) : IClusterKind
+{
+    private readonly ConsensusClusterSource _source = hosting.Source;
+    private volatile Checked? _checked;
+
+    public string? Refusal
+    {
+        get
+        {
+            // Cached: this runs for every request, and the result changes only with the topology.
+            var (topology, known) = (_source.Topology, _checked);
+            if (known is null || !ReferenceEquals(known.Topology, topology))
+            {
+                _checked = known = new Checked(topology, Readiness.Refusal(topology, _source.Self, _source.Endpoints));
+            }
+
+            return _source.NotJoined ?? known.Refusal;
+        }
+    }
+
+    public string? RoleRefusal => null;
+
+    public string? UserRefusal => null;
+
+    public IEnumerable<NodeRecord> MarkedMachines => _source.Topology.Machines;
+
+    public (PeerTransport?, StartFailure?) Listen(NodeContext node)
+    {
+        var failure = hosting.Start(takesLeases: () => node.Status.Clock.BlockingDoubt is null);
+        return (hosting.Transport, failure);
+    }
+
+    public async Task<StartFailure?> AwaitClusterAsync(
+        NodeContext node, RpcClient calls, CancellationToken cancellation)
+    {
+        node.Status.Disk.Changed += isStalled => Tell(new ControlInput.DiskStalled(isStalled));
+
+        // Until the first round the topology is empty or stale, and no client may see it.
+        await hosting.Control.FirstRound.WaitAsync(cancellation);
+        await hosting.AwaitFoundingAsync(cancellation);
+        return null;
+    }
+
+    public IDataModel NewTimeSeries(NodeContext node) => new AgreedTimeSeries(node);
+
+    public void StartUpkeep(NodeContext node, RpcClient calls)
+    {
+        if (node.Config.HasOtherSeeds)
+        {
+            var meeting = new SeedMeeting(node.Config, _source, hosting.Control, node.Disk, node.Log, node.Time);
+            node.Stops.Push(meeting.DisposeAsync);
+            meeting.Start(node.Random.Fork());
+        }
+
+        var repair = new SelfRepair(node, hosting.Control, new PeerConditions(node, calls));
+        node.Stops.Push(repair.DisposeAsync);
+        repair.Start();
+    }
+
+    public void WhenReady(NodeContext node, Action ready) =>
+        StartupNotices.Watch(node.Config, _source, node.Status, node.Log, ready);
+
+    public Task DepartAsync() => hosting.Departure.RunAsync(hosting.Roles.Values);
+
+    public bool Tell(ControlInput news) => hosting.Control.Post(news);
+
+    public void OnPeerLost(Action repair) => _source.PeerLost += repair;
+
+    public Task RestoreAsync(Setting setting, SettingsCalls calls, CancellationToken cancellation) =>
+        calls.ReplicateAsync(setting, cancellation);
+
+    public string StateOf(NodeId member) => _source.HealthOf(member).State switch
+    {
+        NodeLiveness.Alive => "alive",
+        NodeLiveness.Suspect => "suspect",
+        _ => hosting.HasLeft(member) ? "left" : "dead",
+    };
+
+    public string? AbsenceOf(NodeId member) => _source.LivenessOf(member) switch
+    {
+        NodeLiveness.Suspect => "suspect",
+        NodeLiveness.Dead => _source.HasLeft.GetValueOrDefault(member) ? "left" : "dead",
+        _ => null,
+    };
+
+    public IReadOnlyList<ModelCopies> CopiesOf(
+        NodeContext node, Topology topology, Func<NodeId, bool> isUp, bool hasMajority) =>
+        ModelCopies.Of(topology, isUp, hasMajority);
+
+    public (string Name, ReplicationMode Keys, ReplicationMode Points) ModesOf(Topology topology) =>
+        (topology.IsManaged() ? "managed" : "manual", topology.WantedMode, PointSettings.ModeOf(topology));
+
+    public int ShardsOn(NodeId member, Topology topology) =>
+        topology.TimeSeries.Ranges.Count(range => range.IsOwnedBy(member));
+
+    private sealed record Checked(Topology Topology, string? Refusal);
+}

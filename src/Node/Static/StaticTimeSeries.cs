@@ -1,0 +1,71 @@
+using Trefoil.Node.Cluster;
+using Trefoil.Node.Context;
+using Trefoil.Node.TimeSeries;
+using Trefoil.Primitives;
+using Trefoil.Sharding.Routing;
+using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Ordering;
+using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Store;
+
+namespace Trefoil.Node.Static;
+
+/// <summary>Time series with the shards of a cluster file.</summary>
+internal sealed class StaticTimeSeries(NodeContext node, WatchedClusterFile file) : TimeSeriesHosting(node)
+{
+    /// <summary>Null until the store is being opened, and if time series are off.</summary>
+    public StaticPeers? Probe { get; private set; }
+
+    public override DeletionProgress? Deletions => Outdated.Progress;
+
+    protected override ShardRouter Shards => file.Router;
+
+    public override string? Refusal(DeletionProgress? caller) => Node.Status.LostPoints ?? Outdated.Refusal(caller);
+
+    protected override TimeSeriesOptions Prepare(TimeSeriesOptions options)
+    {
+        Probe = new(Shards, Node.Time);
+        Stops.Push(Probe.DisposeAsync);
+        return options with { Placement = Shards.Placement, KeepsPlacement = false };
+    }
+
+    protected override StartFailure? Serve(Func<(WriteCoordinator?, string)> share)
+    {
+        var (coordinator, refusal) = share();
+        if (coordinator is null)
+        {
+            return StartFailure.Failed(refusal);
+        }
+
+        (Following, Ready) = (FollowAsync(coordinator), Served.Task);
+        return null;
+    }
+
+    /// <remarks>No node can join.</remarks>
+    protected override Task<bool> BecomeSoleOwnerAsync() => Task.FromResult(true);
+
+    protected override SchemaView NewSchemaView() =>
+        new(Shards, Node.Cluster.Topology, IsStatic: true) { Assumed = Outdated.AssumedWithFile };
+
+    protected override bool IsUp(NodeId peer) => Probe!.IsUp(peer);
+
+    protected override string? Unwritable() => Readiness.Unwritable(Probe!.Router, IsUp);
+
+    /// <summary>Serves, unless the peers find the store outdated.</summary>
+    private async Task FollowAsync(WriteCoordinator coordinator)
+    {
+        Api.Hold();
+        await Looked;
+        if (!Outdated.Found.IsCompleted)
+        {
+            Api.Open(Service!, coordinator);
+        }
+
+        Served.TrySetResult();
+        await Outdated.Found.WaitAsync(Stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Outdated.Found.IsCompleted)
+        {
+            Close(Outdated.Advice);
+        }
+    }
+}
