@@ -2,8 +2,6 @@ using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.Node.Backup;
-using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;

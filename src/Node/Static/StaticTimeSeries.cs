@@ -1,4 +1,3 @@
-using Trefoil.Node.Cluster;
 using Trefoil.Node.Context;
 using Trefoil.Node.TimeSeries;
 using Trefoil.Primitives;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.Client;
 using Trefoil.Node;
 using Trefoil.Node.Configuration;
-using Trefoil.Node.Upkeep;
+using Trefoil.Node.Static;
 using Trefoil.Primitives;
 using Trefoil.Storage.Files;
 using Trefoil.Unit.Testing;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Trefoil.KeyValue.Cluster;
-using Trefoil.Node.Cluster;
+using Trefoil.Node.Static;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster;

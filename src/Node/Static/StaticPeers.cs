@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
 
-namespace Trefoil.Node.Cluster;
+namespace Trefoil.Node.Static;
 
 /// <summary>Probes the other nodes of a static cluster, which has no failure detector. Only readiness uses it.</summary>
 internal sealed class StaticPeers : IAsyncDisposable

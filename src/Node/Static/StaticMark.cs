@@ -3,7 +3,7 @@ using Trefoil.KeyValue.Cluster;
 using Trefoil.Sharding;
 using Trefoil.Storage.Files;
 
-namespace Trefoil.Node.Backup;
+namespace Trefoil.Node.Static;
 
 /// <summary>Keeps the restore mark in a node of a static cluster, which stores no settings.</summary>
 internal static class StaticMark

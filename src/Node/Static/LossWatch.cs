@@ -7,7 +7,7 @@ using Trefoil.Rpc;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 
-namespace Trefoil.Node.Upkeep;
+namespace Trefoil.Node.Static;
 
 /// <summary>Makes a wiped node of a static cluster refuse the data that only it had, until that loss is accepted.</summary>
 internal sealed class LossWatch(

@@ -3,7 +3,7 @@ using Trefoil.Node.Upkeep.Messages;
 using Trefoil.Primitives;
 using Trefoil.Storage.Files;
 
-namespace Trefoil.Node.Upkeep;
+namespace Trefoil.Node.Static;
 
 /// <summary>The data directories by which the nodes of a static cluster know each other. One thread at a time.</summary>
 /// <remarks>An empty directory cannot show whether its node is new or was wiped, but a peer that remembers another

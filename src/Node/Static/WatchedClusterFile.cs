@@ -4,7 +4,7 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 
-namespace Trefoil.Node.Cluster;
+namespace Trefoil.Node.Static;
 
 /// <summary>The shards of a static cluster. Their states follow the file; other changes need a restart.</summary>
 /// <remarks><paramref name="source"/> has the file as of startup, and <paramref name="load"/> rereads it.</remarks>
