@@ -7,7 +7,6 @@ using Trefoil.Node.Clocks;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
-using Trefoil.Node.Keys;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Overview;
 using Trefoil.Node.Recovery;
@@ -154,9 +153,9 @@ public sealed class NodeHost : IAsyncDisposable
         var failure = config.ClusterFile.Length > 0 ? StartFailure.Failed(StoreRepair.Advice(store))
             : await AttemptAsync(config, stops, async () =>
             {
-                var (node, refused) = await OpenAsync(config, security, log, time, stops, cancellation);
+                var (control, refused) = await OpenControlAsync(config, security, log, time, stops, cancellation);
                 return refused
-                    ?? await new StoreRepair(store, config.DataDir, log, time).RunAsync(node!.Control!, cancellation);
+                    ?? await new StoreRepair(store, config.DataDir, log, time).RunAsync(control!, cancellation);
             });
         await UnwindAsync(stops);
         return failure;
@@ -204,7 +203,7 @@ public sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>Opens the data directory of a node in a consensus-based cluster. Binds no socket.</summary>
-    private static async Task<(NodeContext?, StartFailure?)> OpenAsync(
+    private static async Task<(ControlHosting?, StartFailure?)> OpenControlAsync(
         NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops,
         CancellationToken cancellation)
     {
@@ -217,13 +216,21 @@ public sealed class NodeHost : IAsyncDisposable
 
         security.ClusterUsers!.Follow(
             security.Access, control!.Source, control.Stored, () => control.Source.NotJoined is null);
-        return (new(config, log, time, stops, control.Source, control.Disk, control.Random)
-        {
-            Control = control,
-            Kind = new RaftKind(control),
-            Role = new(control.Source, control.Stored),
-            Security = security,
-        }, null);
+        return (control, null);
+    }
+
+    private static async Task<(NodeContext?, StartFailure?)> OpenAsync(
+        NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops,
+        CancellationToken cancellation)
+    {
+        var (control, failure) = await OpenControlAsync(config, security, log, time, stops, cancellation);
+        return control is null ? (null, failure)
+            : (new(config, log, time, stops, control.Source, control.Disk, control.Random)
+            {
+                Kind = new RaftKind(control, config),
+                Role = new(control.Source, control.Stored),
+                Security = security,
+            }, null);
     }
 
     /// <summary>Starts the API port, the cluster core, the data models and the gateway, in this order.</summary>
@@ -245,8 +252,8 @@ public sealed class NodeHost : IAsyncDisposable
         new OwnFindings(node).Start();
         ActiveRoute.Start(node);
         await JumpWatch.StartAsync(node, conditions, cancellation);
-        var keys = new KeyHosting(node, stopRequested);
-        IDataModel[] models = [keys, new AssertionHosting(node, api!), node.Kind.NewTimeSeries(node)];
+        IDataModel[] models =
+            [node.Kind.NewKeys(node, stopRequested), new AssertionHosting(node, api!), node.Kind.NewTimeSeries(node)];
         foreach (var model in models)
         {
             if (await model.StartAsync(cancellation) is { } refused)
@@ -263,7 +270,7 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         OverviewRoutes.Start(node);
-        node.Backup.Serve(node, keys.Server!);
+        node.Backup.Serve(node, node.Probes.Keys!);
         if ((failure = await NodeGateway.StartAsync(node)) is not null)
         {
             return failure;

@@ -2,8 +2,10 @@ using Trefoil.ControlPlane;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Cluster;
+using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Node.Drivers.Peers;
+using Trefoil.Node.Keys;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.TimeSeries;
 using Trefoil.Node.Upkeep;
@@ -15,7 +17,7 @@ using Trefoil.Sharding.Routing;
 namespace Trefoil.Node;
 
 /// <summary>A cluster that agrees by Raft, and detects failures by SWIM.</summary>
-internal sealed class RaftKind(ControlHosting hosting) : IClusterKind
+internal sealed class RaftKind(ControlHosting hosting, NodeConfig config) : IClusterKind
 {
     private readonly ConsensusClusterSource _source = hosting.Source;
     private volatile Checked? _checked;
@@ -41,9 +43,27 @@ internal sealed class RaftKind(ControlHosting hosting) : IClusterKind
 
     public IEnumerable<NodeRecord> MarkedMachines => _source.Topology.Machines;
 
+    public bool AwaitsSeeds => config.HasOtherSeeds;
+
+    public bool MayHavePeers => true;
+
+    public bool CanFailOver => _source.Topology.Machines.Count > 1;
+
+    public bool HasVersionedMap => true;
+
+    public ControlStatus? Raft => hosting.Control?.Status;
+
+    public NodeId Leader => hosting.Control.Status.Leader;
+
+    public bool HasDiverged => hosting.Control.Status.HasDiverged;
+
+    public long RefusedMessages => hosting.Control?.RefusedMessages ?? 0;
+
+    public IEnumerable<string> ChosenKeys => hosting.Chosen.Keys;
+
     public (PeerTransport?, StartFailure?) Listen(NodeContext node)
     {
-        var failure = hosting.Start(takesLeases: () => node.Status.Clock.BlockingDoubt is null);
+        var failure = hosting.Start(takesLeases: () => LeaseProblem(node.Status.Clock) is null);
         return (hosting.Transport, failure);
     }
 
@@ -58,13 +78,16 @@ internal sealed class RaftKind(ControlHosting hosting) : IClusterKind
         return null;
     }
 
+    public IDataModel NewKeys(NodeContext node, Action stopRequested) => new KeyHosting(
+        node, new(_source, hosting.Keys, hosting.AtStart.First, config.RespPort, hosting), stopRequested);
+
     public IDataModel NewTimeSeries(NodeContext node) => new AgreedTimeSeries(node);
 
     public void StartUpkeep(NodeContext node, RpcClient calls)
     {
-        if (node.Config.HasOtherSeeds)
+        if (AwaitsSeeds)
         {
-            var meeting = new SeedMeeting(node.Config, _source, hosting.Control, node.Disk, node.Log, node.Time);
+            var meeting = new SeedMeeting(config, _source, hosting.Control, node.Disk, node.Log, node.Time);
             node.Stops.Push(meeting.DisposeAsync);
             meeting.Start(node.Random.Fork());
         }
@@ -75,13 +98,20 @@ internal sealed class RaftKind(ControlHosting hosting) : IClusterKind
     }
 
     public void WhenReady(NodeContext node, Action ready) =>
-        StartupNotices.Watch(node.Config, _source, node.Status, node.Log, ready);
+        StartupNotices.Watch(config, _source, node.Status, node.Log, ready);
 
     public Task DepartAsync() => hosting.Departure.RunAsync(hosting.Roles.Values);
 
     public bool Tell(ControlInput news) => hosting.Control.Post(news);
 
     public void OnPeerLost(Action repair) => _source.PeerLost += repair;
+
+    public string? LeaseProblem(ClockStatus clock) => clock.BlockingDoubt;
+
+    public bool IsIdentityLost() => !hosting.Disk.Exists("identity");
+
+    /// <remarks>Older releases do not name themselves, and cannot be members.</remarks>
+    public bool RefusesUnnamed(string path) => CallFilter.BringsData(path);
 
     public Task RestoreAsync(Setting setting, SettingsCalls calls, CancellationToken cancellation) =>
         calls.ReplicateAsync(setting, cancellation);
@@ -99,6 +129,8 @@ internal sealed class RaftKind(ControlHosting hosting) : IClusterKind
         NodeLiveness.Dead => _source.HasLeft.GetValueOrDefault(member) ? "left" : "dead",
         _ => null,
     };
+
+    public string StateOfSilent(string known) => known;
 
     public IReadOnlyList<ModelCopies> CopiesOf(
         NodeContext node, Topology topology, Func<NodeId, bool> isUp, bool hasMajority) =>

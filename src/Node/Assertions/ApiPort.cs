@@ -1,5 +1,4 @@
 using Trefoil.Assertions.Http;
-using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Node.Dashboard;
@@ -17,7 +16,7 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
     public static async Task<(ApiPort?, StartFailure?)> ListenAsync(NodeContext node, CancellationToken cancellation)
     {
         var (config, status) = (node.Config, node.Status);
-        var hasSeeds = config.HasOtherSeeds && node.Cluster is ConsensusClusterSource;
+        var hasSeeds = node.Kind.AwaitsSeeds;
         node.Queries = new(new(
             node.PointPort(model: null), (request, fault) => NodeLog.PointRequestFaulted(node.Log, request, fault))
         {

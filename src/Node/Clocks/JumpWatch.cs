@@ -39,9 +39,9 @@ internal sealed class JumpWatch(NodeContext node, SteadyClock clock, PeerConditi
     /// <summary>Await this before any data model starts.</summary>
     public static async Task StartAsync(NodeContext node, PeerConditions conditions, CancellationToken cancellation)
     {
-        var watch = node.Time is SteadyClock clock ? new JumpWatch(node, clock, conditions) : null;
-        if (watch is not null && (node.Control is not null || watch.NeedsPeers))
+        if (node.Time is SteadyClock clock && node.Kind.MayHavePeers)
         {
+            var watch = new JumpWatch(node, clock, conditions);
             node.Stops.Push(watch.DisposeAsync);
             await watch.StartAsync(cancellation);
         }

@@ -18,9 +18,7 @@ internal sealed class CallFilter(NodeContext node) : ICallFilter
     {
         var topology = node.Cluster.Topology;
         var parts = caller?.Split(';') ?? [""];
-
-        // Older releases do not name themselves, and cannot be members.
-        var isOlderNode = caller is null && BringsData(path) && node.Control is not null;
+        var isOlderNode = caller is null && node.Kind.RefusesUnnamed(path);
         if (isOlderNode || (NodeId.TryParse(parts[0], out var id) && topology.Find(id) is null))
         {
             return "the caller is not a member of this node's cluster";
@@ -37,6 +35,6 @@ internal sealed class CallFilter(NodeContext node) : ICallFilter
     }
 
     /// <summary>The calls by which members, and no clients, store data on each other.</summary>
-    private static bool BringsData(string path) => path == SyncMethods.StoreRecords.Path
+    public static bool BringsData(string path) => path == SyncMethods.StoreRecords.Path
         || path == PointMethods.StorePoints.Path || path == PointMethods.MergeSchema.Path;
 }

@@ -23,11 +23,39 @@ internal interface IClusterKind
     /// <summary>The nodes that see a restore mark which this node stores.</summary>
     IEnumerable<NodeRecord> MarkedMachines { get; }
 
+    /// <summary>Whether the node was told of others that it is meant to join.</summary>
+    bool AwaitsSeeds { get; }
+
+    /// <summary>False if the node is alone and no other can join.</summary>
+    bool MayHavePeers { get; }
+
+    /// <summary>Whether another node can take over this one's keys.</summary>
+    bool CanFailOver { get; }
+
+    /// <summary>Whether nodes that show the same topology version have the same map.</summary>
+    bool HasVersionedMap { get; }
+
+    /// <summary>Null without Raft, and until it has started.</summary>
+    ControlStatus? Raft { get; }
+
+    NodeId Leader { get; }
+
+    /// <summary>Whether this node has committed changes that the leader's log contradicts.</summary>
+    bool HasDiverged { get; }
+
+    /// <summary>The number of Raft messages that no correct peer sends.</summary>
+    long RefusedMessages { get; }
+
+    /// <summary>The cluster settings that the operator has chosen.</summary>
+    IEnumerable<string> ChosenKeys { get; }
+
     /// <summary>Opens <c>rpc_port</c>, and starts the control plane if there is one.</summary>
     (PeerTransport?, StartFailure?) Listen(NodeContext node);
 
     /// <summary>Completes when the node knows enough of its cluster to start the data models.</summary>
     Task<StartFailure?> AwaitClusterAsync(NodeContext node, RpcClient calls, CancellationToken cancellation);
+
+    IDataModel NewKeys(NodeContext node, Action stopRequested);
 
     IDataModel NewTimeSeries(NodeContext node);
 
@@ -45,6 +73,15 @@ internal interface IClusterKind
     /// <summary>Runs an action whenever a member is suspected or declared dead.</summary>
     void OnPeerLost(Action repair);
 
+    /// <summary>Why the clock keeps this node from serving keys; null if it does not.</summary>
+    string? LeaseProblem(ClockStatus clock);
+
+    /// <summary>Whether a file that the node needs to restart as itself is missing. Reads the disk.</summary>
+    bool IsIdentityLost();
+
+    /// <summary>Whether a gRPC call is refused if its caller does not name itself.</summary>
+    bool RefusesUnnamed(string path);
+
     /// <summary>Stores one setting of a backup, if this kind of cluster takes it.</summary>
     Task RestoreAsync(Setting setting, SettingsCalls calls, CancellationToken cancellation);
 
@@ -53,6 +90,9 @@ internal interface IClusterKind
 
     /// <summary>For the timeline: suspect, dead or left. Null if nothing is known against the member.</summary>
     string? AbsenceOf(NodeId member);
+
+    /// <summary>For the overview: the state of a member that does not answer, given that in the timeline.</summary>
+    string StateOfSilent(string known);
 
     /// <summary>How well keys, assertions and time series are replicated.</summary>
     IReadOnlyList<ModelCopies> CopiesOf(NodeContext node, Topology topology, Func<NodeId, bool> isUp, bool hasMajority);

@@ -4,7 +4,6 @@ using Trefoil.Assertions.Http;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Backup;
-using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Security;
@@ -55,9 +54,6 @@ internal sealed record NodeContext(
 
     /// <summary>For all HTTP ports, which drain together.</summary>
     public HttpLimits HttpLimits { get; } = Config.Limits.Http with { Drain = new() };
-
-    /// <summary>The control plane; null in a static cluster.</summary>
-    public ControlHosting? Control { get; init; }
 
     /// <summary>The API port. Add metrics to its <c>Metrics</c> and route handlers to its <c>NodeRoutes</c>.</summary>
     public AssertionApi Api { get; set; } = null!;

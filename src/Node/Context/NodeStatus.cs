@@ -141,7 +141,7 @@ internal sealed class NodeStatus(
             Clock.Unready,
             .. models!.Select(model => model.Unready()),
             cluster.Topology.IsManaged() && !cluster.HasMajority ? "a majority of the Raft voters is down" : null,
-            config.ClusterFile.Length == 0 ? Clock.BlockingDoubt : null, // A static node serves keys without a lease.
+            kind.LeaseProblem(Clock),
         ];
         return [.. reasons.OfType<string>()];
     }

@@ -146,7 +146,7 @@ internal sealed class HostedMembers(
         }
 
         var (source, stops) = (new HostedClusterSource(Source, record, control.Roles), new Stack<Func<ValueTask>>());
-        var start = new MemberStart(source, new Keyspace(), topology, PortsOf(record.Ordinal)!.Value.Bound)
+        var start = new MemberStart(source, new Keyspace(), topology, PortsOf(record.Ordinal)!.Value.Bound, control)
         {
             Hosted = record.Id,
             Host = own,

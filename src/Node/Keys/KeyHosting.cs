@@ -1,5 +1,4 @@
 using Trefoil.Admin.Checks;
-using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Relay;
 using Trefoil.KeyValue.Sentinel;
 using Trefoil.KeyValue.Server;
@@ -14,13 +13,10 @@ using Trefoil.Sharding.Copies;
 namespace Trefoil.Node.Keys;
 
 /// <summary>A node's key-value data model. Acknowledged writes are recovered before its port opens.</summary>
-internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IDataModel
+internal sealed class KeyHosting(NodeContext node, MemberStart start, Action stopRequested) : IDataModel
 {
     private Func<string?> _unwritable = static () => null;
     private Func<string?> _hostedUnready = static () => null;
-
-    /// <summary>The server of the node's own key member; null until it has recovered.</summary>
-    public KeyValueServer? Server { get; private set; }
 
     public string? Unready() => node.Cluster.AcceptsWrites
         ? _unwritable() ?? _hostedUnready()
@@ -41,21 +37,18 @@ internal sealed class KeyHosting(NodeContext node, Action stopRequested) : IData
 
     public async Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
-        var (config, log, control) = (node.Config, node.Log, node.Control);
+        var (config, log, control) = (node.Config, node.Log, start.Control);
         if (HeapLimit.Given > 0)
         {
             node.Stops.Push(Shutdown.Step(HeapLimit.Share(node.Time, log).Dispose));
         }
 
-        var first = control?.AtStart.First ?? node.Cluster.Topology;
-        var start = new MemberStart(node.Cluster, control?.Keys ?? new Keyspace(), first, config.RespPort);
         var (own, failure) = KeyMember.Open(node, start, node.Random, stopRequested, node.Stops);
         if (own is not { Server: { Settings: var settings } server })
         {
             return failure;
         }
 
-        Server = server;
         node.Probes.Keys = server;
         node.Password = () => settings.PeerPassword;
         server.Primary.ExpectsStandalone = config.MustJoin && !config.IsSharded;

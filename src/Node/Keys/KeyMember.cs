@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.Http;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Engine.Backup;
 using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.KeyValue.Server;
@@ -36,7 +35,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
         var disk = own is null ? node.Disk : new Subdirectory(node.Disk, store.Root);
         var used = own?.Member.Group.KeyBytes ?? 0;
         var hold = OpenHold(node, disk, start, stops);
-        var storage = KeyRecovery.Open(node, disk, start.Keys, start.Cluster, used, random, hold, out var failure);
+        var storage = KeyRecovery.Open(node, disk, start, used, random, hold, out var failure);
         if (storage is null)
         {
             return (null, store.Blame(own is null ? failure : failure! with
@@ -55,7 +54,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
             HostParameters = own?.HostParameters ?? ConfigKeys.ReadOnlyParameters(config),
             Tls = node.Security.Tls,
             DiskFailed = node.DiskFailed,
-            Gate = node.Control is null ? ServingGate.AlwaysOpen() : new(),
+            Gate = start.Gate,
             StopRequested = stopRequested,
             Member = { NodeFields = new OwnFindings(node).Fields },
         };
@@ -87,7 +86,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
 
         var backup = new KeyCalls(server, node.Backup, settings.Directory, start.Hosted);
         stops.Push(Shutdown.Step(backup.Dispose));
-        return (new(server, node.Control is null ? null : StartShard(node, server, start, stops)), null);
+        return (new(server, start.Control is null ? null : StartShard(node, server, start, stops)), null);
 
         void Warn(string warning) => KeyNotices.Warning(log, KeyNotices.About(server, warning));
     }
@@ -140,7 +139,7 @@ internal sealed record KeyMember(KeyValueServer Server, ShardReplication? Replic
     private static ShardReplication StartShard(
         NodeContext node, KeyValueServer server, MemberStart start, Stack<Func<ValueTask>> stops)
     {
-        var (control, name, log) = (node.Control!, node.Config.ClusterName, node.Log);
+        var (control, name, log) = (start.Control!, node.Config.ClusterName, node.Log);
         var migrations = SlotMigrations.Start(server, start.Hosted, control, name, log, Fatal);
         stops.Push(Shutdown.Step(migrations.Dispose));
         server.Gate.ConfirmsReplies = node.Config.ConfirmReads ?? true;

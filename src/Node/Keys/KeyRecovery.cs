@@ -1,4 +1,3 @@
-using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Engine.Log;
 using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.KeyValue.Engine.Store;
@@ -19,9 +18,10 @@ internal static class KeyRecovery
     /// <summary>Opens the key storage. Returns null and the reason if it is unusable.</summary>
     /// <remarks>The node's other key members have taken <paramref name="usedBytes"/> of its memory.</remarks>
     public static KeyStorage? Open(
-        NodeContext node, IDisk disk, Keyspace keys, IClusterSource cluster, long usedBytes, Prng random,
-        WalHold? hold, out StartFailure? failure)
+        NodeContext node, IDisk disk, MemberStart start, long usedBytes, Prng random, WalHold? hold,
+        out StartFailure? failure)
     {
+        var (keys, cluster) = (start.Keys, start.Cluster);
         var (config, log, time, topology) = (node.Config, node.Log, node.Time, cluster.Topology);
         string? Stored(string name) => SharedSettings.ValueAtStart(topology, node.Disk, name);
         var policy = Stored("maxmemory-policy") ?? config.MaxMemoryPolicy;
@@ -29,7 +29,7 @@ internal static class KeyRecovery
         {
             AppendOnly = config.AppendOnly,
             Sync = SyncPolicies.Parse(config.AppendFsync)!.Value,
-            Follows = config.ClusterFile.Length == 0,
+            Follows = start.Control is not null,
             HasPeers = topology.ShardOf(cluster.Self) is { } shard && topology.MembersOf(shard).Count() > 1,
             Cluster = topology.ClusterId,
             PageCache = PageCache.NameOf(config.DataDir),

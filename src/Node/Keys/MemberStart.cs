@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
+using Trefoil.Node.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -11,8 +12,13 @@ namespace Trefoil.Node.Keys;
 /// <param name="Keys">Its store, still empty.</param>
 /// <param name="First">The topology that it starts with: it never begins an epoch that this one has.</param>
 /// <param name="Port">The RESP port that it binds.</param>
-internal sealed record MemberStart(IClusterSource Cluster, Keyspace Keys, Topology First, int Port)
+/// <param name="Control">The control plane, through which it replicates; null in a static cluster.</param>
+internal sealed record MemberStart(
+    IClusterSource Cluster, Keyspace Keys, Topology First, int Port, ControlHosting? Control)
 {
+    /// <summary>By default closed until replication opens it.</summary>
+    public ServingGate Gate { get; init; } = new();
+
     /// <summary>Its id if it is hosted; none for the node's own member.</summary>
     public NodeId Hosted { get; init; }
 

@@ -89,7 +89,7 @@ internal static class ClusterMetrics
         Raft("voters", "Raft voters.", status => status.Voters.Count);
 
         void Raft(string name, string help, Func<ControlStatus, long> read) => metrics.Gauge(
-            "trefoil_raft_" + name, help, () => node.Control?.Control?.Status is { } status ? read(status) : null);
+            "trefoil_raft_" + name, help, () => node.Kind.Raft is { } status ? read(status) : null);
     }
 
     private static bool IsUp(NodeContext node, NodeId id) => node.Kind.StateOf(id) is "alive" or "suspect";

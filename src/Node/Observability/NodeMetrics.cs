@@ -30,7 +30,7 @@ internal static class NodeMetrics
             "trefoil_invalid_peer_messages_total", "Messages that no correct peer sends, which this node has refused.",
             ["protocol"], () =>
             [
-                new(node.Control?.Control?.RefusedMessages ?? 0, "raft"),
+                new(node.Kind.RefusedMessages, "raft"),
                 new(node.Probes.AllKeys.Sum(keys => keys.Replication.Status?.Malformed ?? 0), "replication"),
             ]);
         BackupMetrics.Register(metrics, node);

@@ -98,7 +98,7 @@ internal sealed class ClusterWatcher : IAsyncDisposable
         return new(_node.Time.GetUtcNow().ToUnixTimeMilliseconds(), cluster.Self, topology, absent)
         {
             Address = new(_node.Config.Announced, _node.Config.RespPort),
-            Leader = _node.Control?.Control.Status.Leader ?? NodeId.None,
+            Leader = _node.Kind.Leader,
             HasMajority = cluster.HasMajority,
             Damage = _node.Status.Damage.Reasons,
         };

@@ -151,7 +151,7 @@ internal sealed class Gatherer(NodeContext node, ClusterWatcher watcher, MemberC
         return new(
             member.RespId, MemberCalls.AddressOf(member).ToString(),
             at.ApiPort == 0 ? null : $"{(node.Security.Tls?.Dialer is null ? "http" : "https")}://{new HostPort(at.Host, at.ApiPort)}",
-            member.Zone, report?.Version, node.Control is null && report is null ? "dead" : now.StateOf(id),
+            member.Zone, report?.Version, report is null ? node.Kind.StateOfSilent(now.StateOf(id)) : now.StateOf(id),
             report is not null, notReady.Count == 0, notReady, keys.KeyRole, keys.Primary, raft, keys.Slots,
             topology.Ranges.Ranges.Count(range => range.IsOwnedBy(id)),
             node.Kind.ShardsOn(id, topology),

@@ -77,9 +77,8 @@ internal sealed class MemberCalls : IAsyncDisposable
             : null;
         return await Task.WhenAll(members.Select(async member =>
         {
-            // Nodes of a static cluster may have different files, which no version shows.
             var report = member.Id == _node.Cluster.Self ? own!
-                : ReportAsync(member, _node.Control is not null ? own : null);
+                : ReportAsync(member, _node.Kind.HasVersionedMap ? own : null);
             var details = DetailsAsync(member);
             var answer = await report with { Details = await details };
             return answer with

@@ -4,6 +4,7 @@ using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Backup;
 using Trefoil.Node.Context;
 using Trefoil.Node.Drivers.Peers;
+using Trefoil.Node.Keys;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
@@ -27,6 +28,25 @@ internal sealed class StaticKind(StaticClusterSource source, WatchedClusterFile 
 
     public IEnumerable<NodeRecord> MarkedMachines => source.Topology.Machines.Where(each => each.Id == source.Self);
 
+    public bool AwaitsSeeds => false;
+
+    public bool MayHavePeers => source.Topology.Machines.Count > 1;
+
+    public bool CanFailOver => false;
+
+    /// <remarks>Nodes may have different files, which no version shows.</remarks>
+    public bool HasVersionedMap => false;
+
+    public ControlStatus? Raft => null;
+
+    public NodeId Leader => NodeId.None;
+
+    public bool HasDiverged => false;
+
+    public long RefusedMessages => 0;
+
+    public IEnumerable<string> ChosenKeys => [];
+
     /// <summary>Opens <c>rpc_port</c>, which carries only gRPC here.</summary>
     public (PeerTransport?, StartFailure?) Listen(NodeContext node)
     {
@@ -45,6 +65,12 @@ internal sealed class StaticKind(StaticClusterSource source, WatchedClusterFile 
 
     public Task<StartFailure?> AwaitClusterAsync(NodeContext node, RpcClient calls, CancellationToken cancellation) =>
         LossWatch.StartAsync(node, source, shards.Router, calls, cancellation);
+
+    public IDataModel NewKeys(NodeContext node, Action stopRequested)
+    {
+        var start = new MemberStart(source, new(), source.Topology, node.Config.RespPort, Control: null);
+        return new KeyHosting(node, start with { Gate = ServingGate.AlwaysOpen() }, stopRequested);
+    }
 
     public IDataModel NewTimeSeries(NodeContext node)
     {
@@ -67,6 +93,13 @@ internal sealed class StaticKind(StaticClusterSource source, WatchedClusterFile 
     {
     }
 
+    /// <remarks>Keys are served without a lease.</remarks>
+    public string? LeaseProblem(ClockStatus clock) => null;
+
+    public bool IsIdentityLost() => false;
+
+    public bool RefusesUnnamed(string path) => false;
+
     /// <summary>Takes only the restore mark. Users and settings come from the cluster's files.</summary>
     public Task RestoreAsync(Setting setting, SettingsCalls calls, CancellationToken cancellation)
     {
@@ -88,6 +121,8 @@ internal sealed class StaticKind(StaticClusterSource source, WatchedClusterFile 
     public string StateOf(NodeId member) => _peers()?.IsUp(member) == false ? "dead" : "alive";
 
     public string? AbsenceOf(NodeId member) => null;
+
+    public string StateOfSilent(string known) => "dead";
 
     public IReadOnlyList<ModelCopies> CopiesOf(
         NodeContext node, Topology topology, Func<NodeId, bool> isUp, bool hasMajority) =>

@@ -32,7 +32,7 @@ internal sealed class OwnFindings(NodeContext node)
         .Select(found => KeyValuePair.Create(MemberView.FindingPrefix + found.Code, found.Text))
         .Concat((node.Probes.Keys?.Shared.Reported ?? [])
             .Select(setting => KeyValuePair.Create(MemberView.SettingPrefix + setting.Key, setting.Value)))
-        .Append(KeyValuePair.Create(MemberView.ChosenField, string.Join(',', node.Control?.Chosen.Keys ?? [])))
+        .Append(KeyValuePair.Create(MemberView.ChosenField, string.Join(',', node.Kind.ChosenKeys)))
         .Concat(node.Status.Fields())
         .Concat(node.Restore.Fields());
 
@@ -48,7 +48,7 @@ internal sealed class OwnFindings(NodeContext node)
         var isExplained = clock is not null || status.Disk.Stall is not null || status.Damage.Any;
         (FindingKind Kind, string? Text)[] own =
         [
-            (FindingKind.WritesMayBeLost, node.Control?.Control.Status.HasDiverged == true ? Diverged : null),
+            (FindingKind.WritesMayBeLost, node.Kind.HasDiverged ? Diverged : null),
             (FindingKind.ClockWrong, clock),
             (FindingKind.NodeUnready, isExplained ? null : string.Join("; ", node.Api.NotReady())),
             (FindingKind.ReadsUnconfirmed, UnconfirmedReads()),
@@ -62,18 +62,16 @@ internal sealed class OwnFindings(NodeContext node)
             .Concat(Lags()).Concat(models.SelectMany(model => model.Findings()));
     }
 
-    /// <summary>No other node can take over from a lone one, or in a static cluster.</summary>
     private string? UnconfirmedReads()
     {
         var topology = node.Cluster.Topology;
-        var canFailOver = node.Control is not null && topology.Machines.Count > 1;
         var cause = node.Config.ConfirmReads switch
         {
             false => "is off",
             true when topology.WantedMode == ReplicationMode.Asynchronous => "has no effect in asynchronous mode",
             _ => null,
         };
-        return canFailOver && cause is not null
+        return node.Kind.CanFailOver && cause is not null
             ? $"confirm_reads {cause}, so a primary that was paused can serve stale keys"
             : null;
     }

@@ -162,7 +162,7 @@ internal sealed class Scrubber(NodeContext node) : IDisposable
     private string? LookForMissing()
     {
         var missing = _disk.Expected.TakeMissing();
-        node.Status.Damage.IsIdentityLost = node.Control is not null && !node.Disk.Exists("identity");
+        node.Status.Damage.IsIdentityLost = node.Kind.IsIdentityLost();
         var tables = node.Status.Damage.Watched.SelectMany(
             store => store.Value.MissingFiles(), (store, name) => $"db/{store.Key.Folder}/{name}");
         var needed = missing.Where(
