@@ -1,6 +1,5 @@
 using System.Globalization;
 using Trefoil.Http;
-using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Engine.Log;
 using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Sharding;
