@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Trefoil.ControlPlane;
 using Trefoil.Http;
 using Trefoil.KeyValue.Cluster;
 using Trefoil.Node.Assertions;
@@ -8,12 +7,10 @@ using Trefoil.Node.Clocks;
 using Trefoil.Node.Cluster;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
-using Trefoil.Node.Keys;
 using Trefoil.Node.Lifetime;
 using Trefoil.Node.Overview;
 using Trefoil.Node.Recovery;
 using Trefoil.Node.Security;
-using Trefoil.Node.TimeSeries;
 using Trefoil.Node.Upkeep;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -65,14 +62,10 @@ public sealed class NodeHost : IAsyncDisposable
             NodeLog.ConfigurationNote(log, note);
         }
 
-        if (config.ClusterFile.Length == 0 && Announcement.WithRoutableHost(config) is var routable && routable != config)
-        {
-            NodeLog.Announcing(log, routable.Announced, config.Announced);
-            config = routable;
-        }
-
-        if ((config.PlacementProblem ?? Timing.Problem(config) ?? SentinelSettings.Problem(config)
-            ?? MemberProblem(config)) is { } problem)
+        (config, var problem) = config.ClusterFile.Length > 0
+            ? (config, config.PlacementProblem ?? StaticSettings.Problem(config) ?? SentinelSettings.Problem(config))
+            : CheckMember(config, log);
+        if (problem is not null)
         {
             return (null, StartFailure.Configuration(problem));
         }
@@ -160,9 +153,9 @@ public sealed class NodeHost : IAsyncDisposable
         var failure = config.ClusterFile.Length > 0 ? StartFailure.Failed(StoreRepair.Advice(store))
             : await AttemptAsync(config, stops, async () =>
             {
-                var (node, refused) = await OpenAsync(config, security, log, time, stops, cancellation);
+                var (control, refused) = await OpenControlAsync(config, security, log, time, stops, cancellation);
                 return refused
-                    ?? await new StoreRepair(store, config.DataDir, log, time).RunAsync(node!.Control!, cancellation);
+                    ?? await new StoreRepair(store, config.DataDir, log, time).RunAsync(control!, cancellation);
             });
         await UnwindAsync(stops);
         return failure;
@@ -191,18 +184,10 @@ public sealed class NodeHost : IAsyncDisposable
         {
             node.Status.Stop();
             await Task.Delay(TimeSpan.FromMilliseconds(config.ShutdownDelayMs), time, CancellationToken.None);
-            await (node.Control?.Departure.RunAsync(node.Control.Roles.Values) ?? Task.CompletedTask);
+            await node.Kind.DepartAsync();
             await node.HttpLimits.Drain!.RunAsync(TimeSpan.FromMilliseconds(config.ShutdownDelayMs), time);
         });
-        if (node.Cluster is ConsensusClusterSource member)
-        {
-            StartupNotices.Watch(config, member, node.Status, log, Ready);
-        }
-        else
-        {
-            Ready();
-        }
-
+        node.Kind.WhenReady(node, Ready);
         return (new NodeHost(log, stops, node.Cluster) { StopRequested = stopRequested.Task, Status = node.Status }, null);
 
         async Task<StartFailure?> StartAllAsync()
@@ -218,7 +203,7 @@ public sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>Opens the data directory of a node in a consensus-based cluster. Binds no socket.</summary>
-    private static async Task<(NodeContext?, StartFailure?)> OpenAsync(
+    private static async Task<(ControlHosting?, StartFailure?)> OpenControlAsync(
         NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops,
         CancellationToken cancellation)
     {
@@ -231,12 +216,21 @@ public sealed class NodeHost : IAsyncDisposable
 
         security.ClusterUsers!.Follow(
             security.Access, control!.Source, control.Stored, () => control.Source.NotJoined is null);
-        return (new(config, log, time, stops, control.Source, control.Disk, control.Random)
-        {
-            Control = control,
-            Role = new(control.Source, control.Stored),
-            Security = security,
-        }, null);
+        return (control, null);
+    }
+
+    private static async Task<(NodeContext?, StartFailure?)> OpenAsync(
+        NodeConfig config, NodeSecurity security, ILogger log, TimeProvider time, Stack<Func<ValueTask>> stops,
+        CancellationToken cancellation)
+    {
+        var (control, failure) = await OpenControlAsync(config, security, log, time, stops, cancellation);
+        return control is null ? (null, failure)
+            : (new(config, log, time, stops, control.Source, control.Disk, control.Random)
+            {
+                Kind = new RaftKind(control, config),
+                Role = new(control.Source, control.Stored),
+                Security = security,
+            }, null);
     }
 
     /// <summary>Starts the API port, the cluster core, the data models and the gateway, in this order.</summary>
@@ -250,8 +244,7 @@ public sealed class NodeHost : IAsyncDisposable
         var conditions = new PeerConditions(node, PeerCalls.NewClient(node));
         node.Stops.Push(Shutdown.Step(conditions.Calls.Dispose));
         var (api, failure) = await ApiPort.ListenAsync(node, cancellation);
-        failure ??= await StartCoreAsync(node, conditions, cancellation);
-        if ((failure ??= await LossWatch.StartAsync(node, conditions.Calls, cancellation)) is not null)
+        if ((failure ??= await StartCoreAsync(node, conditions, cancellation)) is not null)
         {
             return failure;
         }
@@ -259,8 +252,8 @@ public sealed class NodeHost : IAsyncDisposable
         new OwnFindings(node).Start();
         ActiveRoute.Start(node);
         await JumpWatch.StartAsync(node, conditions, cancellation);
-        var keys = new KeyHosting(node, stopRequested);
-        IDataModel[] models = [keys, new AssertionHosting(node, api!), new TimeSeriesHosting(node)];
+        IDataModel[] models =
+            [node.Kind.NewKeys(node, stopRequested), new AssertionHosting(node, api!), node.Kind.NewTimeSeries(node)];
         foreach (var model in models)
         {
             if (await model.StartAsync(cancellation) is { } refused)
@@ -277,58 +270,49 @@ public sealed class NodeHost : IAsyncDisposable
         }
 
         OverviewRoutes.Start(node);
-        node.Backup.Serve(node, keys.Server!);
-        if ((failure = await NodeGateway.StartAsync(node)) is null && node.Control is { } control
-            && node.Config.HasOtherSeeds)
+        node.Backup.Serve(node, node.Probes.Keys!);
+        if ((failure = await NodeGateway.StartAsync(node)) is not null)
         {
-            var meeting = new SeedMeeting(node.Config, control.Source, control.Control, node.Disk, node.Log, node.Time);
-            node.Stops.Push(meeting.DisposeAsync);
-            meeting.Start(node.Random.Fork());
+            return failure;
         }
 
         node.Stops.Push(Shutdown.Step(Scrubber.Start(node).Dispose));
-        if (node.Control is not null)
-        {
-            var repair = new SelfRepair(node, conditions);
-            node.Stops.Push(repair.DisposeAsync);
-            repair.Start();
-        }
-
-        node.Status.Models = failure is null ? models : null;
-        return failure;
+        node.Kind.StartUpkeep(node, conditions.Calls);
+        node.Status.Models = models;
+        return null;
     }
 
-    /// <summary>Opens <c>rpc_port</c> and, unless the cluster is static, starts the control plane.</summary>
     private static async Task<StartFailure?> StartCoreAsync(
         NodeContext node, PeerConditions conditions, CancellationToken cancellation)
     {
-        var (config, control) = (node.Config, node.Control);
-        var (transport, failure) = control is null ? StaticNode.Listen(node)
-            : (null, control.Start(takesLeases: () => node.Status.Clock.BlockingDoubt is null));
+        var (transport, failure) = node.Kind.Listen(node);
         if (failure is not null)
         {
             return failure;
         }
 
-        node.Calls = await PeerCalls.ServeAsync(node, transport ?? control!.Transport, conditions.Handler, cancellation);
-        if (control is not null)
-        {
-            node.Status.Disk.Changed += isStalled => control.Control.Post(new ControlInput.DiskStalled(isStalled));
-
-            // Until the first round the topology is empty or stale, and no client may see it.
-            await control.Control.FirstRound.WaitAsync(cancellation);
-            await control.AwaitFoundingAsync(cancellation);
-        }
-
-        return null;
+        node.Calls = await PeerCalls.ServeAsync(node, transport!, conditions.Handler, cancellation);
+        return await node.Kind.AwaitClusterAsync(node, conditions.Calls, cancellation);
     }
 
     internal static string BindIs(string bind) =>
         $"bind must be an IP address of this machine, not '{bind}'{LookAlikes.Note(bind)}";
 
-    private static string? MemberProblem(NodeConfig config) =>
-        config.ClusterFile.Length > 0 ? null
-        : !IPAddress.TryParse(config.Bind, out _) ? BindIs(config.Bind)
+    /// <summary>The settings of a node with Raft, with a host that its peers can reach, and their problem.</summary>
+    private static (NodeConfig, string?) CheckMember(NodeConfig given, ILogger log)
+    {
+        var config = Announcement.WithRoutableHost(given);
+        if (config != given)
+        {
+            NodeLog.Announcing(log, config.Announced, given.Announced);
+        }
+
+        var problem = config.PlacementProblem ?? Timing.Problem(config) ?? SentinelSettings.Problem(config);
+        return (config, problem ?? NameProblem(config));
+    }
+
+    private static string? NameProblem(NodeConfig config) =>
+        !IPAddress.TryParse(config.Bind, out _) ? BindIs(config.Bind)
         : NameRules.ClusterName(config.ClusterName) ?? NameRules.Host("announce_host", config.Announced)
             ?? NameRules.Hostname("announce_hostname", config.AnnounceHostname) ?? NameRules.Zone(config.Zone);
 
