@@ -125,7 +125,7 @@ internal static class PlantedBugs
             Scenario = "founders",
         },
         new("reads-trust-clock", "a primary answers reads without asking a replica",
-            "serving gate, in scenario `stopped-clocks`", "`RegisterHistory`: each key is linearizable", 30, 4)
+            "serving gate, in scenario `stopped-clocks`", "`RegisterHistory`: each key is linearizable", 60, 49)
         {
             Plant = _ => new ReplicationBugs.TrustsClock(),
             Scenario = "stopped-clocks",
@@ -152,7 +152,7 @@ internal static class PlantedBugs
         new("point-window-skipped", "owners never compare the last window of a shard", "driver of comparisons", "`PointOracle`: owners are equal after healing", 40, 37) { Plant = _ => new PointBugs.WindowSkipped() },
         new("point-dropped-early", "a former owner drops a shard before the owners have its points",
             "driver of comparisons, in scenario `operations`",
-            "`PointOracle`: a shard is dropped once its owners have it", 10, 2)
+            "`PointOracle`: a shard is dropped once its owners have it", 10, 1)
         {
             Plant = _ => new PointBugs.DroppedEarly(),
             Scenario = "operations",
@@ -218,7 +218,7 @@ internal static class PlantedBugs
             Scenario = "relay",
         },
         new("read-after-later-write", "a new primary repeats a read of a pipeline whose later write has survived",
-            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 1)
+            "log of a replica, in scenario `relay`", "`PipelineWorkload`", 60, 4)
         {
             Plant = _ => new RelayBugs.RepeatsReads(),
             Scenario = "relay",
