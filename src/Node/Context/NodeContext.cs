@@ -59,7 +59,7 @@ internal sealed record NodeContext(
     public AssertionApi Api { get; set; } = null!;
 
     /// <summary>The current <c>requirepass</c>, once keys are served.</summary>
-    public Func<string> Password { get; set; } = static () => "";
+    public string Password() => Probes.Keys?.Settings.PeerPassword ?? "";
 
     /// <summary><c>/query</c> on the API port.</summary>
     public ApiPortQueries Queries { get; set; } = null!;

@@ -50,7 +50,6 @@ internal sealed class KeyHosting(NodeContext node, MemberStart start, Action sto
         }
 
         node.Probes.Keys = server;
-        node.Password = () => settings.PeerPassword;
         server.Primary.ExpectsStandalone = config.MustJoin && !config.IsSharded;
         if (HeapLimit.Given > 0)
         {

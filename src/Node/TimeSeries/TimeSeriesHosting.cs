@@ -227,7 +227,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
             return StartFailure.Failed(refusal);
         }
 
-        _stops.Push(clock.DisposeAsync);
+        Stops.Push(clock.DisposeAsync);
         if (PointReplication.HintProblem(node) is { } problem)
         {
             return StartFailure.Failed(problem);
