@@ -76,7 +76,7 @@ internal sealed class CursorPool(
         return reader?.Of(series);
     }
 
-    /// <summary>Also closes the cursors that a failed read has not returned, which would keep the store locked.</summary>
+    /// <summary>Also closes cursors that a failed read has not returned. They would keep the store locked.</summary>
     public void Dispose()
     {
         foreach (var cursor in _all.Concat<IDisposable>(_blocks.Values).Concat(_versions.Values))

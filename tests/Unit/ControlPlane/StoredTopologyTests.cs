@@ -41,8 +41,8 @@ public sealed class StoredTopologyTests
     public void A_node_that_has_shown_its_cluster_open_never_restarts_as_forming()
     {
         var bench = ControlBench.Of(3);
-        bench.Await(
-            bench.Propose(0, id => new TopologyCommand.SetSetting(id, PlacementSettings.Key, PlacementSettings.Forming)), 0);
+        var (key, forming) = (PlacementSettings.Key, PlacementSettings.Forming);
+        bench.Await(bench.Propose(0, id => new TopologyCommand.SetSetting(id, key, forming)), 0);
         Assert.True(bench[0].Core.Topology.IsUnopened());
 
         bench.Propose(0, id => new TopologyCommand.AssignSlots(id, ControlBench.IdOf(0), [new SlotRange(0, 16383)]));
@@ -50,7 +50,7 @@ public sealed class StoredTopologyTests
 
         Assert.All([bench[0], bench[1], bench[2]], node =>
         {
-            var shown = node.Performed.FindIndex(effect => effect is ControlEffect.Publish { Topology.AssignedSlots: > 0 });
+            var shown = node.Performed.FindIndex(each => each is ControlEffect.Publish { Topology.AssignedSlots: > 0 });
             var saved = new TopologyMachine();
             Assert.True(saved.TryRestore(node.Performed[..shown].OfType<ControlEffect.SaveTopology>().Last().Snapshot));
             Assert.NotEqual(0, saved.Topology.AssignedSlots);

@@ -27,7 +27,8 @@ internal static partial class TidyRules
 
     /// <summary>Methods, constructors and properties. One with an initializer is a table, and no function.</summary>
     public static IEnumerable<SyntaxNode> Functions(string text) => CSharpSyntaxTree.ParseText(text).GetRoot()
-        .DescendantNodes(node => node is CompilationUnitSyntax or BaseNamespaceDeclarationSyntax or TypeDeclarationSyntax)
+        .DescendantNodes(node =>
+            node is CompilationUnitSyntax or BaseNamespaceDeclarationSyntax or TypeDeclarationSyntax)
         .Where(node => node is BaseMethodDeclarationSyntax or BasePropertyDeclarationSyntax)
         .Where(node => node is not PropertyDeclarationSyntax { Initializer: not null });
 

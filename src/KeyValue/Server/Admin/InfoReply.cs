@@ -37,7 +37,8 @@ internal static class InfoReply
 
         var everything = asked.Contains("all") || asked.Contains("everything");
         var defaults = asked.Count == 0 || asked.Contains("default");
-        var text = new InfoText { IsStandalone = context.Client.SeesStandalone, Primary = context.Client.ShownPrimary };
+        var client = context.Client;
+        var text = new InfoText { IsStandalone = client.SeesStandalone, Primary = client.ShownPrimary };
         foreach (var (name, byDefault, write) in Sections)
         {
             if (everything || (defaults && byDefault) || asked.Contains(name))

@@ -30,7 +30,7 @@ public class ApiDescriptionTests
             Assert.All(operation!["parameters"]?.AsObject() ?? [], own => Assert.True(Takes(route, own.Key), own.Key));
         }
 
-        Assert.All(parts["parameters"]!.AsObject(), shared => Assert.Contains(routes, route => Takes(route, shared.Key)));
+        Assert.All(parts["parameters"]!.AsObject(), each => Assert.Contains(routes, route => Takes(route, each.Key)));
 
         static bool Takes(Route route, string name) => route.Parameters.Contains(name) || route.Variable == name;
     }

@@ -68,7 +68,7 @@ internal sealed class Copy : IDisposable
 
     public KeyLog Log => Storage.Log;
 
-    /// <summary>The newest record that any slot has. After a snapshot, the log must reach it to be consistent.</summary>
+    /// <summary>The newest record that any slot has. The log must reach it to be consistent.</summary>
     public ulong NewestSlotLsn => Enumerable.Range(0, Tables.Count).Max(slot => Keys.ExistingTable(slot)?.LastLsn ?? 0);
 
     public static Copy Open(MemoryDisk disk, FakeClock? clock = null, bool appendOnly = true, long backlogBytes = 1 << 20, SyncPolicy policy = SyncPolicy.EverySecond,
