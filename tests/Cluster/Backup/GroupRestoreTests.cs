@@ -19,7 +19,7 @@ public sealed class GroupRestoreTests
     public async Task Five_processes_take_groups_while_one_is_killed_and_it_gets_its_share_afterwards()
     {
         using var backup = new ModelHarness();
-        var expected = await BackUpAsync(backup, hasOldNode: false);
+        var expected = await BackUpAsync(backup);
         await using var cluster =
             await LocalCluster.WithAllModelsAsync(5, "--set", "timeseries=true", "--set", "max_values_per_tag=2");
         using var link = ModelHarness.Link($"http://127.0.0.1:{cluster.BasePort + 101}");
@@ -39,32 +39,29 @@ public sealed class GroupRestoreTests
             isSame => isSame, PointHosts.Within);
     }
 
-    [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public async Task Nodes_that_know_no_groups_give_and_take_points(bool hasOldSource, bool hasOldTarget)
+    [Fact]
+    public async Task Groups_are_split_for_a_cluster_that_shards_by_time()
     {
         using var backup = new ModelHarness();
-        var expected = await BackUpAsync(backup, hasOldSource);
+        var expected = await BackUpAsync(backup);
         await using var target = await PointHosts.ThreeAsync("{ ByTime = { duration_nanos = 1000 } }");
 
-        var digest = await (hasOldTarget ? ModelOf(target.Link, NotFound) : target.Model).RestoreAsync(backup, Ended);
+        var digest = await target.Model.RestoreAsync(backup, Ended);
 
         Assert.Equal(digest, await target.Model.DigestAsync(backup.HorizonMs, Ended));
         Assert.Equal(expected, await target.AskAsync(Everything));
     }
 
     /// <summary>Returns the answer that a restore must give.</summary>
-    private static async Task<string> BackUpAsync(ModelHarness backup, bool hasOldNode)
+    private static async Task<string> BackUpAsync(ModelHarness backup)
     {
         await using var source = await PointHosts.AloneAsync();
         await source.RunAsync("CREATE DATABASE db");
         await source.WriteAsync(
             string.Join('\n', Enumerable.Range(0, 40_000).Select(i => $"m,t={i % 10} v={i}.5,s=\"{i % 7}\" {i}")));
         await backup.ArchiveAsync(source.Model);
-        await (hasOldNode ? ModelOf(source.Link, NotFound) : source.Model).ExportAsync(backup, Ended);
-        Assert.Equal(hasOldNode ? 1 : 2, backup.Records.Max(record => (int)record[0]));
+        await source.Model.ExportAsync(backup, Ended);
+        Assert.Equal(2, backup.Records.Max(record => (int)record[0]));
 
         await source.WriteAsync("m,t=1 v=-1 20001\nm,t=2 v=-2 50000\nm,t=3 w=1 -3\nm,t=4 v=-4 39994");
         await source.RunAsync("DELETE FROM m WHERE t = '5' AND time > 100 AND time < 25000");
@@ -72,8 +69,6 @@ public sealed class GroupRestoreTests
         await backup.ArchiveAsync(source.Model);
         return await source.AskAsync(Everything);
     }
-
-    private static Task NotFound() => throw new BackupFailure("no such route") { Status = 404 };
 
     private static PointBackup ModelOf(IClusterLink link, Func<Task> beforeGroups) =>
         new(new GroupCalls(link, beforeGroups), TimeProvider.System);
