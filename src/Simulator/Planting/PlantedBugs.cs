@@ -107,7 +107,7 @@ internal static class PlantedBugs
             Scenario = "schema",
         },
         new("schema-unconfirmed", "a read is planned with a schema that lacks an answered change",
-            "the coordinator, in scenario `schema`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 1)
+            "the coordinator, in scenario `schema`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 12)
         {
             Plant = _ => new SchemaBugs.PlansUnconfirmed(),
             Scenario = "schema",
@@ -238,7 +238,7 @@ internal static class PlantedBugs
         },
         new("reads-unacknowledged", "a primary without a second copy serves records that were never acknowledged",
             "messages of replication, in scenario `standalone`",
-            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 52)
+            "`ShardOracle`: an acknowledged record is held by as many as the mode asks for", 100, 68)
         {
             Plant = _ => new RecoveryBugs.AllIsAcknowledged(),
             Scenario = "standalone",
