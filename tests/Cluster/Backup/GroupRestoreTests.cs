@@ -1,4 +1,3 @@
-using Trefoil.Backup;
 using Trefoil.Backup.Models;
 using Trefoil.Backup.Points;
 using Trefoil.Cluster.Harness;
