@@ -63,12 +63,10 @@ internal sealed class AssertionRoute(HttpLimits limits) : Route
 
     public override ValueTask<bool> IsRepeatableAsync(HttpRequest request, RequestBody? body) => ValueTask.FromResult(IsRead(request, body) || Repeatable.Contains(request.Path.Value));
 
-    public override bool IsTooOld(HttpRequest request, HttpResponseMessage answer) => answer.StatusCode switch
-    {
-        HttpStatusCode.NotFound => request.Path.Value is "/v1/overview" or "/v1/overview/feed",
-        HttpStatusCode.BadRequest => IsRead(request, null) && request.Query.ContainsKey(IncompleteAnswer.Stale),
-        _ => false,
-    };
+    /// <summary>A node of 0.5.0 does not know the parameter that allows stale answers.</summary>
+    public override bool IsTooOld(HttpRequest request, HttpResponseMessage answer) =>
+        answer.StatusCode == HttpStatusCode.BadRequest && IsRead(request, null)
+        && request.Query.ContainsKey(IncompleteAnswer.Stale);
 
     public override Task RefuseAsync(HttpContext context, Problem problem, string detail) => problem.AnswerAsync(context, detail);
 }

@@ -13,10 +13,13 @@ internal sealed class Attempt(HostPort node, CancellationToken gone) : IDisposab
 
     public HostPort Node => node;
 
-    /// <summary>The head of the answer; its body is still to be read. Null if there was none.</summary>
+    /// <summary>The answer, whose body may not have ended yet. Null if there was none.</summary>
     public HttpResponseMessage? Answer { get; set; }
 
-    /// <summary>Why not.</summary>
+    /// <summary>The part of that body which has been read, in a buffer for the rest.</summary>
+    public ArraySegment<byte> Beginning { get; set; }
+
+    /// <summary>Why there is no answer.</summary>
     public string Failure { get; private set; } = "";
 
     /// <summary>The node may have got the request.</summary>
@@ -37,6 +40,9 @@ internal sealed class Attempt(HostPort node, CancellationToken gone) : IDisposab
     /// <summary>There is no answer.</summary>
     public void Fail(Exception error)
     {
+        Answer?.Dispose();
+        Answer = null;
+
         // Cancelled, but not by us: there was no connection in time.
         var isUnconnected = error is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError }
             || (error is OperationCanceledException && !_ended.IsCancellationRequested);

@@ -165,7 +165,7 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         return winner;
     }
 
-    /// <summary>Sends a request to one node and returns once the response headers arrive. <paramref name="most"/>
+    /// <summary>Sends a request to one node and returns once its answer has begun. <paramref name="most"/>
     /// limits the time from the end of the request to the start of the response; exceeding it is a node
     /// failure.</summary>
     public Task<Attempt> AskAsync(HostPort node, NodeRequest request, TimeSpan most) => AskAsync(new Attempt(node, request.Gone), request, most);
@@ -208,6 +208,8 @@ internal sealed class NodeCalls(string probe, Prng random, Deadlines deadlines, 
         {
             var message = request.To(attempt.Node, sent: () => late = deadlines.After(most, attempt.BeLate));
             attempt.Answer = await _http.SendAsync(message, attempt.Ended);
+            late?.Dispose();
+            await NodeAnswer.HoldAsync(attempt, request);
             Note(
                 attempt.Node, attempt.MetHungDisk ? circuit => circuit.Fail(deadlines.Now) : circuit => circuit.Succeed());
             if (request.IsRead)

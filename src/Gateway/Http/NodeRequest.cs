@@ -29,6 +29,9 @@ internal sealed class NodeRequest(HttpContext context, string target, RequestBod
     /// <summary>A node may take its time for it.</summary>
     public required bool IsLong { get; init; }
 
+    /// <summary>The client wants each part of a query's answer as soon as it exists.</summary>
+    public bool AsksForChunks { get; } = context.Request.Query["chunked"] == "true";
+
     /// <summary>What the client still waits at most; nodes are told.</summary>
     public TimeSpan Left { get; set; }
 

@@ -44,7 +44,7 @@ internal abstract class Route
     /// <summary>Twice is as good as once. Of a route that <see cref="IsLong"/> only looked at when once has failed.</summary>
     public abstract ValueTask<bool> IsRepeatableAsync(HttpRequest request, RequestBody? body);
 
-    /// <summary>The answer shows that the node's release lacks the route, so another node may have it.</summary>
+    /// <summary>The answer shows that the node's release cannot serve the request, and another node's may.</summary>
     public virtual bool IsTooOld(HttpRequest request, HttpResponseMessage answer) => false;
 
     /// <summary>Answers with what the gateway itself has against it, in the form that clients of these nodes know.</summary>

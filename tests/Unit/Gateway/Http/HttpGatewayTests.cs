@@ -9,6 +9,12 @@ namespace Trefoil.Unit.Gateway.Http;
 
 public sealed class HttpGatewayTests
 {
+    /// <summary>More than the gateway holds back.</summary>
+    private static readonly string LongPart = new('x', 2 * NodeAnswer.MostPart);
+
+    private static readonly string BegunAnswer =
+        $"HTTP/1.1 200 OK\r\nContent-Length: {LongPart.Length + "whole".Length}\r\n\r\n{LongPart}";
+
     [Fact]
     public async Task A_request_and_its_answer_pass_as_they_are_with_an_identity()
     {
@@ -70,21 +76,21 @@ public sealed class HttpGatewayTests
     }
 
     [Fact]
-    public async Task The_overview_comes_from_a_node_whose_release_has_it()
+    public async Task A_read_that_may_be_stale_goes_to_a_node_whose_release_allows_that()
     {
-        await using var old = new ScriptedApi(_ => ScriptedApi.Answer("404 Not Found"));
+        await using var old = new ScriptedApi(_ => ScriptedApi.Answer("400 Bad Request"));
         await using var node = new ScriptedApi(_ => ScriptedApi.Answer("200 OK"));
         await using var gateway = await ServedGateway.StartAsync([old.Port, node.Port]);
         await using var another = await ServedGateway.StartAsync([old.Port]);
 
         for (var i = 0; i < 20; i++)
         {
-            using var answer = await gateway.GetAsync("/v1/overview", ("X-Request-Timeout", "60"));
+            using var answer = await gateway.GetAsync("/v1/query?stale=true", ("X-Request-Timeout", "60"));
             Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
         }
 
-        using var refused = await another.GetAsync("/v1/overview");
-        Assert.Equal(HttpStatusCode.NotFound, refused.StatusCode);
+        using var refused = await another.GetAsync("/v1/query?stale=true");
+        Assert.Equal(HttpStatusCode.BadRequest, refused.StatusCode);
     }
 
     [Fact]
@@ -254,11 +260,34 @@ public sealed class HttpGatewayTests
         Assert.Equal(status, (int)answer.StatusCode);
     }
 
+    [Theory]
+    [InlineData("/v1/query", null, 200)]
+    [InlineData("/v1/assertions", "{}", 200)]
+    [InlineData("/query?q=SELECT%20t%20FROM%20room", null, 200)]
+    [InlineData("/query?q=DROP%20DATABASE%20house", "", 502)]
+    public async Task A_short_answer_that_breaks_off_counts_as_none(string target, string? body, int status)
+    {
+        var breaks = 1;
+        string Play(string _) => Interlocked.Decrement(ref breaks) >= 0
+            ? "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n" + ScriptedApi.ThenHangUp
+            : ScriptedApi.Answer("200 OK", "whole");
+        await using var one = new ScriptedApi(Play);
+        await using var other = new ScriptedApi(Play);
+        await using var gateway = await ServedGateway.StartAsync([one.Port, other.Port]);
+
+        using var answer = await (body is null ? gateway.GetAsync(target) : gateway.PostAsync(target, body));
+
+        var text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(status, (int)answer.StatusCode);
+        Assert.Contains(status == 200 ? "whole" : "the outcome is unknown", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("half", text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_answer_whose_node_freezes_in_the_middle_is_broken_off()
     {
         var clock = new FakeClock();
-        await using var node = new ScriptedApi(request => request.Contains("/healthz", StringComparison.Ordinal) ? null : "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf ");
+        await using var node = new ScriptedApi(request => request.Contains("/healthz", StringComparison.Ordinal) ? null : BegunAnswer);
         await using var gateway = await ServedGateway.StartAsync([node.Port], time: clock);
         using var answer = await gateway.GetAsync("/v1/query");
         var reading = answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
@@ -273,7 +302,7 @@ public sealed class HttpGatewayTests
     public async Task An_answer_that_takes_its_time_is_waited_for_while_its_node_is_there()
     {
         var clock = new FakeClock();
-        await using var node = new ScriptedApi(request => request.Contains("/healthz", StringComparison.Ordinal) ? ScriptedApi.Answer("200 OK") : "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf ");
+        await using var node = new ScriptedApi(request => request.Contains("/healthz", StringComparison.Ordinal) ? ScriptedApi.Answer("200 OK") : BegunAnswer);
         await using var gateway = await ServedGateway.StartAsync([node.Port], time: clock);
         using var answer = await gateway.GetAsync("/v1/query");
         var reading = answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
@@ -282,7 +311,7 @@ public sealed class HttpGatewayTests
         Assert.False(reading.IsCompleted);
         await node.SayAsync("whole");
 
-        Assert.Equal("half whole", await reading);
+        Assert.Equal(LongPart + "whole", await reading);
     }
 
     [Theory]

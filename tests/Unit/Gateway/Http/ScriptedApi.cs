@@ -9,6 +9,9 @@ namespace Trefoil.Unit.Gateway.Http;
 /// <summary>A node's HTTP port: answers each request with raw HTTP; "" hangs up, null says nothing.</summary>
 internal sealed partial class ScriptedApi : IAsyncDisposable
 {
+    /// <summary>Ends an answer after which the node hangs up.</summary>
+    public const string ThenHangUp = "\0";
+
     private readonly TcpListener _listener = Loopback.Listen();
     private readonly Func<string, string?> _script;
     private readonly List<string> _heard = [];
@@ -90,7 +93,11 @@ internal sealed partial class ScriptedApi : IAsyncDisposable
                     return;
                 }
 
-                await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(answer ?? ""));
+                await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(answer?.TrimEnd('\0') ?? ""));
+                if (answer?.EndsWith(ThenHangUp, StringComparison.Ordinal) == true)
+                {
+                    return;
+                }
             }
         }
         catch (IOException)
