@@ -40,10 +40,10 @@ class Cluster:
         with open(file, "w") as out:
             out.write(f'node_id = "node0"\nreplication_mode = "Quorum"\nreplication_factor = {NODES}\nshard_count = {SHARDS}\n')
             for node in range(NODES):
-                base = first + 3 * node
+                base = first + 4 * node
                 shards = [[shard for shard in range(SHARDS) if (shard % NODES == node) == own] for own in (True, False)]
                 out.write(f'\n[[nodes]]\nid = "node{node}"\naddress = "127.0.0.1:{base}"\nresp_port = {base + 1}\nrpc_port = {base + 2}\n')
-                out.write(f"shards = {shards[0]}\nreplica_shards = {shards[1]}\n")
+                out.write(f"api_port = {base + 3}\nshards = {shards[0]}\nreplica_shards = {shards[1]}\n")
                 self.members.append(Member(os.path.join(folder, f"node{node}"), program, file, f"node{node}", base))
         self._turn = itertools.cycle(member.port for member in self.members)
 

@@ -186,7 +186,7 @@ def three_nodes(folder: str, program: str, strategy: str = '"BySeries"') -> list
     for number, node in enumerate(nodes):
         node.command = node.serve + ["--cluster-file", f"{folder}/cluster.toml", "--node-id", f"node{number}"]
         text += f'[[nodes]]\nid = "node{number}"\naddress = "127.0.0.1:{node.port}"\nresp_port = {node.base}\n'
-        text += f"rpc_port = {node.base + 3}\nshards = {list(range(number, SHARDS, 3))}\n"
+        text += f"api_port = {node.base + 1}\nrpc_port = {node.base + 3}\nshards = {list(range(number, SHARDS, 3))}\n"
     Path(folder, "cluster.toml").write_text(text)
     return nodes
 

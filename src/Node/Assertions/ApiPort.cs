@@ -9,7 +9,7 @@ using Trefoil.Storage.Files;
 namespace Trefoil.Node.Assertions;
 
 /// <summary>A node's <c>api_port</c>. Opens first and serves health and metrics, even without assertions.</summary>
-internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : IAsyncDisposable
+internal sealed class ApiPort(AssertionApi api, AssertionListener listener) : IAsyncDisposable
 {
     public AssertionApi Api => api;
 
@@ -51,17 +51,10 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener? listener) : I
         catch (IOException error)
         {
             api.Dispose();
-            if (config.Assertions != false)
-            {
-                return (null, node.PortFailure("api_port", config.ApiPort, error, "assertions"));
-            }
-
-            // Release 0.1.0 did not open the port on such nodes, so several may share a machine without setting it.
-            NodeLog.NoApiPort(node.Log, node.PortFailure("api_port", config.ApiPort, error).Message);
-            return (new ApiPort(api, null), null);
+            return (null, node.PortFailure("api_port", config.ApiPort, error));
         }
     }
 
     /// <summary>May be called twice.</summary>
-    public ValueTask DisposeAsync() => listener?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => listener.DisposeAsync();
 }

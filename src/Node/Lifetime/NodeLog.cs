@@ -73,9 +73,6 @@ internal static partial class NodeLog
     [LoggerMessage(22, LogLevel.Warning, "slot {Slot}: its owner {Owner} is down; reassigning the slot to {NewOwner} without its keys")]
     public static partial void SlotTaken(ILogger log, int slot, string owner, string newOwner);
 
-    [LoggerMessage(91, LogLevel.Warning, "running without health and metrics routes: {Reason}")]
-    public static partial void NoApiPort(ILogger log, string reason);
-
     [LoggerMessage(41, LogLevel.Information, "assertions: HTTP {Api}, {Claims} claims and {Records} records recovered in {Milliseconds} ms, {Replayed} of them from the WAL, torn bytes dropped {TornBytes}")]
     public static partial void AssertionsReady(ILogger log, string api, long claims, long records, long milliseconds, long replayed, long tornBytes);
 

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Trefoil.Cluster.Managed;
 using Xunit;
 using static Trefoil.Cluster.Lifecycle.NodeCalls;
@@ -9,7 +7,7 @@ namespace Trefoil.Cluster.Lifecycle;
 public sealed class ApiPortTests
 {
     [Fact]
-    public async Task A_node_without_assertions_serves_health_and_metrics_and_starts_even_if_the_port_is_taken()
+    public async Task A_node_without_assertions_serves_health_and_metrics()
     {
         using var nodes = new SeededNodes("start", 1, seeds: 0, "--assertions", "false", "--timeseries", "false");
         var node = nodes[0];
@@ -23,12 +21,5 @@ public sealed class ApiPortTests
         var (status, body) = await PostAsync($"{node.Api}/v1/assertions", "{}");
         Assert.Equal(503, status);
         Assert.Contains("\"code\":\"assertions_off\"", body);
-
-        await node.StopAsync();
-        using var occupant = new TcpListener(IPAddress.Loopback, new Uri(node.Api).Port);
-        occupant.Start();
-        node.Start();
-        await node.LogsAsync("ready");
-        Assert.Contains("running without health and metrics routes", node.Log);
     }
 }

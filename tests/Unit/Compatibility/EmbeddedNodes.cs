@@ -27,6 +27,7 @@ internal sealed class EmbeddedNodes : ILoggerFactory, ILogger
         Assertions = false,
         TimeSeries = false,
         RespPort = Loopback.FreePort(),
+        ApiPort = Loopback.FreePort(),
         RpcPort = Loopback.FreePort(),
         SwimPort = Loopback.FreePort(),
         SwimProfile = "local",

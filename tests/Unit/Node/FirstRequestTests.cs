@@ -24,6 +24,7 @@ public sealed class FirstRequestTests : IDisposable
             Assertions = false,
             TimeSeries = false,
             RespPort = Loopback.FreePort(),
+            ApiPort = Loopback.FreePort(),
             RpcPort = Loopback.FreePort(),
             SwimPort = Loopback.FreePort(),
             ReplicationMode = "quorum",

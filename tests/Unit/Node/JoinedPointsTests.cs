@@ -145,6 +145,7 @@ public sealed class JoinedPointsTests : IDisposable
         Assertions = false,
         TimeSeries = true,
         RespPort = Loopback.FreePort(),
+        ApiPort = Loopback.FreePort(),
         RpcPort = Loopback.FreePort(),
         SwimPort = Loopback.FreePort(),
         LineProtocolPort = Loopback.FreePort(),

@@ -31,10 +31,12 @@ public sealed class NodeHostTests : IDisposable
         await using var host = await Started(config);
     }
 
-    [Fact]
-    public async Task The_port_of_http_is_bound_before_any_between_nodes()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_port_of_http_is_bound_before_any_between_nodes(bool hasClaims)
     {
-        var config = Config(6) with { Assertions = true, ApiPort = Config(7).RespPort };
+        var config = Config(6) with { Assertions = hasClaims };
         using var squatters = new Squatters(config.ApiPort, config.RpcPort);
 
         Assert.Contains($"port {config.ApiPort} (api_port)", (await Refused(config)).Message, StringComparison.Ordinal);
@@ -44,7 +46,7 @@ public sealed class NodeHostTests : IDisposable
     [Fact]
     public async Task A_node_that_has_met_none_of_its_seeds_is_not_ready_for_requests()
     {
-        var lone = Config(8) with { Assertions = true, ApiPort = Config(9).RespPort, Seeds = [new HostPort("127.0.0.1", Config(9).RpcPort)] };
+        var lone = Config(8) with { Assertions = true, Seeds = [new HostPort("127.0.0.1", Config(9).RpcPort)] };
         await using var host = await Started(lone);
         await Eventually.True("it is a cluster of its own", () => host.Cluster.Topology.Nodes.Count == 1, TimeSpan.FromSeconds(30));
 
@@ -189,7 +191,7 @@ public sealed class NodeHostTests : IDisposable
     {
         if (!_ports.TryGetValue(number, out var ports))
         {
-            _ports[number] = ports = [Loopback.FreePort(), Loopback.FreePort(), Loopback.FreePort()];
+            _ports[number] = ports = [.. Enumerable.Range(0, 4).Select(_ => Loopback.FreePort())];
         }
 
         return new NodeConfig
@@ -200,6 +202,7 @@ public sealed class NodeHostTests : IDisposable
             RespPort = ports[0],
             RpcPort = ports[1],
             SwimPort = ports[2],
+            ApiPort = ports[3],
             SwimProfile = "local",
         };
     }

@@ -33,11 +33,7 @@ public sealed class SentinelTests : IDisposable
     [Fact]
     public async Task A_port_that_the_node_uses_twice_is_named_with_both_settings()
     {
-        var config = _nodes.Config("node") with
-        {
-            ApiPort = Loopback.FreePort(),
-            SentinelDataPort = Loopback.FreePort(),
-        };
+        var config = _nodes.Config("node") with { SentinelDataPort = Loopback.FreePort() };
         Assert.Contains(
             "(sentinel_port, and also api_port)",
             await _nodes.RefusalAsync(config with { SentinelPort = config.ApiPort }), StringComparison.Ordinal);

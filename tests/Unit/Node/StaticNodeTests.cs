@@ -107,6 +107,7 @@ public sealed class StaticNodeTests : IDisposable
             address = "127.0.0.1:{port}"
             {(i == 0 ? "shards" : "replica_shards")} = [0]
             resp_port = {Loopback.FreePort()}
+            api_port = {Loopback.FreePort()}
             rpc_port = {Loopback.FreePort()}
 
             """);
