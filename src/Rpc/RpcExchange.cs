@@ -42,11 +42,6 @@ internal sealed class RpcExchange(
                 context.Abort();
             }
         });
-        if (!isStandard && await CheckFrameAsync() is { IsOk: false } refusal)
-        {
-            return refusal;
-        }
-
         await endpoint(context);
         if (_borrowed is not null)
         {
@@ -170,23 +165,5 @@ internal sealed class RpcExchange(
     {
         faulted(error);
         return Failure(new(GrpcCode.Internal, "internal error; see the server's log"));
-    }
-
-    /// <summary>Refuses a compressed or oversized request with the status code of release 0.1.0.</summary>
-    private async Task<GrpcStatus> CheckFrameAsync()
-    {
-        try
-        {
-            var body = (await context.Request.BodyReader.ReadAtLeastAsync(GrpcFrame.HeaderSize, ended)).Buffer;
-            var status = body.Length < GrpcFrame.HeaderSize
-                ? GrpcStatus.Ok
-                : GrpcFrame.ReadHeader(body.Slice(0, GrpcFrame.HeaderSize).ToArray(), out _);
-            context.Request.BodyReader.AdvanceTo(body.Start);
-            return status;
-        }
-        catch (Exception error) when (error is OperationCanceledException or IOException)
-        {
-            return whyEnded();
-        }
     }
 }

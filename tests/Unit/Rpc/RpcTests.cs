@@ -137,10 +137,12 @@ public class RpcTests
     [InlineData("", "", "3 Incomplete message")]
     [InlineData("0000000003 0A0161 00", "", "3 Additional data after the message")]
     [InlineData("0000000002 0A05", "", "3 invalid request message for Greet")]
-    [InlineData("0100000003 0A0161", "", "12 the message is compressed")]
-    [InlineData("00FFFFFFFF", "", "8 a message of 4294967295 bytes")]
-    [InlineData("0000000003 0A0161", "soon", "3 grpc-timeout 'soon'")]
-    public async Task A_request_that_is_none_is_refused_with_its_reason(string body, string timeout, string expected)
+    [InlineData("0100000003 0A0161", "", "3 Request did not include grpc-encoding")]
+    [InlineData("0100000003 0A0161", "grpc-encoding: gzip", "12 Unsupported grpc-encoding")]
+    [InlineData("0000400001", "", "8 Received message exceeds the maximum")]
+    [InlineData("00FFFFFFFF", "", "2 ")] // The library gives no reason for a length of 2 GiB or more.
+    [InlineData("0000000003 0A0161", "grpc-timeout: soon", "3 grpc-timeout 'soon'")]
+    public async Task A_request_that_is_none_is_refused_with_its_reason(string body, string header, string expected)
     {
         await using var world = await StartAsync([Greeting]);
         using var http = new HttpClient();
@@ -150,9 +152,9 @@ public class RpcTests
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             Content = new ByteArrayContent(Convert.FromHexString(body.Replace(" ", "", StringComparison.Ordinal))) { Headers = { ContentType = new("application/grpc") } },
         };
-        if (timeout.Length > 0)
+        if (header.Split(": ") is [var name, var value])
         {
-            request.Headers.Add(GrpcTimeout.Header, timeout);
+            request.Headers.Add(name, value);
         }
 
         using var response = await http.SendAsync(request, Cancellation);

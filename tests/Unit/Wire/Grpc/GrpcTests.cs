@@ -54,18 +54,4 @@ public class GrpcTests
     [InlineData("-1")]
     [InlineData("ok")]
     public void A_status_that_does_not_exist_is_unknown(string code) => Assert.Equal(GrpcCode.Unknown, GrpcStatus.Read(code, null).Code);
-
-    [Fact]
-    public void A_frame_says_how_long_its_message_is_and_is_refused_if_it_cannot_be_read()
-    {
-        var header = new byte[GrpcFrame.HeaderSize];
-        GrpcFrame.WriteHeader(header, 0x010203);
-        Assert.Equal([0, 0, 1, 2, 3], header);
-        Assert.Equal(GrpcStatus.Ok, GrpcFrame.ReadHeader(header, out var length));
-        Assert.Equal(0x010203, length);
-
-        Assert.Equal(GrpcCode.ResourceExhausted, GrpcFrame.ReadHeader([0, 0xFF, 0xFF, 0xFF, 0xFF], out _).Code);
-        Assert.Equal(GrpcCode.Unimplemented, GrpcFrame.ReadHeader([1, 0, 0, 0, 1], out _).Code);
-        Assert.Equal(GrpcCode.Internal, GrpcFrame.ReadHeader([2, 0, 0, 0, 1], out _).Code);
-    }
 }
