@@ -110,9 +110,6 @@ internal sealed class RaftKind(ControlHosting hosting, NodeConfig config) : IClu
 
     public bool IsIdentityLost() => !hosting.Disk.Exists("identity");
 
-    /// <remarks>Older releases do not name themselves, and cannot be members.</remarks>
-    public bool RefusesUnnamed(string path) => CallFilter.BringsData(path);
-
     public Task RestoreAsync(Setting setting, SettingsCalls calls, CancellationToken cancellation) =>
         calls.ReplicateAsync(setting, cancellation);
 

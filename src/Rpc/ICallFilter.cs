@@ -8,6 +8,6 @@ internal interface ICallFilter
 
     /// <summary>The same for one call.</summary>
     /// <param name="path">The method.</param>
-    /// <param name="caller">How the caller describes itself; null if it may be a node of an older release.</param>
-    string? RefusalOf(string path, string? caller);
+    /// <param name="caller">How the caller describes itself; empty if it does not.</param>
+    string? RefusalOf(string path, string caller);
 }

@@ -16,11 +16,8 @@ namespace Trefoil.Rpc;
 /// <remarks>A peer that is away is a status (<see cref="GrpcCode.Unavailable"/>), and so is a deadline that ends; only who cancels gets an exception.</remarks>
 internal sealed class RpcClient : IDisposable
 {
-    /// <summary>Describes the caller. Releases up to 0.4.0 neither send nor read it.</summary>
+    /// <summary>Describes the caller.</summary>
     internal const string CallerHeader = "trefoil-node";
-
-    /// <summary>The description of a program that is no node.</summary>
-    internal const string NoNode = "none";
 
     /// <summary>Channels kept; one more empties the table. They share the handler's connections and own none.</summary>
     private const int MaxChannels = 4096;
@@ -40,13 +37,13 @@ internal sealed class RpcClient : IDisposable
     private readonly ConcurrentDictionary<object, IMethod> _methods = []; // a channel caches by instance
     private readonly PeerSecurity? _tls; // null if calls are plaintext
     private readonly HttpClient _http;
-    private readonly Func<string?> _caller;
+    private readonly Func<string> _caller;
 
     /// <param name="proof">Of the cluster's secret.</param>
     /// <param name="time">Deadlines run on it.</param>
     /// <param name="security">The certificates for TLS; null for none.</param>
-    /// <param name="caller">Describes the node that calls. Null sends no description, like an older release.</param>
-    public RpcClient(CallProof proof, TimeProvider time, PeerSecurity? security, Func<string?> caller)
+    /// <param name="caller">Describes the node that calls.</param>
+    public RpcClient(CallProof proof, TimeProvider time, PeerSecurity? security, Func<string> caller)
     {
         _caller = caller;
         (_proof, _time, _tls) = (proof, time, security is { Tls.DialsTls: true } ? security : null);
@@ -215,15 +212,10 @@ internal sealed class RpcClient : IDisposable
     /// <summary>The request is serialized before the call, because the HMAC in the headers covers its bytes.</summary>
     private Metadata HeadersOf(string path, RequestBytes message, TimeSpan within)
     {
-        Metadata headers = new() { { TimeoutEntry, GrpcTimeout.Write(within) } };
+        Metadata headers = new() { { TimeoutEntry, GrpcTimeout.Write(within) }, { CallerHeader, _caller() } };
         if (_proof.Of(path, message.Bytes) is { } shown)
         {
             headers.Add(CallProof.Header, shown);
-        }
-
-        if (_caller() is { } caller)
-        {
-            headers.Add(CallerHeader, caller);
         }
 
         return headers;
@@ -254,7 +246,7 @@ internal sealed class RpcClient : IDisposable
             request.Headers.TryAddWithoutValidation(GrpcTimeout.Header, request.Headers.NonValidated[TimeoutEntry].ToString());
             request.Headers.Remove(TimeoutEntry);
 
-            // The library would report another server's 404 as UNIMPLEMENTED, which callers take for an older peer.
+            // The library would report another server's 404 as UNIMPLEMENTED, as if a peer lacked the method.
             var response = await base.SendAsync(request, cancellationToken);
             using var failed = response.IsSuccessStatusCode ? null : response;
             return response.EnsureSuccessStatusCode();

@@ -37,8 +37,6 @@ internal sealed class RpcDialogue<TRequest, TResponse>(
         catch (Exception error) when (error is RpcException or OperationCanceledException or IOException or InvalidOperationException)
         {
             return deadline.IsCancellationRequested ? new GrpcStatus(GrpcCode.DeadlineExceeded, "there was no answer in time")
-                : error is RpcException { StatusCode: StatusCode.Unimplemented, Status.DebugException: null }
-                ? new GrpcStatus(GrpcCode.Unimplemented, "the peer does not know this call")
                 : new GrpcStatus(GrpcCode.Unavailable, error.Message);
         }
     }

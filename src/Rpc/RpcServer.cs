@@ -131,19 +131,6 @@ internal sealed class RpcServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Null if the caller may be a node of an older release. Those used no gRPC library, or that of .NET.</summary>
-    private static string? CallerOf(HttpContext context)
-    {
-        if (context.Request.Headers[RpcClient.CallerHeader] is [{ } caller])
-        {
-            return caller;
-        }
-
-        var library = context.Request.Headers.UserAgent.ToString();
-        var mayBeNode = library.Length == 0 || library.StartsWith("grpc-dotnet/", StringComparison.Ordinal);
-        return mayBeNode ? null : RpcClient.NoNode;
-    }
-
     private async Task HandleAsync(HttpContext context)
     {
         Priorities.LowerPoolThread();
@@ -196,9 +183,10 @@ internal sealed class RpcServer : IAsyncDisposable
         context.Request.Headers.Remove(GrpcTimeout.Header);
         using var deadline = isLimited && left < MaxTimer ? new CancellationTokenSource(left, _time) : new CancellationTokenSource();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, deadline.Token, _stopping.Token);
+        var caller = context.Request.Headers[RpcClient.CallerHeader].ToString();
         var exchange = new RpcExchange(context, _guard, right, _faulted, WhyEnded, ended.Token)
         {
-            Refusal = isStandard ? null : _filter.RefusalOf(context.Request.Path.Value!, CallerOf(context)),
+            Refusal = isStandard ? null : _filter.RefusalOf(context.Request.Path.Value!, caller),
         };
         return await exchange.ServeAsync(endpoint, isStandard);
 

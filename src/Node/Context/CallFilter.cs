@@ -14,12 +14,12 @@ internal sealed class CallFilter(NodeContext node) : ICallFilter
     private string? Removal => Readiness.Removal(node.Cluster.Topology, node.Cluster.Self);
 
     /// <remarks>A removed node keeps calling until it learns of its removal, and its data may be outdated.</remarks>
-    public string? RefusalOf(string path, string? caller)
+    public string? RefusalOf(string path, string caller)
     {
         var topology = node.Cluster.Topology;
-        var parts = caller?.Split(';') ?? [""];
-        var isOlderNode = caller is null && node.Kind.RefusesUnnamed(path);
-        if (isOlderNode || (NodeId.TryParse(parts[0], out var id) && topology.Find(id) is null))
+        var parts = caller.Split(';');
+        var isUnnamedWriter = caller.Length == 0 && BringsData(path);
+        if (isUnnamedWriter || (NodeId.TryParse(parts[0], out var id) && topology.Find(id) is null))
         {
             return "the caller is not a member of this node's cluster";
         }
@@ -35,6 +35,7 @@ internal sealed class CallFilter(NodeContext node) : ICallFilter
     }
 
     /// <summary>The calls by which members, and no clients, store data on each other.</summary>
-    public static bool BringsData(string path) => path == SyncMethods.StoreRecords.Path
+    /// <remarks>Every member names itself. A caller that does not could bring back deleted data.</remarks>
+    private static bool BringsData(string path) => path == SyncMethods.StoreRecords.Path
         || path == PointMethods.StorePoints.Path || path == PointMethods.MergeSchema.Path;
 }

@@ -79,9 +79,6 @@ internal interface IClusterKind
     /// <summary>Whether a file that the node needs to restart as itself is missing. Reads the disk.</summary>
     bool IsIdentityLost();
 
-    /// <summary>Whether a gRPC call is refused if its caller does not name itself.</summary>
-    bool RefusesUnnamed(string path);
-
     /// <summary>Stores one setting of a backup, if this kind of cluster takes it.</summary>
     Task RestoreAsync(Setting setting, SettingsCalls calls, CancellationToken cancellation);
 

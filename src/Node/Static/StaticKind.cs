@@ -98,8 +98,6 @@ internal sealed class StaticKind(StaticClusterSource source, WatchedClusterFile 
 
     public bool IsIdentityLost() => false;
 
-    public bool RefusesUnnamed(string path) => false;
-
     /// <summary>Takes only the restore mark. Users and settings come from the cluster's files.</summary>
     public Task RestoreAsync(Setting setting, SettingsCalls calls, CancellationToken cancellation)
     {

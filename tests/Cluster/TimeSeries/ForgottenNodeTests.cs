@@ -77,9 +77,9 @@ public sealed class ForgottenNodeTests
         await RunAsync(member, "DROP DATABASE gone; DROP CONTINUOUS QUERY gone ON d; DELETE FROM m WHERE time > 40");
         await ManyDeletions.MakeAsync(async (target, body) => (await PostAsync(member.Influx + target, body)).Body);
         await AssertTakesDataAsync(true, member, caller: $"{ids[nodes[1].Port]}");
-        await AssertTakesDataAsync(true, member, caller: RpcClient.NoNode);
+        await AssertTakesDataAsync(true, member, caller: OutsideCalls.Caller);
         await AssertTakesDataAsync(false, member, caller: $"{ids[old.Port]}");
-        await AssertTakesDataAsync(false, member, caller: null); // as a removed node of an older release
+        await AssertTakesDataAsync(false, member, caller: "");
         await ManyDeletions.AwaitForgottenAsync(member.Rpc);
 
         old.Start();
@@ -105,7 +105,7 @@ public sealed class ForgottenNodeTests
         statements, "a complete answer", () => node.QueryAsync(statements),
         answer => answer.Status == 200 && !answer.Body.Contains("error") && !answer.Body.Contains("warning"), Deadline)).Body;
 
-    private static async Task AssertTakesDataAsync(bool expected, SeededNode node, string? caller)
+    private static async Task AssertTakesDataAsync(bool expected, SeededNode node, string caller)
     {
         using var calls = new RpcClient(new CallProof([""], () => null), TimeProvider.System, null, () => caller);
         var schema = await calls.CallAsync(node.Rpc, PointMethods.MergeSchema, new(), Deadline, CancellationToken.None);

@@ -197,7 +197,7 @@ public sealed class PeerTlsTests : IDisposable
                 Cancellation);
             server.Add([RpcHandler.Unary(Echo, (bytes, _) => Task.FromResult<RpcAnswer<BytesValue>>(bytes))]);
             transport.Http2Accepted = server.Accept;
-            var client = new RpcClient(proof, time, security, () => RpcClient.NoNode);
+            var client = new RpcClient(proof, time, security, () => "test");
             return new(new("127.0.0.1", bind.Port), transport, server, client, received);
         }
 

@@ -7,5 +7,5 @@ internal sealed class FakeCallFilter : ICallFilter
 {
     public string? Refusal { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    public string? RefusalOf(string path, string? caller) => null;
+    public string? RefusalOf(string path, string caller) => null;
 }

@@ -46,7 +46,7 @@ internal sealed class RpcWorld : IAsyncDisposable
 
     /// <summary>The client of a program that is no node.</summary>
     public static RpcClient NewClient(TimeProvider? time = null, string secret = "") =>
-        new(new CallProof([secret], () => null), time ?? TimeProvider.System, security: null, () => RpcClient.NoNode);
+        new(new CallProof([secret], () => null), time ?? TimeProvider.System, security: null, () => "test");
 
     public async ValueTask DisposeAsync()
     {
