@@ -117,7 +117,7 @@ internal static class ConditionTerms
             case Messages.Term.TermOneofCase.TimeNs:
                 return new Expression.Time(term.TimeNs);
             case Messages.Term.TermOneofCase.Pattern:
-                return Expression.Pattern.Compile(term.Pattern, patterns, allowsDotNet: true, out _);
+                return Expression.Pattern.Compile(term.Pattern, patterns, allowsDotNet: false, out _);
             case Messages.Term.TermOneofCase.Parentheses:
                 return operands.TryPop(out var inner) ? new Expression.Paren(inner) : null;
             case Messages.Term.TermOneofCase.Call when term.Call.Arguments <= Math.Min(operands.Count, MaxArguments):

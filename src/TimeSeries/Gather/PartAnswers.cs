@@ -77,7 +77,7 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
         [
             .. question.Names.Select(name => new Source.Measurement("", "", name)),
             .. question.Patterns.Select(pattern => new Source.Measurement("", "", "",
-                Expression.Pattern.Compile(pattern, compiler, allowsDotNet: true, out _)
+                Expression.Pattern.Compile(pattern, compiler, allowsDotNet: false, out _)
                 ?? throw AskedGroups.Unknown("a pattern"))),
         ];
         foreach (var (place, name) in question.Policies.Index())

@@ -89,39 +89,19 @@ internal abstract record Expression
     public sealed record Pattern : Literal
     {
         private readonly PatternMatcher? _matcher;
-        private readonly Lazy<Regex> _regex;
+        private readonly Regex? _regex;
 
-        /// <summary>A pattern that matches as <paramref name="Regex"/> does.</summary>
-        public Pattern(Regex Regex, string Source) => (_regex, this.Source) = (new Lazy<Regex>(Regex), Source);
+        private Pattern(PatternMatcher matcher, string source) => (_matcher, Source) = (matcher, source);
 
-        internal Pattern(PatternMatcher matcher, string source) =>
-            (_matcher, _regex, Source) = (matcher, new Lazy<Regex>(() => DotNetRegex(source)), source);
-
-        /// <summary>The source as .NET reads it. Parsed queries do not use it: their patterns are RE2.</summary>
-        public Regex Regex
-        {
-            get => _regex.Value;
-            init => (_matcher, _regex) = (null, new Lazy<Regex>(value));
-        }
+        private Pattern(Regex regex, string source) => (_regex, Source) = (regex, source);
 
         /// <summary>The text between the slashes.</summary>
-        public string Source { get; init; }
-
-        /// <summary>Gives both parts.</summary>
-        public void Deconstruct(out Regex Regex, out string Source) => (Regex, Source) = (this.Regex, this.Source);
-
-        /// <inheritdoc/>
-        public bool Equals(Pattern? other) =>
-            other is not null && Source == other.Source && _matcher == other._matcher
-            && (_matcher is not null || Regex == other.Regex);
-
-        /// <inheritdoc/>
-        public override int GetHashCode() => Source.GetHashCode(StringComparison.Ordinal);
+        public string Source { get; }
 
         /// <summary>Compiles a pattern in RE2 syntax; null and the reason if it is none.</summary>
         /// <param name="source">The text between the slashes.</param>
         /// <param name="compiler">One for all patterns of a query.</param>
-        /// <param name="allowsDotNet">Release 0.1.0 may have written it: what is not RE2 is read as .NET's.</param>
+        /// <param name="allowsDotNet">For a deletion that 0.1.0 may have stored: what is not RE2 is .NET's.</param>
         /// <param name="error">Why it is no RE2 pattern.</param>
         internal static Pattern? Compile(string source, PatternCompiler compiler, bool allowsDotNet, out string error)
         {
@@ -139,7 +119,7 @@ internal abstract record Expression
         }
 
         internal bool IsMatch(string text, CancellationToken stop = default) =>
-            _matcher?.IsMatch(text, stop) ?? Regex.IsMatch(text);
+            _matcher?.IsMatch(text, stop) ?? _regex!.IsMatch(text);
 
         private static Regex DotNetRegex(string source) => new(
             source.Replace("(?P<", "(?<", StringComparison.Ordinal),

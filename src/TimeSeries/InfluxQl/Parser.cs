@@ -26,7 +26,7 @@ internal sealed partial class Parser(string text, IReadOnlyDictionary<string, ob
     private long _boundLength;
     private bool _hasPassword;
 
-    /// <summary>Release 0.1.0 may have written the text, so its patterns may be in .NET's syntax.</summary>
+    /// <summary>The text is a stored deletion. Those of release 0.1.0 have patterns in .NET's syntax.</summary>
     public bool AllowsDotNetPatterns { get; init; }
 
     public ParsedQuery Run()

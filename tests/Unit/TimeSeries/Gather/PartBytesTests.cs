@@ -68,6 +68,10 @@ public sealed class PartBytesTests
         }
     }
 
+    [Fact]
+    public void A_pattern_that_is_not_re2_is_refused() =>
+        Assert.False(ConditionTerms.TryRead([new Term { Pattern = @"\p{IsGreek}" }], out _));
+
     private static Expression ConditionOf(string text) =>
         ((Statement.Select)AskedStore.Parse($"SELECT v FROM m WHERE {text}")[0]).Condition!;
 
