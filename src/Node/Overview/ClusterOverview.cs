@@ -14,10 +14,9 @@ internal sealed record ClusterOverview(
         this with { Nodes = [.. Nodes.Select(node => node with { Samples = [.. choose(node)] })] };
 }
 
-/// <remarks>Nodes of releases without roles send no <c>Role</c>. Only a standby has <c>LagSeconds</c>.</remarks>
+/// <remarks>Only a standby has <c>LagSeconds</c>.</remarks>
 internal sealed record ClusterFacts(
-    string Name, string Id, string Mode, bool Sharded, string Replication, bool Standalone = false,
-    string Role = "active",
+    string Name, string Id, string Mode, bool Sharded, string Replication, bool Standalone, string Role,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] double? LagSeconds = null);
 
 internal sealed record Safety(string Level, string Summary, IReadOnlyList<SafetyFinding> Findings)

@@ -32,7 +32,7 @@ public sealed class TopTextTests
 
     /// <summary>The last node is down.</summary>
     private static ClusterOverview Overview(int nodes, string host) => new(
-        3_600_000, new("prod", "1", "managed", false, "quorum"), "1",
+        3_600_000, new("prod", "1", "managed", false, "quorum", Standalone: false, "active"), "1",
         new(Safety.Degraded, $"Node {host}{nodes}:6379 is down. All data is available, with 2 of 3 copies.",
             [new("error", "node-failed", $"{host}{nodes}:6379 is marked as failed.", "Start it again.")]),
         [

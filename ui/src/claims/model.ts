@@ -109,14 +109,10 @@ async function withExcluded(answers: Answer[], signal: AbortSignal): Promise<Omi
   }));
 }
 
-/** During a rolling upgrade, a node of an older release refuses the lenses and options that it lacks. */
-const withoutLens = (error: unknown) =>
-  error instanceof ApiError && error.status === 400 ? undefined : Promise.reject(error);
-
 export async function loadPredicates(question: Question, signal: AbortSignal) {
   const [all, ...pages] = await Promise.all([
     ask(question, "all", signal),
-    ...lenses.map((lens) => ask(question, lens, signal).catch(withoutLens)),
+    ...lenses.map((lens) => ask(question, lens, signal)),
   ]);
   const predicates = (await withExcluded(all.answers, signal)).map((found): Predicate => ({
     ...found,
@@ -133,9 +129,11 @@ export async function loadPredicates(question: Question, signal: AbortSignal) {
 
 /** When the subject's claims were accepted, ascending. */
 export async function loadHistory(subject: string, limit: number, signal: AbortSignal): Promise<number[]> {
-  const question = { subject, asOf: null, limit };
-  const withReplaced = await ask({ ...question, history: true, validAt: "any" }, "all", signal).catch(withoutLens);
-  const { answers } = withReplaced ?? await ask(question, "all", signal);
+  const question = { subject, asOf: null, limit, history: true };
+  // During a rolling upgrade, a node of release 0.5.0 refuses validAt=any. It counts all periods without it.
+  const askPlainly = (error: unknown) =>
+    error instanceof ApiError && error.status === 400 ? ask(question, "all", signal) : Promise.reject(error);
+  const { answers } = await ask({ ...question, validAt: "any" }, "all", signal).catch(askPlainly);
   const claims = (await withExcluded(answers, signal)).flatMap((found) => found.claims);
   return [...new Set(claims.map((claim) => claim.ingested.ms))].sort((left, right) => left - right);
 }

@@ -9,7 +9,7 @@ const roles = {
 } as const;
 
 /** Shows nothing for an active cluster. */
-export function Role({ cluster: { role = "active", lagSeconds } }: { cluster: Overview["cluster"] }) {
+export function Role({ cluster: { role, lagSeconds } }: { cluster: Overview["cluster"] }) {
   if (role === "active") return null;
   const { tone, word, note } = roles[role];
   return (

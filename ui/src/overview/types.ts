@@ -13,8 +13,7 @@ export interface Overview {
     sharded: boolean;
     standalone: boolean;
     replication: string;
-    /** Nodes of releases without roles send none. */
-    role?: "active" | "sealed" | "copying" | "standby";
+    role: "active" | "sealed" | "copying" | "standby";
     /** Only a standby has it. */
     lagSeconds?: number;
   };

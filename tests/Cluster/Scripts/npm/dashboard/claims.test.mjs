@@ -91,11 +91,4 @@ export async function showsLearnedWeights(session) {
   await cardOf("weighs").getByRole("button", { name: "median" }).getByText("6.5").waitFor();
   await assertNoMarkup(page);
   await shots(session, page, "claims-reliability");
-
-  // As a node of release 0.1.0 answers.
-  session.allowError(/status of 400/);
-  await page.route(/v1\/query.*lens=(reliability|mean|median)/, (route) => route.fulfill({ status: 400, json: {} }));
-  await page.reload();
-  await cardOf("weighs").getByRole("button", { name: "skeptic" }).waitFor();
-  assert.equal(await page.getByRole("button", { name: "median" }).count(), 0);
 }
