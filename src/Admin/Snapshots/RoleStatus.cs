@@ -15,7 +15,7 @@ internal sealed record RoleStatus(string Name, long? LagMs)
         : Is(RoleKind.Copying) ? "standby, copying its source's backup"
         : Name;
 
-    /// <summary>A node that names no role is active, as are those of releases without roles.</summary>
+    /// <summary>An active node names no role.</summary>
     public static RoleStatus Of(IReadOnlyDictionary<string, string> info) => new(
         info.GetValueOrDefault(RoleReport.RoleField, ClusterRole.Initial.Name),
         info.ContainsKey(RoleReport.LagField) ? info.Number(RoleReport.LagField) : null);

@@ -42,7 +42,7 @@ internal sealed class HoldReporter(BackupRepository repository, BackupCluster cl
         }
         catch (BackupFailure)
         {
-            // A node that was not told keeps more than it must. One of an earlier release lacks the call.
+            // A node that was not told keeps more than it must.
         }
     }
 }

@@ -292,7 +292,7 @@ internal sealed partial class Keyspace
         }
     }
 
-    /// <summary>An unused database gets no LSN, so snapshots omit it; release 0.1.0 would refuse it.</summary>
+    /// <summary>An unused database gets no LSN, so snapshots omit it.</summary>
     private static bool IsFlushed(SlotTable table) =>
         table.Slot < Tables.Catalog || (table.Slot > Tables.Catalog && (table.LastLsn > 0 || table.Count > 0));
 

@@ -190,7 +190,7 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
                 return false;
             }
 
-            // A cluster without functions keeps a log and snapshots that release 0.1.0 can read.
+            // Clearing an empty catalog is not logged: a live export would flush the functions of its target.
             if (isCatalog && record.Growth == 0 && table.Count == 0)
             {
                 return true;

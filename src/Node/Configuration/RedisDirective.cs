@@ -19,7 +19,7 @@ internal sealed record RedisDirective(string Name, string[] Arguments, string Pl
 
     public bool Is(string value) => Value.Equals(value, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Decides by the first directive, not the file name: release 0.1.0 reads TOML from any file.</summary>
+    /// <summary>Decides by the first directive, not the file name: a TOML file may have any name.</summary>
     public static bool IsRedisConf(string path, string text) =>
         !path.EndsWith(".toml", StringComparison.OrdinalIgnoreCase)
         && Lines(text).FirstOrDefault().Text?.Split([' ', '\t'], 2, StringSplitOptions.TrimEntries)

@@ -13,7 +13,7 @@ using Trefoil.Wire.Resp;
 
 namespace Trefoil.Node.Overview;
 
-/// <summary>One member's reply. <c>Details</c> is null if it runs an earlier release or did not respond.</summary>
+/// <summary>One member's reply. <c>Details</c> is null if it did not respond.</summary>
 internal sealed record MemberAnswer(NodeRecord Node, NodeReport? Report, string? Failure)
 {
     public string? Damage { get; init; }

@@ -38,7 +38,7 @@ internal static class Transfers
         (row.Phase.Length > 0 ? row.Phase : row.State).Replace('-', ' '),
         row.IsExport ? Math.Min(1, (double)row.SlotsCopied / Math.Max(1, row.SlotCount)) : null));
 
-    /// <summary>Those that their nodes do not report themselves, as older releases do not.</summary>
+    /// <summary>Replicas that are behind and report no copy, as while they catch up from the log.</summary>
     private static IEnumerable<Transfer> Replicas(ClusterView view, Topology topology) =>
         from member in view.Members
         where member is { IsPrimary: false, Report: not null } && !view.IsSpare(member)
@@ -51,7 +51,7 @@ internal static class Transfers
             percent is null ? "catching up" : "full sync",
             double.TryParse(percent, CultureInfo.InvariantCulture, out var done) ? done / 100 : null);
 
-    /// <summary>New owners that report no progress, because they are down or of an older release.</summary>
+    /// <summary>New owners that report no progress, because they are down or have no copy under way.</summary>
     private static IEnumerable<Transfer> Ranges(ClusterView view, Topology topology) =>
         from kind in Enum.GetValues<RangeKind>()
         from joining in topology.MapOf(kind).Ranges.SelectMany(range => range.Owners)

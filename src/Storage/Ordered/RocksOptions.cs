@@ -75,7 +75,7 @@ internal sealed record RocksOptions
 
     private const string Texts = InsertHints + ";" + DiskUse;
 
-    /// <summary>The newest table format that Trefoil 0.1.0 reads, so that an upgrade can be rolled back.</summary>
+    /// <summary>The table format is pinned, so that a newer RocksDB does not prevent a rollback.</summary>
     private const int FormatVersion = 5;
 
     private const int TwoLevelIndex = 2;

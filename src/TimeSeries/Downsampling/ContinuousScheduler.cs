@@ -165,7 +165,7 @@ internal sealed class ContinuousScheduler(long takeoverNs, Func<ContinuousQuery,
             return false;
         }
 
-        // The first in line may be up and still unable to run: frozen, not ready, or of an older release.
+        // The first in line may be up and still unable to run: frozen, or not ready.
         var own = Weight(state.Record, view.Self);
         var rank = view.Live.Count(node => Weight(state.Record, node) > own);
         return rank == 0 || nowNs - since >= rank * takeoverNs || state.CatchesUpFromNs == state.DoneNs;

@@ -75,7 +75,7 @@ internal sealed class ScriptedNode : IAsyncDisposable
 
                 if (command is ["TREFOIL.LOCAL"])
                 {
-                    // As a node of release 0.1.0, so that every client is shown to bear it.
+                    // As Redis answers, so that every client is shown to bear it.
                     await client.GetStream().WriteAsync("-ERR unknown command 'TREFOIL.LOCAL'\r\n"u8.ToArray());
                     continue;
                 }

@@ -29,7 +29,7 @@ public class RocksStoreTests
     }
 
     [Fact]
-    public void Tables_are_written_in_format_version_5_which_older_nodes_read()
+    public void Tables_are_written_in_format_version_5_which_every_release_reads()
     {
         using var directory = new RocksDirectory();
         using var store = directory.Open();
