@@ -3,7 +3,6 @@ using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Engine.Store;
@@ -17,9 +16,6 @@ internal sealed class SlotCopy : IDisposable
     /// <summary>A record is closed once it reaches this length.</summary>
     public const int RecordBytes = 64 << 10;
 
-    /// <summary>Replaces the slot number when an older source cannot continue; the reason follows it.</summary>
-    private const ushort Excuse = 65533;
-
     private readonly EffectWriter _record = new();
     private readonly RdbWriter _value = new();
     private readonly List<Entry> _entries = [];
@@ -29,13 +25,6 @@ internal sealed class SlotCopy : IDisposable
 
     /// <summary>Keys, and the elements of unordered collections, are sorted: equal data gives equal bytes.</summary>
     public bool IsSorted { get; init; }
-
-    /// <summary>The error message that the source sent instead of a copy; null for any other record.</summary>
-    public static string? ExcuseIn(ReadOnlySpan<byte> record)
-    {
-        var reader = new ByteReader(record);
-        return reader.UInt16() == Excuse && reader.Text(MigrationRecord.MaxMessageBytes) is var text && reader.Ended ? text : null;
-    }
 
     /// <summary>Appends the whole slot as <c>[u32 length][record]</c> frames. The caller holds its lock.</summary>
     public void Write(SlotTable table, ByteWriter target)

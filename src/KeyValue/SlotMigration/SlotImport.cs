@@ -34,7 +34,7 @@ internal sealed class SlotImport(ShardMember member, MemoryLimit memory)
         var effect = new EffectReader(record);
         if (effect.Failed || effect.IsClearAll)
         {
-            return SlotCopy.ExcuseIn(record) ?? Unknown(record);
+            return Unknown(record);
         }
 
         if (_disk.Refusal(grows: true, record.Length) is { } full)
@@ -96,7 +96,7 @@ internal sealed class SlotImport(ShardMember member, MemoryLimit memory)
         }
     }
 
-    /// <summary>For a SET that came during the copy, or a string from an older source. No client sees it yet.</summary>
+    /// <summary>For a SET that came during the copy. No client sees it yet.</summary>
     private string? ApplyInPieces(int slot, ValueHead head, ReadOnlySpan<byte> text)
     {
         using var copy = new SlotCopy();

@@ -59,16 +59,6 @@ public sealed class SlotImportTests
     }
 
     [Fact]
-    public void What_an_older_source_says_instead_of_a_copy_is_why_the_migration_ends()
-    {
-        using var shards = new TwoShards();
-        var record = new ByteWriter();
-        record.UInt16(65533);
-        record.Text("ERR Slot 5 is too large");
-        Assert.Equal("ERR Slot 5 is too large", shards.To.Apply(record.Written));
-    }
-
-    [Fact]
     public void Who_becomes_another_node_forgets_what_the_old_one_held()
     {
         using var shards = new TwoShards();
