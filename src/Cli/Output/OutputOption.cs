@@ -13,8 +13,7 @@ internal static class OutputOption
         option.CompletionSources.Add("table", "json");
         option.Validators.Add(result =>
         {
-            // "text" is the older name of "table".
-            if (result.Tokens.FirstOrDefault(token => token.Value is not ("table" or "text" or "json")) is { } other)
+            if (result.Tokens.FirstOrDefault(token => token.Value is not ("table" or "json")) is { } other)
             {
                 result.AddError($"{Name} must be table or json, not '{other.Value}'.");
             }
@@ -25,5 +24,5 @@ internal static class OutputOption
     public static bool WantsJson(this ParseResult parsed) => parsed.GetValue<string>(Name) == "json";
 
     /// <summary>True only if a table was requested explicitly, for verbs with another default format.</summary>
-    public static bool WantsTable(this ParseResult parsed) => parsed.GetValue<string>(Name) is "table" or "text";
+    public static bool WantsTable(this ParseResult parsed) => parsed.GetValue<string>(Name) == "table";
 }
