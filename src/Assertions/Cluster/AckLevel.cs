@@ -43,18 +43,16 @@ internal static class AckLevels
         _ => "all",
     };
 
+    public static WritePolicy PolicyOf(AckLevel level) => level switch
+    {
+        AckLevel.Local => WritePolicy.ClaimsLocal,
+        AckLevel.One => WritePolicy.ClaimsOne,
+        AckLevel.Quorum => WritePolicy.ClaimsQuorum,
+        _ => WritePolicy.ClaimsAll,
+    };
+
     /// <summary>Durable copies that a level asks for.</summary>
     /// <param name="level">Which.</param>
-    /// <param name="owners">How many owners serve the range, 1 or more.</param>
-    public static int CopiesOf(AckLevel level, int owners)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(owners, 1);
-        return level switch
-        {
-            AckLevel.Local => 1,
-            AckLevel.One => 2,
-            AckLevel.Quorum => Consistencies.CopiesOf(Consistency.Quorum, owners),
-            _ => owners,
-        };
-    }
+    /// <param name="owners">How many owners serve the range.</param>
+    public static int CopiesOf(AckLevel level, int owners) => PolicyOf(level).CopiesOf(owners);
 }

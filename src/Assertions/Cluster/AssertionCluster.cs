@@ -98,9 +98,10 @@ internal sealed class AssertionCluster : IDisposable
     /// <summary>The refusal of a write whose range has too few owners with room for its copies; null if it has enough.</summary>
     internal Invalid? RoomProblem(ClusterMap map, AckLevel level, RangeDescriptor? range)
     {
-        var count = CopyCount.For(map, level, range);
-        var full = count.Serving.Count(Host.LacksRoom);
-        return full == 0 || count.Serving.Count - full >= Math.Max(count.Needed, map.MinCopies) ? null : DiskFull;
+        var serving = map.ServingOwners(range);
+        var needed = Math.Max(AckLevels.CopiesOf(level, serving.Count), map.MinCopies);
+        var full = serving.Count(Host.LacksRoom);
+        return full == 0 || serving.Count - full >= needed ? null : DiskFull;
     }
 
     /// <summary>Why this node's store did not take a write. Its disk can fill before it hears that the others'

@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Records;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
+using Trefoil.Replication.Quorums;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Cluster;
@@ -20,8 +21,8 @@ internal sealed record ClaimCopy(
     public required Action<Record, ulong> Overtaken { get; init; }
 }
 
-/// <summary>Decides where one request's records are copied, and when its client gets an answer.</summary>
-/// <remarks>A pure state machine with one owner, which a node and the simulator both run. Each step returns the copies
+/// <summary>Drives a <see cref="QuorumWrite"/> for each range of one request, with one message for each peer.</summary>
+/// <remarks>It is pure and has one owner, and a node and the simulator both run it. Each step returns the copies
 /// to send. Call <see cref="Begin"/> while the local store writes, and <see cref="Stored"/> once that is durable.</remarks>
 /// <param name="map">The cluster as this node sees it.</param>
 /// <param name="level">The copies that the client asks for.</param>
@@ -29,6 +30,8 @@ internal sealed record ClaimCopy(
 /// <param name="records">The records of all writes, in their order.</param>
 internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<RangeWrite> writes, List<Record> records)
 {
+    private static readonly ReplicationError NotStored = new ReplicationError.ReplicationFailed("it was not stored");
+
     private bool _isStored;
     private bool _isExpired;
     private int _unanswered;
@@ -38,7 +41,7 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
 
     /// <summary>The client may be answered: the copies are enough, or there will be no more in time.</summary>
     public bool IsDecided =>
-        (IsEnough && !writes.Any(write => write.Counted!.AwaitsOwner)) || (_isStored && (_unanswered == 0 || _isExpired));
+        _isStored && (_unanswered == 0 || _isExpired || writes.All(write => write.Quorum!.IsComplete));
 
     public Overtakings Overtakings { get; private init; } = new();
 
@@ -66,7 +69,7 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
     {
         foreach (var write in writes)
         {
-            write.Counted = CopyCount.For(map, level, write.Range);
+            write.Quorum = QuorumOf(write.Range);
         }
 
         List<ClaimCopy> copies = [];
@@ -89,7 +92,7 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
         _isStored = true;
         foreach (var write in writes)
         {
-            write.Counted!.Add(map.Self);
+            write.Quorum!.Answered(map.Self, error: null);
         }
 
         return Hints();
@@ -102,7 +105,7 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
         _unanswered--;
         foreach (var write in copy.Writes)
         {
-            write.Counted!.Answered(copy.To.Id, isStored: version is not null);
+            write.Quorum!.Answered(copy.To.Id, version is null ? NotStored : null);
         }
 
         return Hints();
@@ -113,7 +116,7 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
     {
         foreach (var write in writes)
         {
-            write.Counted!.Stalled();
+            write.Quorum!.StallAll();
         }
 
         return Hints();
@@ -138,6 +141,17 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
         }
     }
 
+    private QuorumWrite QuorumOf(RangeDescriptor? range)
+    {
+        IReadOnlyList<NodeId> learners = range is not null && range.Serving < range.Owners.Count
+            ? [.. range.Owners.Where(owner => !owner.IsServing).Select(owner => owner.Node)]
+            : [];
+        return new(map.Self, map.ServingOwners(range), learners, AckLevels.PolicyOf(level))
+        {
+            MinCopies = map.MinCopies,
+        };
+    }
+
     private void Observe(ulong version) => Fence.Acknowledged(level >= AckLevel.Quorum ? version : 0);
 
     private static bool Receives(ClusterPeer peer, RangeWrite write) =>
@@ -154,10 +168,10 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
             return copies;
         }
 
-        foreach (var peer in map.Peers)
+        foreach (var peer in map.Peers.Where(peer => peer is { IsAlive: true, KeepsAssertions: true }))
         {
-            var lacking = writes.Where(write => write.Counted!.NeedsHintOn(peer));
-            foreach (var group in lacking.GroupBy(write => write.Counted!.HintTarget(write.Range)).ToList())
+            var lacking = writes.Where(write => write.Quorum!.WantsHintOn(peer.Id));
+            foreach (var group in lacking.GroupBy(write => write.Quorum!.HintTarget()).ToList())
             {
                 copies.Add(Copy(peer, group.Key, [.. group]));
             }
@@ -169,7 +183,7 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
     private ClaimCopy Copy(ClusterPeer peer, NodeId hintFor, List<RangeWrite> chosen)
     {
         _unanswered++;
-        chosen.ForEach(write => write.Counted!.Sent(peer.Id));
+        chosen.ForEach(write => write.Quorum!.Ask(peer.Id));
         var sent = chosen.Count == writes.Count
             ? records
             : [.. chosen.SelectMany(write => records.GetRange(write.First, write.Count))];

@@ -121,6 +121,11 @@ internal sealed class ClusterMap
     /// <summary>The range of a subject; null where nobody shares any.</summary>
     public RangeDescriptor? RangeOf(ReadOnlySpan<byte> subject) => Ranges.Find(subject);
 
+    /// <summary>The owners that serve a range. A range without owners is stored on this node alone.</summary>
+    public IReadOnlyList<NodeId> ServingOwners(RangeDescriptor? range) => range is { Owners.Count: > 0 }
+        ? [.. range.Owners.Where(owner => owner.IsServing).Select(owner => owner.Node)]
+        : [Self];
+
     /// <summary>Whether this node answers for a range without asking anybody.</summary>
     public bool Answers(RangeDescriptor? range) => range is null || range.Owners.Count == 0 || (AnswersAlone && range.IsServedBy(Self));
 

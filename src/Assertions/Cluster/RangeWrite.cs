@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Records;
 using Trefoil.Primitives;
+using Trefoil.Replication.Quorums;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Assertions.Cluster;
@@ -31,10 +32,10 @@ internal sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>
     public int Count { get; private set; }
 
     /// <summary>Where durable copies are.</summary>
-    public IReadOnlyList<NodeId> Copies => Counted?.Copies ?? [];
+    public IReadOnlyList<NodeId> Copies => Quorum?.Holders ?? [];
 
     /// <summary>There are as many as were asked for.</summary>
-    public bool IsEnough => (_repeated ?? this).Counted?.IsEnough == true;
+    public bool IsEnough => (_repeated ?? this).Quorum?.IsEnough == true;
 
     /// <summary>Some of its records have a later time than they were made with.</summary>
     internal bool IsRepeated => _repeated is not null;
@@ -43,13 +44,13 @@ internal sealed class RangeWrite(RangeDescriptor? range, Action<Func<HybridTime>
     /// A majority was asked for, but that of the current owners has not confirmed it. Reads may miss it.
     /// </summary>
     internal bool LacksQuorum => _repeated?.LacksQuorum == true
-        || (_resent?.Exists(part => part.LacksQuorum) ?? (IsUnfenced || Counted?.LacksQuorum == true));
+        || (_resent?.Exists(part => part.LacksQuorum) ?? (IsUnfenced || Quorum?.LacksQuorum == true));
 
     /// <summary>An owner has a newer map, and there was no time to check or repeat the write by it.</summary>
     internal bool IsUnfenced { get; set; }
 
-    /// <summary>The count while the write is under way.</summary>
-    internal CopyCount? Counted { get; set; }
+    /// <summary>Its copies and pending answers, once it has begun.</summary>
+    internal QuorumWrite? Quorum { get; set; }
 
     /// <summary>Writes of the same records to the ranges that have taken this one's place.</summary>
     internal List<RangeWrite> Resend(Ownership map) => _resent =

@@ -47,7 +47,7 @@ internal sealed class ReplicatedWriter
 
         return level == AckLevel.All
             ? range.Owners.All(owner => !owner.IsServing || owner.Node == map.Self || map.Find(owner.Node) is { IsAlive: true })
-            : 1 + map.Peers.Count(peer => peer is { IsAlive: true, KeepsAssertions: true }) >= AckLevels.CopiesOf(level, Math.Max(1, range.Serving));
+            : 1 + map.Peers.Count(peer => peer is { IsAlive: true, KeepsAssertions: true }) >= AckLevels.CopiesOf(level, range.Serving);
     }
 
     /// <summary>Stores and replicates until every range has its copies, no more are possible, or time is up.</summary>

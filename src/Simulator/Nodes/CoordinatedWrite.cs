@@ -62,50 +62,25 @@ internal sealed class CoordinatedWrite
             var message = PointMessages.Write(SimulatedPoints.Database, policy, version.Value, part.Batch);
             var tag = node.Points.Barriers.Round.NewTag(groups.Router.Ownership, [.. part.Owners.Owners, .. part.Owners.Joining]);
             var write = new CoordinatedWrite(node, world, groups, part, PointMessages.Tagged(message, tag), level);
-            write.Step(write._write.Begin);
-            node.Points.After(Within, () => write.Step(effects => write._write.Tick(write._write.Deadline, effects)));
+            Array.ForEach(write._write.AskAll(), write.Send);
+            node.Points.After(Within, write.Expire);
         }
     }
 
-    private void Step(Action<List<WriteEffect>> step)
+    private void Expire()
     {
-        var effects = new List<WriteEffect>();
-        step(effects);
-        foreach (var effect in effects)
-        {
-            switch (effect)
-            {
-                case WriteEffect.Send(var to) when to == _node.Points.Map.Self:
-                    _node.Points.Merge(_message, _part.Batch, outcome => Answered(to, PointMessages.Read(outcome)));
-                    break;
-                case WriteEffect.Send(var to):
-                    Send(to);
-                    break;
-                case WriteEffect.Keep(var target):
-                    _node.Points.Hints.Keep(target, _message, isKept =>
-                    {
-                        _world.Points.Oracle.Hinted(_node, _written, target, isKept);
-                        Step(then => _write.Kept(target, isKept, then));
-                        if (isKept && _world.Sabotage.CountsPointHints)
-                        {
-                            Answered(target, default);
-                        }
-                    });
-                    break;
-                case WriteEffect.Decide(var result):
-                    _world.Points.Oracle.Decided(_node, _written, result);
-                    if (result.IsQuorumReached && _written.Level >= Consistency.Quorum)
-                    {
-                        _node.Points.Barriers.Check(_fence, Within, Acknowledge);
-                    }
-
-                    break;
-            }
-        }
+        _write.Tick(_write.Deadline);
+        Report(_write.TakeResult());
     }
 
     private void Send(NodeId to)
     {
+        if (to == _node.Points.Map.Self)
+        {
+            _node.Points.Merge(_message, _part.Batch, outcome => Answered(to, PointMessages.Read(outcome)));
+            return;
+        }
+
         var bytes = new StorePointsRequest { Placement = PlacementCodec.Describe(_node.Points.Map.Placement), Writes = { _message } }.ToByteArray();
         _node.Points.Ask<StorePointsResponse>(_node.Points.Map.Find(to), bytes.Length, Take, answer =>
         {
@@ -120,7 +95,39 @@ internal sealed class CoordinatedWrite
     private void Answered(NodeId by, PointAnswer answer)
     {
         _fence.Acknowledged(answer.MapVersion);
-        Step(effects => _write.Answered(_node.Clock.Now - _began, by, answer.Error, effects));
+        var wantsHint = _write.Answered(by, answer.Error, _node.Clock.Now - _began);
+        var result = _write.TakeResult();
+        if (wantsHint)
+        {
+            _node.Points.Hints.Keep(by, _message, isKept => Kept(by, isKept));
+        }
+
+        Report(result);
+    }
+
+    private void Kept(NodeId target, bool isKept)
+    {
+        _world.Points.Oracle.Hinted(_node, _written, target, isKept);
+        _write.Kept(target, isKept);
+        Report(_write.TakeResult());
+        if (isKept && _world.Sabotage.CountsPointHints)
+        {
+            Answered(target, default);
+        }
+    }
+
+    private void Report(ReplicationResult? result)
+    {
+        if (result is null)
+        {
+            return;
+        }
+
+        _world.Points.Oracle.Decided(_node, _written, result);
+        if (result.IsQuorumReached && _written.Level >= Consistency.Quorum)
+        {
+            _node.Points.Barriers.Check(_fence, Within, Acknowledge);
+        }
     }
 
     private void Acknowledge(FenceVerdict verdict)

@@ -69,34 +69,18 @@ internal sealed class TypedWrite(SimulatedNode node, SchemaOracle oracle, TypedP
         request.Writes.Add(PointMessages.Tagged(message, tag));
         var fence = groups.FenceOf(part.Owners);
         var write = WriteCoordinator.QuorumOf(map, part.Owners, Consistency.Quorum, static _ => true, Within);
-        Step(write.Begin);
+        Array.ForEach(write.AskAll(), Ask);
 
-        void Step(Action<List<WriteEffect>> step)
+        void Ask(NodeId to)
         {
-            List<WriteEffect> effects = [];
-            step(effects);
-            effects.ForEach(Perform);
-        }
-
-        void Perform(WriteEffect effect)
-        {
-            switch (effect)
+            if (to == map.Self)
             {
-                case WriteEffect.Send(var to) when to == map.Self:
-                    Points.Take(request, response => Answered(to, response));
-                    break;
-                case WriteEffect.Send(var to):
-                    Points.Ask<StorePointsResponse>(
-                        map.Find(to), bytes: 0, (peer, reply) => peer.Take(request, reply),
-                        response => Answered(to, response));
-                    break;
-                case WriteEffect.Keep(var target):
-                    Points.Hints.Keep(target, message, isKept => Step(effects => write.Kept(target, isKept, effects)));
-                    break;
-                case WriteEffect.Decide({ IsQuorumReached: true }):
-                    Points.ReachSchema(_schemaIndex, isReached => End(isReached, fence, message.Version));
-                    break;
+                Points.Take(request, response => Answered(to, response));
+                return;
             }
+
+            Points.Ask<StorePointsResponse>(
+                map.Find(to), bytes: 0, (peer, reply) => peer.Take(request, reply), response => Answered(to, response));
         }
 
         void Answered(NodeId by, StorePointsResponse? response)
@@ -106,7 +90,15 @@ internal sealed class TypedWrite(SimulatedNode node, SchemaOracle oracle, TypedP
             fence.Acknowledged(answer.MapVersion);
             _schemaIndex = Math.Max(_schemaIndex, answer.SchemaIndex);
             _isRefused |= answer.Stored is { Refused: > 0 };
-            Step(effects => write.Answered(node.Clock.Now - began, by, answer.Error, effects));
+            if (write.Answered(by, answer.Error, node.Clock.Now - began))
+            {
+                Points.Hints.Keep(by, message, isKept => write.Kept(by, isKept)); // At quorum a hint decides nothing.
+            }
+
+            if (write.TakeResult() is { IsQuorumReached: true })
+            {
+                Points.ReachSchema(_schemaIndex, isReached => End(isReached, fence, message.Version));
+            }
         }
     }
 

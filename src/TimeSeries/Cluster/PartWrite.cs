@@ -81,41 +81,31 @@ internal sealed class PartWrite
 
     public void Begin()
     {
-        Step(_write.Begin);
+        foreach (var to in _write.AskAll())
+        {
+            Interlocked.Increment(ref _underWay);
+            _ = SendAsync(to);
+        }
+
         Leave();
     }
 
     /// <summary>The time is over, even if a timer was a little early.</summary>
-    public void Expire() => Step(effects => _write.Tick(_write.Deadline, effects));
+    public void Expire() => Step(static write => write.Tick(write.Deadline));
 
     private TimeSpan Now => _paths.Time.GetElapsedTime(_began);
 
-    /// <summary>Effects are performed outside the lock: some of them are done at once, and come back.</summary>
-    private void Step(Action<List<WriteEffect>> step)
+    /// <summary>Gives the write one input, and passes on the result if that has decided it.</summary>
+    private void Step(Action<QuorumWrite> input)
     {
-        var effects = new List<WriteEffect>();
+        ReplicationResult? result;
         lock (_gate)
         {
-            step(effects);
+            input(_write);
+            result = _write.TakeResult();
         }
 
-        foreach (var effect in effects)
-        {
-            switch (effect)
-            {
-                case WriteEffect.Send(var to):
-                    Interlocked.Increment(ref _underWay);
-                    _ = SendAsync(to);
-                    break;
-                case WriteEffect.Keep(var target):
-                    Interlocked.Increment(ref _underWay);
-                    _ = KeepAsync(target);
-                    break;
-                case WriteEffect.Decide(var result):
-                    _decided.SetResult(result);
-                    break;
-            }
-        }
+        Report(result);
     }
 
     private async Task SendAsync(NodeId to)
@@ -124,11 +114,19 @@ internal sealed class PartWrite
         StoredHere = to == _self ? sending : StoredHere;
         if (_write.Awaited.Contains(to) && _paths.Barriers is { } barriers && !await barriers.UnlessSilentAsync(to, sending))
         {
-            Step(effects => _write.StopAwaiting(to, effects));
+            Step(write => write.Stall(to));
         }
 
-        var answer = await sending;
-        Step(effects =>
+        Answered(to, await sending);
+        Leave();
+    }
+
+    /// <summary>The hint is kept outside the lock, because its outcome may come back at once.</summary>
+    private void Answered(NodeId by, PointAnswer answer)
+    {
+        bool wantsHint;
+        ReplicationResult? result;
+        lock (_gate)
         {
             if (!Decided.IsCompleted)
             {
@@ -138,9 +136,25 @@ internal sealed class PartWrite
             }
 
             _stored = answer.Stored is { } stored && stored.Refused >= (_stored?.Refused ?? 0) ? stored : _stored;
-            _write.Answered(Now, to, answer.Error, effects);
-        });
-        Leave();
+            wantsHint = _write.Answered(by, answer.Error, Now);
+            result = _write.TakeResult();
+        }
+
+        if (wantsHint)
+        {
+            Interlocked.Increment(ref _underWay);
+            _ = KeepAsync(by);
+        }
+
+        Report(result);
+    }
+
+    private void Report(ReplicationResult? result)
+    {
+        if (result is not null)
+        {
+            _decided.SetResult(result);
+        }
     }
 
     private async Task KeepAsync(NodeId target)
@@ -149,7 +163,7 @@ internal sealed class PartWrite
         var points = Groups.IsEmpty ? Part.Batch : DenseGroups.Points(Groups); // A hint is never compressed.
         hint.Points = UnsafeByteOperations.UnsafeWrap(points.Memory);
         var isKept = await _paths.Keep(target, hint.ToByteArray());
-        Step(effects => _write.Kept(target, isKept, effects));
+        Step(write => write.Kept(target, isKept));
         Leave();
     }
 

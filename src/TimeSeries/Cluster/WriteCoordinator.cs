@@ -273,8 +273,9 @@ internal sealed class WriteCoordinator
     {
         var level = LevelOf(router, asked);
         var allLive = asked == Consistency.All && level != Consistency.All;
-        return new QuorumWrite(router.Self, group.Owners, group.Joining, level, TimeSpan.Zero, within)
+        return new QuorumWrite(router.Self, group.Owners, group.Joining, WritePolicy.OfPoints(level))
         {
+            Deadline = within,
             MinCopies = router.MinCopies,
             Awaited = allLive ? [.. group.Owners.Where(isUp)] : [],
         };

@@ -66,12 +66,12 @@ public sealed class MinCopiesTests
     [InlineData(AckLevel.All)]
     internal void A_claim_with_one_owner_waits_for_a_second_node(AckLevel level)
     {
-        var count = new CopyCount(level, [Id(0)]) { MinCopies = 2 };
-        count.Add(Id(0));
-        Assert.False(count.IsEnough);
+        var write = new QuorumWrite(Id(0), [Id(0)], [], AckLevels.PolicyOf(level)) { MinCopies = 2 };
+        write.Answered(Id(0), null);
+        Assert.False(write.IsEnough);
 
-        count.Add(Id(1));
-        Assert.True(count.IsEnough);
+        write.Answered(Id(1), null);
+        Assert.True(write.IsEnough);
     }
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class MinCopiesTests
     [InlineData(Consistency.Quorum, true)]
     internal void A_point_with_one_owner_depends_on_the_joining_node(Consistency level, bool isStored)
     {
-        var write = new QuorumWrite(Id(0), [Id(0)], [Id(1)], level, default, TimeSpan.FromSeconds(1)) { MinCopies = 2 };
+        var write = new QuorumWrite(Id(0), [Id(0)], [Id(1)], WritePolicy.OfPoints(level)) { MinCopies = 2 };
 
         Assert.Equal(isStored, DecidedByLast(write, null, isStored ? null : Down).IsQuorumReached);
     }
@@ -88,7 +88,7 @@ public sealed class MinCopiesTests
     [Fact]
     public void An_awaited_owner_delays_a_point_but_its_failure_does_not_fail_it()
     {
-        var write = new QuorumWrite(Id(0), [Id(0), Id(1), Id(2)], [], Consistency.Quorum, default, TimeSpan.MaxValue)
+        var write = new QuorumWrite(Id(0), [Id(0), Id(1), Id(2)], [], WritePolicy.PointsQuorum)
         {
             Awaited = [Id(2)],
         };
@@ -96,17 +96,29 @@ public sealed class MinCopiesTests
         Assert.True(DecidedByLast(write, null, null, Down).IsQuorumReached);
     }
 
+    [Fact]
+    public void An_awaited_owner_that_stalls_delays_a_point_no_longer()
+    {
+        var write = new QuorumWrite(Id(0), [Id(0), Id(1)], [], WritePolicy.PointsOne) { Awaited = [Id(1)] };
+        write.AskAll();
+        write.Answered(Id(0), null);
+        Assert.Null(write.TakeResult());
+
+        write.Stall(Id(1));
+
+        Assert.True(write.TakeResult()?.IsQuorumReached);
+    }
+
     private static ReplicationResult DecidedByLast(QuorumWrite write, params ReplicationError?[] answers)
     {
-        var effects = new List<WriteEffect>();
-        write.Begin(effects);
+        write.AskAll();
         foreach (var (node, error) in answers.Index())
         {
-            Assert.Empty(effects.OfType<WriteEffect.Decide>());
-            write.Answered(TimeSpan.Zero, Id(node), error, effects);
+            Assert.Null(write.TakeResult());
+            write.Answered(Id(node), error);
         }
 
-        return Assert.Single(effects.OfType<WriteEffect.Decide>()).Result;
+        return Assert.IsType<ReplicationResult>(write.TakeResult());
     }
 
     private static ReplicaBench Elected(params int[] set)

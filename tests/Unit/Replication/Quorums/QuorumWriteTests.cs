@@ -44,31 +44,29 @@ public sealed class QuorumWriteTests
         var random = new Prng(seed);
         var (owners, level) = (1 + random.Below(5), (Consistency)random.Below(4));
         var nodes = Enumerable.Range(0, owners).Select(Node).ToArray();
-        var write = new QuorumWrite(nodes[0], nodes, [], level, TimeSpan.Zero, TimeSpan.FromSeconds(10));
-        var (effects, results, stored, hinted, asked) = (new List<WriteEffect>(), new List<ReplicationResult>(), new HashSet<NodeId>(), new HashSet<NodeId>(), new HashSet<NodeId>());
-        write.Begin(effects);
-        var open = effects.OfType<WriteEffect.Send>().Select(send => (Node: send.To, IsHint: false)).ToList();
+        var write = new QuorumWrite(nodes[0], nodes, [], WritePolicy.OfPoints(level));
+        var results = new List<ReplicationResult>();
+        var (stored, hinted, asked) = (new HashSet<NodeId>(), new HashSet<NodeId>(), new HashSet<NodeId>());
+        var open = write.AskAll().Select(to => (Node: to, IsHint: false)).ToList();
         Assert.Equal(nodes, open.Select(each => each.Node));
         while (open.Count > 0)
         {
-            effects.Clear();
             var next = random.Below(open.Count);
             var (node, isHint) = open[next];
             open.RemoveAt(next);
             var isGood = random.Below(2) == 0;
             if (isHint)
             {
-                write.Kept(node, isGood, effects);
+                write.Kept(node, isGood);
             }
-            else
+            else if (write.Answered(node, isGood ? null : Away))
             {
-                write.Answered(TimeSpan.Zero, node, isGood ? null : Away, effects);
+                asked.Add(node);
+                open.Add((node, true));
             }
 
             (isHint ? hinted : stored).UnionWith(isGood ? [node] : []);
-            asked.UnionWith(effects.OfType<WriteEffect.Keep>().Select(keep => keep.For));
-            open.AddRange(effects.OfType<WriteEffect.Keep>().Select(keep => (keep.For, true)));
-            results.AddRange(effects.OfType<WriteEffect.Decide>().Select(decide => decide.Result));
+            results.AddRange(write.TakeResult() is { } decided ? [decided] : []);
             var copies = stored.Count + (level == Consistency.Any ? hinted.Count : 0);
             Assert.Equal(copies >= Consistencies.CopiesOf(level, owners), results.Any(result => result.IsQuorumReached));
         }
@@ -98,15 +96,17 @@ public sealed class QuorumWriteTests
     private sealed class ToldWrite
     {
         private readonly StringBuilder _story;
-        private readonly List<WriteEffect> _effects = [];
         private readonly QuorumWrite _write;
 
         public ToldWrite(StringBuilder story, Consistency level, int owners, int[] joining)
         {
             _story = story;
-            _write = new QuorumWrite(Node(0), [.. Enumerable.Range(0, owners).Select(Node)], [.. joining.Select(Node)], level, TimeSpan.Zero, TimeSpan.FromSeconds(10));
-            _write.Begin(_effects);
-            Show("begin");
+            NodeId[] nodes = [.. Enumerable.Range(0, owners).Select(Node)];
+            _write = new QuorumWrite(Node(0), nodes, [.. joining.Select(Node)], WritePolicy.OfPoints(level))
+            {
+                Deadline = TimeSpan.FromSeconds(10),
+            };
+            Show("begin", [.. _write.AskAll().Select(to => $"send to {Number(to)}")]);
         }
 
         public ToldWrite Ok(int node, int ms) => Answered(node, ms, null);
@@ -115,38 +115,38 @@ public sealed class QuorumWriteTests
 
         public ToldWrite Kept(int node, bool isKept)
         {
-            _write.Kept(Node(node), isKept, _effects);
+            _write.Kept(Node(node), isKept);
             return Show($"hint for {node} {(isKept ? "kept" : "not kept")}");
         }
 
         public ToldWrite Tick(int ms)
         {
-            _write.Tick(TimeSpan.FromMilliseconds(ms), _effects);
+            _write.Tick(TimeSpan.FromMilliseconds(ms));
             return Show($"{ms} ms");
         }
 
         private ToldWrite Answered(int node, int ms, ReplicationError? error)
         {
-            _write.Answered(TimeSpan.FromMilliseconds(ms), Node(node), error, _effects);
-            return Show($"{ms} ms: {node} {error?.Message ?? "has it"}");
+            var wantsHint = _write.Answered(Node(node), error, TimeSpan.FromMilliseconds(ms));
+            return Show($"{ms} ms: {node} {error?.Message ?? "has it"}", wantsHint ? [$"keep for {node}"] : []);
         }
 
-        private ToldWrite Show(string what)
+        private ToldWrite Show(string what, params string[] effects)
         {
             _story.Append($"{what}\n");
-            foreach (var effect in _effects)
+            foreach (var effect in effects)
             {
-                _story.Append(effect switch
-                {
-                    WriteEffect.Send(var to) => $"    send to {Number(to)}\n",
-                    WriteEffect.Keep(var target) => $"    keep for {Number(target)}\n",
-                    WriteEffect.Decide(var result) => $"    decide: {result.SuccessCount} of {result.Total} have it, {result.Problem?.Message ?? "enough"}; "
-                        + $"{string.Join(", ", result.Acks.Select(ack => $"{Number(ack.Node)} {(ack.IsSuccess ? "yes" : "no")} after {ack.Latency.TotalMilliseconds} ms"))}\n",
-                    _ => throw new InvalidOperationException(),
-                });
+                _story.Append($"    {effect}\n");
             }
 
-            _effects.Clear();
+            if (_write.TakeResult() is { } result)
+            {
+                var verdict = $"{result.SuccessCount} of {result.Total} have it, {result.Problem?.Message ?? "enough"}";
+                var acks = result.Acks.Select(ack =>
+                    $"{Number(ack.Node)} {(ack.IsSuccess ? "yes" : "no")} after {ack.Latency.TotalMilliseconds} ms");
+                _story.Append($"    decide: {verdict}; {string.Join(", ", acks)}\n");
+            }
+
             return this;
         }
 
