@@ -34,11 +34,15 @@ internal sealed class AssertionCluster : IDisposable
     private volatile bool _answersAlone = true;
 
     /// <summary>Joins the local store to a cluster. <paramref name="time"/> is used for deadlines.</summary>
-    public AssertionCluster(AssertionService service, ClusterAccess access, TimeProvider time)
+    /// <remarks><paramref name="newBarriers"/> makes the read barriers, given the source of the newest map.</remarks>
+    public AssertionCluster(
+        AssertionService service, ClusterAccess access, Func<Func<ClusterMap>, BarrierDriver> newBarriers,
+        TimeProvider time)
     {
         (_service, _access, _time, Http) = (service, access, time, new PeerHttp(time));
         Backlog = new PeerBacklog(time);
-        Writer = new ReplicatedWriter(service, SendAsync, () => Map, time) { Skipped = Backlog.Skipped };
+        Barriers = newBarriers(() => Map);
+        Writer = new ReplicatedWriter(service, Barriers, SendAsync, () => Map, time) { Skipped = Backlog.Skipped };
     }
 
     /// <summary>The newest map. A request reads it once and keeps using that instance.</summary>
@@ -66,8 +70,8 @@ internal sealed class AssertionCluster : IDisposable
     /// <summary>The running requests with a long timeout, and the version of the ranges when each began.</summary>
     internal ConcurrentDictionary<object, ulong> LongRequests { get; } = [];
 
-    /// <inheritdoc cref="AssertionService.Barriers"/>
-    internal BarrierDriver? Barriers => _service.Barriers;
+    /// <summary>The read barriers of claims, which this cluster disposes.</summary>
+    internal BarrierDriver Barriers { get; }
 
     /// <summary>Writes to all owners.</summary>
     public ReplicatedWriter Writer { get; }
@@ -224,7 +228,11 @@ internal sealed class AssertionCluster : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => Http.Dispose();
+    public void Dispose()
+    {
+        Http.Dispose();
+        Barriers.Dispose();
+    }
 
     /// <summary>Sends records to a member in a call of their own; null if it is declared dead meanwhile.</summary>
     internal Task<StoreOutcome?> StoreOnAsync(
@@ -241,9 +249,9 @@ internal sealed class AssertionCluster : IDisposable
     {
         var map = Map;
         var members = map.Peers.Where(peer => peer.KeepsAssertions).Select(peer => peer.Id);
-        var tag = Barriers?.NewTag(map.Ownership, [map.Self, .. members]);
-        Barriers?.Stored(tag);
-        return tag is null ? [] : [tag];
+        var tag = Barriers.NewTag(map.Ownership, [map.Self, .. members]);
+        Barriers.Stored(tag);
+        return [tag];
     }
 
     /// <summary>Asks a member over HTTP. Null if it gives no answer in time, or is found to be silent before.</summary>
@@ -257,7 +265,7 @@ internal sealed class AssertionCluster : IDisposable
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ended);
         var calling = call(stop.Token);
-        if (Barriers is null || await Barriers.UnlessSilentAsync(peer, calling))
+        if (await Barriers.UnlessSilentAsync(peer, calling))
         {
             return await calling;
         }

@@ -29,7 +29,7 @@ internal sealed record StrayRange(RangeDescriptor Range, SetDigest? Root);
 /// Stray records are handed to all owners and then dropped. A node that is leaving hands them to one owner and
 /// keeps them. A handoff is repeated when the records or their range change.
 /// </remarks>
-internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
+internal sealed class ClaimRepair(BarrierRound barriers, Prng random)
 {
     /// <summary>
     /// Marks the set of a handoff, so that it has a schedule apart from the same range's comparisons.
@@ -44,7 +44,7 @@ internal sealed class ClaimRepair(BarrierRound? barriers, Prng random)
     private ClusterMap? _map;
 
     /// <summary>Dead nodes are no targets, so every peer that it asks about is up.</summary>
-    public RepairRound Round { get; } = new(Rules, barriers ?? new(new Prng(0)), isUp: static _ => true, random);
+    public RepairRound Round { get; } = new(Rules, barriers, isUp: static _ => true, random);
 
     /// <summary>The version of the ranges by which owners have all stray records; null if they lack some.</summary>
     public ulong? HandedOffBy => _strays.TrueForAll(IsWithAnOwner) ? _map?.RangesVersion : null;

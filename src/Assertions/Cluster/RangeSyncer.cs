@@ -45,13 +45,13 @@ internal sealed class RangeSyncer : IAsyncDisposable
     public RangeSyncer(
         AssertionCluster cluster, RangeTrees trees, SyncSides sides, Prng random, TimeProvider time, Action<SyncPair, SyncReport, TimeSpan> compared, Action<Exception> faulted)
     {
-        _repair = new ClaimRepair(cluster.Barriers?.Round, random);
-        _driver = new(time, faulted, () => Round.IsUrgent) { Gate = cluster.Barriers?.Gate ?? new() };
+        _repair = new ClaimRepair(cluster.Barriers.Round, random);
+        _driver = new(time, faulted, () => Round.IsUrgent) { Gate = cluster.Barriers.Gate };
         _dropper = new(cluster, _driver);
         (_trees, _sizing) = (trees, new RangeSizing(cluster.Map.Self));
         (_cluster, _sides, _compared) = (cluster, sides, compared);
         _progress = cluster.Map.IsAlone ? null : Round.Refill.Progress();
-        cluster.Barriers?.RepairNeeded = _driver.Wake;
+        cluster.Barriers.RepairNeeded = _driver.Wake;
         sides.Turns.Offered = TakeOffer;
         (cluster.AnswersAlone, cluster.OthersThroughMs) = (false, 0);
         cluster.Missed = node => Hurry(node);
@@ -88,7 +88,7 @@ internal sealed class RangeSyncer : IAsyncDisposable
 
     private void Update(TimeSpan now)
     {
-        _cluster.Barriers?.Wake();
+        _cluster.Barriers.Wake();
         lock (_driver.Gate)
         {
             if (Round.Observe(_cluster.TakeLack(), now))
@@ -186,7 +186,7 @@ internal sealed class RangeSyncer : IAsyncDisposable
             }
         }
 
-        _cluster.Barriers?.Wake();
+        _cluster.Barriers.Wake();
         if (report is { Failure: not null } or { RecordsReceived: > 0 } or { RecordsSent: > 0 })
         {
             _compared(new SyncPair(set.Id, peer.Id), report, Now - job.Began);

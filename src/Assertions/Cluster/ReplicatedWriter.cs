@@ -3,6 +3,7 @@ using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
+using Trefoil.Rpc.Barriers;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -20,14 +21,16 @@ internal sealed class ReplicatedWriter
     private static readonly TimeSpan HintDelay = TimeSpan.FromSeconds(1.5);
 
     private readonly AssertionService _service;
+    private readonly BarrierDriver _barriers;
     private readonly Func<ClaimCopy, WriteTag?, Task<ulong?>> _send;
     private readonly Func<ClusterMap>? _newestMap;
     private readonly TimeProvider _time;
 
     /// <summary><paramref name="send"/> yields the argument of <see cref="ClaimWrite.Answered"/>.</summary>
     public ReplicatedWriter(
-        AssertionService service, Func<ClaimCopy, WriteTag?, Task<ulong?>> send, Func<ClusterMap>? newestMap, TimeProvider time) =>
-        (_service, _send, _newestMap, _time) = (service, send, newestMap, time);
+        AssertionService service, BarrierDriver barriers, Func<ClaimCopy, WriteTag?, Task<ulong?>> send,
+        Func<ClusterMap>? newestMap, TimeProvider time) =>
+        (_service, _barriers, _send, _newestMap, _time) = (service, barriers, send, newestMap, time);
 
     /// <summary>Called for each owner that is not sent a write because it is dead.</summary>
     internal Action<NodeId>? Skipped { get; init; }
@@ -47,7 +50,8 @@ internal sealed class ReplicatedWriter
 
         return level == AckLevel.All
             ? range.Owners.All(owner => !owner.IsServing || owner.Node == map.Self || map.Find(owner.Node) is { IsAlive: true })
-            : 1 + map.Peers.Count(peer => peer is { IsAlive: true, KeepsAssertions: true }) >= AckLevels.CopiesOf(level, range.Serving);
+            : 1 + map.Peers.Count(peer => peer is { IsAlive: true, KeepsAssertions: true })
+                >= AckLevels.CopiesOf(level, range.Serving);
     }
 
     /// <summary>Stores and replicates until every range has its copies, no more are possible, or time is up.</summary>
@@ -133,7 +137,7 @@ internal sealed class ReplicatedWriter
 
     private Attempt Begin(ClaimWrite write)
     {
-        var tag = write.SentBy.IsShared ? _service.Barriers?.NewTag(write.SentBy, write.Recipients) : null;
+        var tag = write.SentBy.IsShared ? _barriers.NewTag(write.SentBy, write.Recipients) : null;
         var attempt = new Attempt(write, tag, []);
         Send(write.Begin(), attempt);
         return attempt;
@@ -142,19 +146,19 @@ internal sealed class ReplicatedWriter
     /// <summary>Completes a write that is stored here, and repeats it if its owners have changed meanwhile.</summary>
     private async Task ReplicateAsync(Attempt attempt, TimeSpan within, CancellationToken aborted)
     {
-        var (write, barriers, began) = (attempt.Write, _service.Barriers, _time.GetTimestamp());
+        var (write, began) = (attempt.Write, _time.GetTimestamp());
         foreach (var owner in write.SkippedOwners)
         {
             Skipped?.Invoke(owner);
         }
 
-        Send(write.Stored(barriers?.Stored(attempt.Tag) ?? 0), attempt);
+        Send(write.Stored(_barriers.Stored(attempt.Tag) ?? 0), attempt);
         if (!write.IsDecided)
         {
             await AwaitCopiesAsync(attempt, within, aborted);
         }
 
-        var verdict = barriers is null ? FenceVerdict.Holds : await barriers.CheckAsync(write.Fence, TimeLeft() / 4);
+        var verdict = await _barriers.CheckAsync(write.Fence, TimeLeft() / 4);
         if (verdict == FenceVerdict.OwnersChanged && TimeLeft() is { Ticks: > 0 } left)
         {
             await ReplicateAsync(Begin(write.Resend(_newestMap!())), left, aborted);

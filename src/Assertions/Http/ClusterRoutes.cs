@@ -36,7 +36,7 @@ internal sealed class ClusterRoutes(AssertionApi api, AssertionService service, 
             json.WriteNumber("all", map.Ranges.Count);
             json.WriteNumber("kept", map.Ranges.Ranges.Count(range => range.IsOwnedBy(map.Self)));
             json.WriteNumber("served", map.Ranges.Ranges.Count(range => range.IsServedBy(map.Self)));
-            json.WriteBoolean("caughtUp", map.AnswersAlone && !(cluster.Barriers?.Lag >= BarrierTimes.Overdue));
+            json.WriteBoolean("caughtUp", map.AnswersAlone && cluster.Barriers.Lag < BarrierTimes.Overdue);
             json.WriteEndObject();
         });
     }

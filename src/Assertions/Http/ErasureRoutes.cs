@@ -156,7 +156,7 @@ internal sealed class ErasureRoutes(AssertionService service, AssertionCluster c
         var replies = await Task.WhenAll(separate.Select(peer => AskAsync(exchange, peer)));
         if (Array.Find(replies, reply => reply is { Answer: null, HasNoStore: false }) is { } uncounted)
         {
-            if (!exchange.Rule.AllowsMark(cluster.Barriers?.AllowsStaleReads == true))
+            if (!exchange.Rule.AllowsMark(cluster.Barriers.AllowsStaleReads))
             {
                 await exchange.RefuseAsync(OwnerCalls.Unreachable($"the claims of {uncounted.Peer.Api}"));
                 return;

@@ -43,11 +43,12 @@ internal sealed class QuorumReads(AssertionCluster cluster)
     public async Task<Invalid?> FindReadersAsync(Exchange exchange, ReadRule? rule, List<NodeId>? failed = null)
     {
         var map = exchange.Map = cluster.Map;
-        if (map.IsAlone || cluster.Barriers is not { } barriers)
+        if (map.IsAlone)
         {
             return null;
         }
 
+        var barriers = cluster.Barriers;
         var isStrict = rule?.AllowsMark(barriers.AllowsStaleReads) != true;
         var hasTimedOut = true;
         var scope =

@@ -234,7 +234,7 @@ internal sealed class RequestRouting(AssertionCluster cluster, AssertionService 
             return await AskAsync(target.Raw);
         }
 
-        if (!exchange.Rule.AllowsMark(cluster.Barriers?.AllowsStaleReads == true))
+        if (!exchange.Rule.AllowsMark(cluster.Barriers.AllowsStaleReads))
         {
             return await AskAsync(target.With(IncompleteAnswer.Quorum));
         }

@@ -10,6 +10,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Storage.Files;
 using Trefoil.Wire.Grpc;
 
@@ -17,7 +18,8 @@ namespace Trefoil.Assertions.Rpc;
 
 /// <summary>The RPCs between members, which carry records of every kind in their stored form.</summary>
 internal sealed class RecordCalls(
-    AssertionService service, Action<HybridTime> observe, Func<NodeId, IReadOnlyList<Record>, Task<bool>>? keep = null, SyncTurns? turns = null)
+    AssertionService service, BarrierDriver barriers, Action<HybridTime> observe,
+    Func<NodeId, IReadOnlyList<Record>, Task<bool>>? keep = null, SyncTurns? turns = null)
 {
     /// <summary>Stores records from other members. Each is validated; an invalid one does not block the rest.</summary>
     public async Task<RpcAnswer<StoreRecordsResponse>> StoreAsync(StoreRecordsRequest request, CancellationToken ended)
@@ -72,9 +74,9 @@ internal sealed class RecordCalls(
 
     private RpcAnswer<StoreRecordsResponse> Journal(IEnumerable<ByteString> tags, StoreRecordsResponse answer)
     {
-        foreach (var tag in service.Barriers is null ? [] : tags.Select(tag => WriteTag.Decode(tag.Span)).DefaultIfEmpty())
+        foreach (var tag in tags.Select(tag => WriteTag.Decode(tag.Span)).DefaultIfEmpty())
         {
-            if (service.Barriers!.Stored(tag) is not { } version)
+            if (barriers.Stored(tag) is not { } version)
             {
                 return new GrpcStatus(GrpcCode.FailedPrecondition, "the write is for another node that had this address");
             }

@@ -11,17 +11,18 @@ internal static class SyncService
 {
     /// <summary>Creates the RPC handlers.</summary>
     /// <param name="service">The local store.</param>
-    /// <param name="cluster">The other owners; null if there is no cluster.</param>
+    /// <param name="cluster">The other owners, and the journal of the read barriers.</param>
     /// <param name="observe">Receives other nodes' acceptance times, so that later local writes sort after
     /// them.</param>
     /// <param name="keep">Stores hints for an unreachable member: true once durable, false if full. Null for
     /// none.</param>
     /// <param name="turns">This node's repairs, for which repairs started by peers wait; null for none.</param>
     public static IReadOnlyList<RpcHandler> Handlers(
-        AssertionService service, AssertionCluster? cluster, Action<HybridTime> observe, Func<NodeId, IReadOnlyList<Record>, Task<bool>>? keep = null,
-        SyncTurns? turns = null)
+        AssertionService service, AssertionCluster cluster, Action<HybridTime> observe,
+        Func<NodeId, IReadOnlyList<Record>, Task<bool>>? keep = null, SyncTurns? turns = null)
     {
-        var (assertions, records) = (new AssertionCalls(service, cluster, observe), new RecordCalls(service, observe, keep, turns));
+        var assertions = new AssertionCalls(service, cluster, observe);
+        var records = new RecordCalls(service, cluster.Barriers, observe, keep, turns);
         return
         [
             RpcHandler.Unary(SyncMethods.Gossip, assertions.GossipAsync),

@@ -5,7 +5,6 @@ using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
-using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 
 namespace Trefoil.Assertions.Service;
@@ -67,9 +66,6 @@ internal sealed class AssertionService : IDisposable
 
     /// <summary>Null unless a node hosts this service.</summary>
     internal IClaimPurger? Purger { get; set; }
-
-    /// <summary>Null unless a node hosts this service.</summary>
-    internal BarrierDriver? Barriers { get; set; }
 
     internal ModelCatalog Models => _store.Models;
 

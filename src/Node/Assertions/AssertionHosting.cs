@@ -49,7 +49,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private ClockFile? _clock;
     private RangeSyncer? _syncer;
 
-    TimeSpan IReplicationProbe.OwnLag => _service!.Barriers!.Lag;
+    TimeSpan IReplicationProbe.OwnLag => _cluster!.Barriers.Lag;
 
     long IReplicationProbe.HintBytes => _hints!.Bytes;
 
@@ -111,10 +111,10 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _calls = PeerCalls.NewClient(node);
         _records = new SyncClient(_calls);
         var access = new ClusterAccess(alone => ClusterViews.MapOf(source, alone), source.ProposeAsync, _records);
-        _cluster = new AssertionCluster(_service, access, time);
+        _cluster = new AssertionCluster(_service, access, NewBarriers, time);
         _cluster.Http.Dialer = node.Security.Tls?.Dialer;
         source.TopologyChanged += _cluster.Changed;
-        OpenBarriers(_cluster);
+        node.Barriers.Open(RangeKind.Assertions, _cluster.Barriers);
         var opened = HintStore.Open(disk, Hints, _config.Hints, () => node.Status.Clock.Doubt is null, random.Fork());
         if (opened is not HintOpenResult.Opened { Store: var hints })
         {
@@ -148,13 +148,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         (probe.IsOn, probe.Replication) = (true, this);
     }
 
-    private void OpenBarriers(AssertionCluster cluster)
-    {
-        var barriers = _service!.Barriers = PeerCalls.NewBarriers(
-            node, RangeKind.Assertions, () => cluster.Map.Ownership, BarrierSchema.None,
-            id => cluster.Map.Find(id)?.Rpc);
-        node.Barriers.Open(RangeKind.Assertions, barriers);
-    }
+    private BarrierDriver NewBarriers(Func<ClusterMap> map) => PeerCalls.NewBarriers(
+        node, RangeKind.Assertions, () => map().Ownership, BarrierSchema.None, id => map().Find(id)?.Rpc);
 
     /// <summary>Indexes contested subjects in the background. After a fault, queries still do it themselves.</summary>
     private void Index(Stack<Func<ValueTask>> stops)
@@ -176,7 +171,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         RpcServer calls, IClusterSource source, TimeProvider time, Prng random, Stack<Func<ValueTask>> stops)
     {
         var turns = new SyncTurns(_service!.Self, time);
-        calls.Add(SyncService.Handlers(_service, _cluster, _clock!.Observe, KeepAsync, turns));
+        calls.Add(SyncService.Handlers(_service, _cluster!, _clock!.Observe, KeepAsync, turns));
         stops.Push(calls.DisposeAsync);
         var sides = new SyncSides(turns, _service.AnswerAsync, AskAsync);
         _syncer = new RangeSyncer(
@@ -240,7 +235,6 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         await (_hints?.DisposeAsync() ?? ValueTask.CompletedTask);
         _cluster?.Dispose();
         _calls?.Dispose();
-        _service?.Barriers?.Dispose();
         node.Status.Damage.Close(ModelStore.Claims, _service, _service?.Store);
         _ordered.Dispose();
     }

@@ -59,7 +59,7 @@ public sealed class MergedConceptsTests
     public async Task A_part_that_nobody_answers_for_is_not_left_out_in_silence()
     {
         await using var cluster = await ServedCluster.StartAsync(new RangeCluster(3, [1], [2], [3]));
-        await cluster.StopAsync(3);
+        await cluster.FailAfterBarriersAsync(3);
 
         var (status, body) = await cluster.AskAsync(1, "/v1/concepts/a");
 

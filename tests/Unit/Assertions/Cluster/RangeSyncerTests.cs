@@ -2,12 +2,9 @@ using System.Collections.Concurrent;
 using Trefoil.Assertions.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
-using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
-using Trefoil.Sharding.Ranges;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Assertions.Store;
-using Trefoil.Unit.Rpc;
 using Trefoil.Unit.Sharding.Ranges;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -47,7 +44,8 @@ public sealed class RangeSyncerTests
         var (clock, ranges, isCut) = (new FakeClock(), new RangeCluster(2, [1, 2]), true);
         using var wiped = LoneService.Open(clock, self: Member(1));
         using var full = LoneService.Open(clock, self: Member(2));
-        using var cluster = new SilentCluster(wiped, () => MapOf(ranges, 1), clock);
+        await using var peer = await PolledNode.StartAsync(MapOf(ranges, 2).Ownership);
+        using var cluster = new SilentCluster(wiped, () => MapOf(ranges, 1), clock, polled: peer.Address);
         await full.Pump.PostAsync([.. Enumerable.Range(0, 2000).Select(i => StoreWorld.Claim($"s/{i}", "p", "v", 1))]);
         full.Ranges.Follow(cluster.View.Map.Ranges);
         full.Ranges.Build();
@@ -89,24 +87,19 @@ public sealed class RangeSyncerTests
 
         using var joining = LoneService.Open(TimeProvider.System, self: Member(1));
         using var full = LoneService.Open(TimeProvider.System, self: Member(2));
+        await using var peer = await PolledNode.StartAsync(MapOf(ranges, 2).Ownership);
         using var cluster = new SilentCluster(joining, () => MapOf(ranges, 1), new FakeClock(), async (_, ended) =>
         {
             Interlocked.Increment(ref proposed);
             await new TaskCompletionSource().Task.WaitAsync(ended);
             return CommandResult.Ok;
-        });
+        }, peer.Address);
         await full.Pump.PostAsync([.. Enumerable.Range(0, 200).Select(i => StoreWorld.Claim($"s/{i}", "p", "v", 1))]);
         full.Ranges.Follow(cluster.View.Map.Ranges);
         full.Ranges.Build();
         var sides = new SyncSides(
             new SyncTurns(Member(1), TimeProvider.System), joining.AnswerAsync,
             (_, request, _) => full.AnswerAsync(request));
-        var (polls, owners) = (new BarrierService(), MapOf(ranges, 2).Ownership);
-        using var polled = NodeBarriers.Of(RangeKind.Assertions, () => owners, _ => null);
-        polls.Open(RangeKind.Assertions, polled);
-        await using var peer = await RpcWorld.StartAsync(polls.Handlers);
-        using var barriers = NodeBarriers.Of(RangeKind.Assertions, () => cluster.View.Map.Ownership, _ => peer.Peer);
-        joining.Barriers = barriers;
 
         await using var syncer = new RangeSyncer(
             cluster.View, joining.Ranges, sides, new Prng(1), TimeProvider.System, (_, _, _) => { }, _ => { });

@@ -2,7 +2,10 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Primitives;
+using Trefoil.Rpc.Barriers;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Unit.Assertions.Http;
+using Trefoil.Unit.Rpc;
 using Trefoil.Unit.Sharding.Ranges;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -17,9 +20,14 @@ public sealed class ReplicatedWriterTests : IDisposable
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
     private readonly AssertionService _service = LoneService.Open(TimeProvider.System);
+    private readonly BarrierDriver _barriers = NodeBarriers.Of(RangeKind.Assertions, () => Ownership.None, _ => null);
     private readonly List<(NodeId Node, int Records)> _sent = [];
 
-    public void Dispose() => _service.Dispose();
+    public void Dispose()
+    {
+        _barriers.Dispose();
+        _service.Dispose();
+    }
 
     [Fact]
     public async Task A_quorum_is_this_node_and_the_first_other_owner()
@@ -55,7 +63,7 @@ public sealed class ReplicatedWriterTests : IDisposable
         var answers = map.Peers.ToDictionary(peer => peer.Id, _ => new TaskCompletionSource<bool>());
         var hinted = new TaskCompletionSource<NodeId>();
         var clock = new FakeClock();
-        var writer = new ReplicatedWriter(_service, async (copy, _) =>
+        var writer = new ReplicatedWriter(_service, _barriers, async (copy, _) =>
         {
             if (copy.To.Id == Member(3))
             {
@@ -159,7 +167,7 @@ public sealed class ReplicatedWriterTests : IDisposable
     private static RangeWrite Write(RangeCluster cluster, string subject) => new(
         cluster.Map.Find(System.Text.Encoding.UTF8.GetBytes(subject)), (clock, records) => records.Add(Claim(subject, "p", "1", clock().PhysicalMs)));
 
-    private ReplicatedWriter Writer(Func<NodeId, Task<bool>> take) => new(_service, async (copy, _) =>
+    private ReplicatedWriter Writer(Func<NodeId, Task<bool>> take) => new(_service, _barriers, async (copy, _) =>
     {
         _sent.Add((copy.To.Id, copy.Records.Count));
         return await take(copy.To.Id) ? 0 : null;

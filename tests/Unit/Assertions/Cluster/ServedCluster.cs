@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
 using Trefoil.Assertions.Cluster;
@@ -6,7 +7,9 @@ using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Rpc;
 using Trefoil.Unit.Sharding.Ranges;
@@ -16,12 +19,15 @@ using static Trefoil.Unit.Sharding.Cluster;
 namespace Trefoil.Unit.Assertions.Cluster;
 
 /// <summary>Nodes that answer HTTP on loopback and ask each other. Each goes by the topology that a test has shown it last.</summary>
+/// <remarks>They have read barriers. A comparison that one needs counts as done, and moves no record.</remarks>
 internal sealed class ServedCluster : IAsyncDisposable
 {
     private readonly TimeProvider _time;
     private readonly RpcClient _calls;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly SortedDictionary<int, Node> _nodes = [];
+    private readonly ConcurrentDictionary<NodeId, HostPort> _polled = []; // where running nodes serve their barriers
+    private readonly List<RpcWorld> _barrierServers = [];
 
     private ServedCluster(RangeCluster ranges, TimeProvider time)
     {
@@ -126,20 +132,30 @@ internal sealed class ServedCluster : IAsyncDisposable
         return (answer.StatusCode, await answer.Content.ReadAsStringAsync(), answer.Headers.GetValues("X-Trefoil-Hlc").Single());
     }
 
+    /// <summary>The node's barriers keep their map, as if later changes came just after each read's barrier.</summary>
+    public void HoldBarrierMap(int node) => _nodes[node].HeldMap = Of(node).Map.Ownership;
+
+    /// <summary>Only the node's barriers still answer, as if it failed just after each read's barrier.</summary>
+    public ValueTask FailAfterBarriersAsync(int node) => _nodes[node].CloseAsync();
+
     /// <summary>Nobody answers there any more.</summary>
     public ValueTask StopAsync(int node)
     {
         _nodes.Remove(node, out var stopped);
+        _polled.TryRemove(Member(node), out _);
         return stopped!.DisposeAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
+        _polled.Clear();
         foreach (var node in _nodes.Values)
         {
             await node.DisposeAsync();
         }
 
+        // These end last, because a server waits for the dialogues that other nodes keep open.
+        await Task.WhenAll(_barrierServers.Select(server => server.DisposeAsync().AsTask()));
         _http.Dispose();
         _calls.Dispose();
     }
@@ -152,7 +168,9 @@ internal sealed class ServedCluster : IAsyncDisposable
         node.Cluster = new AssertionCluster(
             service,
             new ClusterAccess(alone => new ClusterMap(self, node.Topology, other => other != Member(Dead), alone), (_, _) => throw new InvalidOperationException("nothing is agreed on here"), new SyncClient(_calls)),
+            map => NodeBarriers.Of(RangeKind.Assertions, () => node.HeldMap ?? map().Ownership, PolledAt),
             _time);
+        await ServeBarriersAsync(node);
         var api = new AssertionApi(
             () => new ClusterView("test", "", 1, [], []), () => [], Limits, (_, fault) => Faults.Add(fault));
         api.Open(service, node.Cluster);
@@ -161,24 +179,74 @@ internal sealed class ServedCluster : IAsyncDisposable
         return node;
     }
 
+    private HostPort? PolledAt(NodeId node) => _polled.TryGetValue(node, out var address) ? address : null;
+
+    private async Task ServeBarriersAsync(Node node)
+    {
+        var polls = new BarrierService();
+        polls.Open(RangeKind.Assertions, node.Cluster.Barriers);
+        node.Cluster.MapChanged = () => FollowReturn(node.Cluster);
+        FollowReturn(node.Cluster);
+        node.Cluster.Barriers.RepairNeeded = () => CountAsCompared(node.Cluster);
+        var server = await RpcWorld.StartAsync(polls.Handlers);
+        _barrierServers.Add(server);
+        _polled[node.Service.Self] = server.Peer;
+    }
+
+    /// <summary>As after repair, the barriers know whether the node has caught up.</summary>
+    private static void FollowReturn(AssertionCluster cluster)
+    {
+        lock (cluster.Barriers.Gate)
+        {
+            cluster.Barriers.Round.IsReturning = !cluster.AnswersAlone;
+        }
+    }
+
+    private static void CountAsCompared(AssertionCluster cluster)
+    {
+        if (!cluster.AnswersAlone)
+        {
+            return; // It stays behind until the test says that it has caught up.
+        }
+
+        var (round, peers) = (cluster.Barriers.Round, cluster.Map.Peers);
+        lock (cluster.Barriers.Gate)
+        {
+            foreach (var peer in peers.Where(peer => round.SetsToCompare(peer.Id).Any()))
+            {
+                round.Compared(peer.Id, round.MarkOf(peer.Id), round.Map.Owned, hasCommonSet: true);
+            }
+        }
+
+        cluster.Barriers.Wake();
+    }
+
     private sealed class Node(AssertionService service, Topology topology) : IAsyncDisposable
     {
         public Topology Topology { get; set; } = topology;
 
         public AssertionCluster Cluster { get; set; } = null!;
 
-        public AssertionListener Listener { get; set; } = null!;
+        public AssertionListener? Listener { get; set; }
 
         public AssertionService Service => service;
 
         public RpcWorld? Rpc { get; set; }
 
+        public Ownership? HeldMap { get; set; }
+
         public int Port { get; set; }
+
+        public async ValueTask CloseAsync()
+        {
+            await (Listener?.DisposeAsync() ?? ValueTask.CompletedTask);
+            await (Rpc?.DisposeAsync() ?? ValueTask.CompletedTask);
+            (Listener, Rpc) = (null, null);
+        }
 
         public async ValueTask DisposeAsync()
         {
-            await Listener.DisposeAsync();
-            await (Rpc?.DisposeAsync() ?? ValueTask.CompletedTask);
+            await CloseAsync();
             Cluster.Dispose();
             service.Dispose();
         }

@@ -46,8 +46,8 @@ public sealed class SessionTests
     public async Task A_node_that_was_away_answers_no_other_node_before_it_has_caught_up()
     {
         await using var cluster = await ServedCluster.StartAsync(new RangeCluster(3, [1, 2]));
-        await cluster.AskAsync(1, "/v1/assertions?ack=local", Claim("pain"));
         cluster.Of(2).AnswersAlone = false;
+        await cluster.AskAsync(1, "/v1/assertions?ack=local", Claim("pain"));
 
         foreach (var path in (string[])["/v1/query?subject=drug/aspirin", "/v1/query?prefix=drug", "/v1/concepts/drug/aspirin"])
         {

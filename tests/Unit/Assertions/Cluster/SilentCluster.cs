@@ -1,8 +1,10 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Service;
+using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Unit.Rpc;
 
 namespace Trefoil.Unit.Assertions.Cluster;
@@ -16,18 +18,26 @@ internal sealed class SilentCluster : IDisposable
     /// <param name="look">What it sees; asked again after <see cref="AssertionCluster.Changed"/>.</param>
     /// <param name="time">Null: the system's.</param>
     /// <param name="propose">Null: a proposal throws.</param>
+    /// <param name="polled">Where the polls of its read barriers are answered; null if they fail.</param>
     public SilentCluster(
         AssertionService service, Func<ClusterMap> look, TimeProvider? time = null,
-        Func<Func<RequestId, TopologyCommand>, CancellationToken, ValueTask<CommandResult>>? propose = null)
+        Func<Func<RequestId, TopologyCommand>, CancellationToken, ValueTask<CommandResult>>? propose = null,
+        HostPort? polled = null)
     {
         _calls = RpcWorld.NewClient(time);
         propose ??= (_, _) => throw new InvalidOperationException("nothing is agreed on here");
         var access = new ClusterAccess(_ => look(), propose, new SyncClient(_calls));
-        View = new AssertionCluster(service, access, time ?? TimeProvider.System);
+        View = new AssertionCluster(
+            service, access, map => NodeBarriers.Of(RangeKind.Assertions, () => map().Ownership, _ => polled),
+            time ?? TimeProvider.System);
     }
 
     /// <summary>The cluster as the node's parts have it.</summary>
     public AssertionCluster View { get; }
+
+    /// <summary>The cluster of a node that has no ranges and no peers.</summary>
+    public static SilentCluster Alone(AssertionService service) =>
+        new(service, () => new ClusterMap(service.Self, Topology.Empty, _ => true, answersAlone: true));
 
     public void Dispose()
     {

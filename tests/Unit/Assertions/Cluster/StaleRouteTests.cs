@@ -23,6 +23,7 @@ public sealed class StaleRouteTests
     public async Task Who_asks_the_former_owner_of_a_range_is_told_of_the_new_one_and_goes_on(string path, string? posted, HttpStatusCode expected)
     {
         await using var cluster = await ServedCluster.StartAsync(new RangeCluster(3, [2]));
+        cluster.HoldBarrierMap(2);
         Hand(cluster.Ranges, from: 2, to: 3);
         cluster.Show(2, 3);
         Assert.Equal(HttpStatusCode.Created, (await cluster.AskAsync(3, "/v1/assertions?ack=local", Claim)).Status);

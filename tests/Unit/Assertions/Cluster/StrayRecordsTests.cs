@@ -2,6 +2,7 @@ using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
+using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
 using Trefoil.Sharding;
 using Trefoil.Unit.Assertions.Http;
@@ -19,7 +20,7 @@ public sealed class StrayRecordsTests : IDisposable
     private readonly AssertionService _here = LoneService.Open(TimeProvider.System, self: Member(1));
     private readonly AssertionService _owner = LoneService.Open(TimeProvider.System, self: Member(3));
     private readonly RangeCluster _cluster = new(3, [2, 3]);
-    private readonly ClaimRepair _repair = new(barriers: null, new Prng(1));
+    private readonly ClaimRepair _repair = new(new BarrierRound(new Prng(0)), new Prng(1));
     private readonly SyncSides _sides;
     private readonly SortedSet<int> _refusing = [];
     private readonly List<int> _asked = []; // each node once in a row
@@ -120,7 +121,9 @@ public sealed class StrayRecordsTests : IDisposable
     {
         var request = SyncMessages.Write(new SyncRequest.GetSubtree(default, 0, [0]) { Addressee = Member(addressee) });
 
-        var answer = await new RecordCalls(_owner, _ => { }).GetSubtreeAsync(request, CancellationToken.None);
+        using var cluster = SilentCluster.Alone(_owner);
+        var calls = new RecordCalls(_owner, cluster.View.Barriers, _ => { });
+        var answer = await calls.GetSubtreeAsync(request, CancellationToken.None);
 
         Assert.Equal(isAnswered, answer.IsOk);
     }

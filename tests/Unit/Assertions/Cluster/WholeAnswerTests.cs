@@ -62,7 +62,9 @@ public sealed class WholeAnswerTests
         var later = await PostAsync(cluster, 50, 50);
 
         var position = first.Split('\n').Last(line => line.StartsWith("id: ", StringComparison.Ordinal))[4..];
-        var (_, rest) = await cluster.AskAsync(3, $"/v1/feed?position={position}&follow=false");
+
+        // A finite feed would go on only with the owners that pass its barrier, which may be others than before.
+        var (_, rest) = await cluster.AskAsync(3, $"/v1/feed?position={position}&limit={later.Count}");
 
         Assert.Equal(later.Order(), IdsIn(rest).Order());
     }
@@ -146,7 +148,7 @@ public sealed class WholeAnswerTests
         await using var cluster = await StartAsync();
         foreach (var node in (int[])[2, 3, 4])
         {
-            await cluster.StopAsync(node);
+            await cluster.FailAfterBarriersAsync(node);
         }
 
         var (status, body) = await cluster.AskAsync(1, "/v1/feed?position=now");

@@ -56,10 +56,10 @@ public sealed class ModelRouteTests
     public async Task A_failed_owner_is_replaced_by_another_and_without_one_nothing_is_learned()
     {
         await using var cluster = await StartAsync([1], [2, 3]);
-        await cluster.StopAsync(2);
+        await cluster.FailAfterBarriersAsync(2);
         Assert.Equal(Items * Agents, Number(await AskAsync(cluster, 1, Learn, ""), "claims"));
 
-        await cluster.StopAsync(3);
+        await cluster.FailAfterBarriersAsync(3);
 
         await RefusesAsync(cluster, 1, Learn, "", "owners_unreachable");
         Assert.Equal(1, cluster.ServiceOf(1).Models.All[0].Record.Version);

@@ -1,5 +1,7 @@
 using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
+using Trefoil.Rpc.Barriers;
+using Trefoil.Unit.Assertions.Cluster;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -11,12 +13,19 @@ public abstract class CallTests : IDisposable
 {
     private static readonly FakeClock Clock = new(); // stands still
 
+    private readonly SilentCluster _cluster;
+
     /// <param name="accepted">What its hybrid clock reads, always; null: nobody cares.</param>
-    private protected CallTests(HybridTime? accepted = null) =>
+    private protected CallTests(HybridTime? accepted = null)
+    {
         Service = LoneService.Open(Clock, accepted is { } reading ? () => reading : null);
+        _cluster = SilentCluster.Alone(Service);
+    }
 
     /// <summary>What is stored there.</summary>
     private protected AssertionService Service { get; }
+
+    private protected BarrierDriver Barriers => _cluster.View.Barriers;
 
     /// <summary>What it was told that others have accepted.</summary>
     private protected IList<HybridTime> Observed { get; } = [];
@@ -27,6 +36,7 @@ public abstract class CallTests : IDisposable
 
     public void Dispose()
     {
+        _cluster.Dispose();
         Service.Dispose();
         GC.SuppressFinalize(this);
     }

@@ -21,7 +21,7 @@ public sealed class RecordCallTests : CallTests
 {
     private readonly RecordCalls _calls;
 
-    public RecordCallTests() => _calls = new RecordCalls(Service, Observed.Add);
+    public RecordCallTests() => _calls = new RecordCalls(Service, Barriers, Observed.Add);
 
     [Fact]
     public async Task Each_record_is_judged_by_itself()
@@ -96,7 +96,7 @@ public sealed class RecordCallTests : CallTests
         Service.Ranges.Follow(SyncWorld.Map(1, generation: 5));
         Service.Ranges.Build();
         var (turns, other) = (new SyncTurns(LoneService.Self, TimeProvider.System), new NodeId(9, 9));
-        var calls = new RecordCalls(Service, Observed.Add, turns: turns);
+        var calls = new RecordCalls(Service, Barriers, Observed.Add, turns: turns);
         var question = new SubtreeRequest { RangeId = 1, Generation = 5, Nodes = { 0 } };
         var first = new SubtreeRequest(question) { Beginner = SyncMessages.Write(other) };
         var turn = turns.Begin(new SyncPair(1, other));
@@ -117,7 +117,7 @@ public sealed class RecordCallTests : CallTests
         Service.Ranges.Build();
         await Service.Pump.PostAsync([Claim("a", "p", "v", 1)]);
         var turns = new SyncTurns(LoneService.Self, TimeProvider.System);
-        var calls = new RecordCalls(Service, Observed.Add, turns: turns);
+        var calls = new RecordCalls(Service, Barriers, Observed.Add, turns: turns);
         var first = new SubtreeRequest { RangeId = 1, Generation = 5, Nodes = { 0 }, Beginner = SyncMessages.Write(new NodeId(8, 8)) };
         var copy = turns.Begin(new SyncPair(1, new NodeId(9, 9)));
 

@@ -2,6 +2,7 @@ using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Unit.Assertions.Cluster;
 using Trefoil.Unit.Assertions.Http;
 using Trefoil.Unit.Assertions.Sync;
 using Trefoil.Unit.Rpc;
@@ -22,7 +23,9 @@ public class SyncClientTests
     public async Task Records_are_durable_at_a_peer_once_it_has_answered_and_those_it_refuses_are_named()
     {
         using var service = LoneService.Open(new FakeClock());
-        await using var world = await RpcWorld.StartAsync(SyncService.Handlers(service, null, _ => { }), secret: "s", clientSecret: "s");
+        using var cluster = SilentCluster.Alone(service);
+        var handlers = SyncService.Handlers(service, cluster.View, _ => { });
+        await using var world = await RpcWorld.StartAsync(handlers, secret: "s", clientSecret: "s");
         var claim = Claim("drug/aspirin", "treats", "pain", ms: 5);
         var vote = new Record.Vote(claim.Id, AgentKey.Anonymous, 7, new HybridTime(6, 0, LoneService.Self));
         var forged = new Record.Claim(claim.Id, claim.Ingested, Claim("drug/aspirin", "treats", "all", ms: 5).Body);
@@ -40,7 +43,9 @@ public class SyncClientTests
     public async Task What_does_not_fit_one_message_goes_in_several()
     {
         using var service = LoneService.Open(new FakeClock());
-        await using var world = await RpcWorld.StartAsync(SyncService.Handlers(service, null, _ => { }));
+        using var cluster = SilentCluster.Alone(service);
+        var handlers = SyncService.Handlers(service, cluster.View, _ => { });
+        await using var world = await RpcWorld.StartAsync(handlers);
         var text = new string('x', 60_000);
         Record[] records = [.. Enumerable.Range(0, 60).Select(i => Claim("a", "p", text + i, ms: i)), Claim("a", "p", "last", ms: 1)];
 
@@ -63,7 +68,9 @@ public class SyncClientTests
             await service.Pump.PostAsync([.. Enumerable.Range(first, 100).Select(i => Claim("a/" + i, "p", "v", ms: i + 1))]);
         }
 
-        await using var world = await RpcWorld.StartAsync(SyncService.Handlers(there, null, _ => { }), secret: "s", clientSecret: "s");
+        using var cluster = SilentCluster.Alone(there);
+        var handlers = SyncService.Handlers(there, cluster.View, _ => { });
+        await using var world = await RpcWorld.StartAsync(handlers, secret: "s", clientSecret: "s");
         var client = new SyncClient(world.Client);
         var range = map.Ranges.Single();
         var session = new SyncSession(new SetName(range.Id, range.Generation));

@@ -9,6 +9,7 @@ using Trefoil.Node.Backup;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.Unit.Assertions;
@@ -63,10 +64,14 @@ internal sealed class ClaimNodes(RangeCluster ranges) : IClusterLink, IAsyncDisp
         var opened = (StoreOpenResult.Opened)AssertionStore.Open(new MemoryDisk(), StoreWorld.LogDirectory, ordered, new());
         var service = new AssertionService(
             opened.Store, self, new FakeClaimHost(), () => new(1, 0, self), TimeProvider.System, error => throw error);
-        var rpc = await RpcWorld.StartAsync(SyncService.Handlers(service, null, _ => { }));
+        var rpc = await RpcWorld.StartAsync([]);
         var access = new ClusterAccess(
             alone => new(self, ranges.Topology, IsUp, alone), (_, _) => throw new NotSupportedException(), new(rpc.Client));
-        var store = _stores[self] = new Store(service, new AssertionCluster(service, access, TimeProvider.System), rpc);
+        var cluster = new AssertionCluster(
+            service, access, map => NodeBarriers.Of(RangeKind.Assertions, () => map().Ownership, _ => null),
+            TimeProvider.System);
+        rpc.Server.Add(SyncService.Handlers(service, cluster, _ => { }));
+        var store = _stores[self] = new Store(service, cluster, rpc);
         new ClaimReads(service, ordered, () => store.Hints).AddTo(store.Calls);
         new ClaimRestore(service, store.Cluster, _ => { }, awaitsAll: () => true).AddTo(store.Calls);
         var endpoints = new NodeEndpoints("127.0.0.1", ApiPort: number, RpcPort: rpc.Peer.Port);
