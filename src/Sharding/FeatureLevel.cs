@@ -60,6 +60,9 @@ internal static class FeatureLevel
     /// <summary>A standby stores a checkpoint with its position, for the follower of a sharded source.</summary>
     public const int ShardedSources = 6;
 
+    /// <summary>Raft orders the time-series schema in every cluster, not only in managed ones of three or more.</summary>
+    public const int OrderedSchemas = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 
@@ -67,6 +70,9 @@ internal static class FeatureLevel
 
     /// <summary>Whether a cluster with Raft has yet to be raised to <see cref="Oldest"/>.</summary>
     public static bool AwaitsRaise(this Topology topology) => topology.Machines.Count > 0 && Of(topology) < Oldest;
+
+    /// <summary>Whether a cluster with Raft commits each change of the time-series schema.</summary>
+    public static bool OrdersSchema(this Topology topology) => Of(topology) >= OrderedSchemas || topology.MinCopies() > 1;
 
     /// <summary>An absent level is <see cref="First"/>.</summary>
     public static int Parse(string? text) =>

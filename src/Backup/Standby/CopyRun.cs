@@ -90,17 +90,7 @@ internal sealed class CopyRun(
                     $"The source has the model {model.Name}, which is off in this cluster. Turn it on.");
             }
         }
-
-        if (manifest.Summary().Has(Points) && target.Placement is null)
-        {
-            throw target.Machines.Count > 1
-                ? new BackupFailure("The cluster has not assigned its shards of points yet.") { IsTransient = true }
-                : LoneNode("This cluster");
-        }
     }
-
-    private static BackupFailure LoneNode(string which) => new(
-        $"{which} is a lone node, whose points have no versions. Both sites need two or more nodes, or timeseries = false.");
 
     /// <summary>The users come first, so that the data is never open to those whom the source keeps out.</summary>
     private async Task BeginAsync(RoleView target, Manifest manifest, ModelRestore writer)
@@ -108,7 +98,9 @@ internal sealed class CopyRun(
         var hasPoints = manifest.Summary().Has(Points);
         if (hasPoints && !await PointFollower.HasVersionsAsync(writer.SourceOf(Points), cancellation))
         {
-            throw LoneNode("The source");
+            throw new BackupFailure(
+                "The backup is of a lone node of 0.5.0 or earlier, whose points have no versions. "
+                + "Upgrade that node, and take a new backup.");
         }
 
         foreach (var model in manifest.Models)

@@ -72,15 +72,9 @@ internal sealed class PointBackupCalls(
     private static BackupRefusal Stopping() => BackupRefusal.Busy("the node is shutting down");
 
     /// <summary>Only the store's thread may read <paramref name="registers"/>.</summary>
-    private static List<SchemaRecord> Describe(TimeSeriesStore store, SchemaRegisters? registers)
+    private static List<SchemaRecord> Describe(TimeSeriesStore store, SchemaRegisters registers)
     {
         using var reader = store.Read();
-        if (registers is null)
-        {
-            // Without shards a field loses its type with its last value, so the values alone determine the type.
-            return [.. reader.Databases.SelectMany(database => LoneSchema.Describe(database, null, default))
-                .Where(record => record is not SchemaRecord.KeepField), .. store.ContinuousQueries];
-        }
 
         // Policies keep the order in which SHOW RETENTION POLICIES lists them.
         return [.. registers.Records.OrderBy(record => record is SchemaRecord.KeepPolicy keep
@@ -105,6 +99,11 @@ internal sealed class PointBackupCalls(
             try
             {
                 using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _stopping.Token);
+                if (api.Status.NotJoined() is null)
+                {
+                    await service.AwaitShardsAsync().WaitAsync(ended.Token);
+                }
+
                 return api.Obstacle is { } reason ? throw BackupRefusal.Busy(reason) : await answer(request, ended.Token);
             }
             catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -136,9 +135,7 @@ internal sealed class PointBackupCalls(
     private OwnerMap Map()
     {
         var (version, shards) = (node.Cluster.Topology.Version, router());
-        return api.Coordinator is null
-            ? new(version, null, [new([node.Cluster.Self], 1)])
-            : new(version, shards.Placement, [.. shards.Shards.Select(shard => ShardOwners.Of(shards, shard))]);
+        return new(version, shards.Placement, [.. shards.Shards.Select(shard => ShardOwners.Of(shards, shard))]);
     }
 
     private async Task<ReadOnlyMemory<byte>> SchemaAsync()

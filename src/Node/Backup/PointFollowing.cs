@@ -19,9 +19,6 @@ internal sealed class PointFollowing(NodeContext node, TimeSeriesApi api, TimeSe
 
     private static readonly TimeSpan SchemaWait = TimeSpan.FromSeconds(1);
 
-    private WriteCoordinator Coordinator => api.Coordinator
-        ?? throw BackupRefusal.Malformed("a lone node keeps no versions of points: a standby needs two or more nodes");
-
     /// <summary>Reads a list of <see cref="BackupMessage.WritePoints"/>.</summary>
     public static List<Write> ReadWrites(ref ByteReader reader) => BackupMessage.ReadAll(ref reader, static (ref reader) =>
     {
@@ -37,7 +34,6 @@ internal sealed class PointFollowing(NodeContext node, TimeSeriesApi api, TimeSe
 
     public async Task<ReadOnlyMemory<byte>> MergeSchemaAsync(List<SchemaRecord> records)
     {
-        _ = Coordinator;
         records.ForEach(record => RequireNotAhead(record.At.PhysicalMs));
         if (records.OfType<SchemaRecord.DeletePoints>().Any(delete => SeriesSelector.TryParse(delete.Series) is null))
         {
@@ -65,7 +61,7 @@ internal sealed class PointFollowing(NodeContext node, TimeSeriesApi api, TimeSe
         foreach (var some in writes.Chunk(WritesAtOnce))
         {
             var pending = Array.ConvertAll(
-                some, write => Coordinator.Repeat(write.Stored, write.Batch, WriteRoute.Deadline));
+                some, write => api.Coordinator.Repeat(write.Stored, write.Batch, WriteRoute.Deadline));
             released.AddRange(pending.Select(write => write.Released));
             foreach (var result in await Task.WhenAll(pending.Select(write => write.Done)))
             {
@@ -85,7 +81,7 @@ internal sealed class PointFollowing(NodeContext node, TimeSeriesApi api, TimeSe
     /// <summary>Succeeds once all that this node has taken is in a store: it keeps no hints, and has the whole
     /// schema.</summary>
     public async Task<ReadOnlyMemory<byte>> SettleAsync() =>
-        api.Coordinator?.HintBytes() > 0 ? throw BackupRefusal.Busy("it still keeps hints of points for another node")
+        api.Coordinator.HintBytes() > 0 ? throw BackupRefusal.Busy("it still keeps hints of points for another node")
         : !await service.ReachesSchemaAsync(node.Cluster.Topology.Schema.Index, SchemaWait)
             ? throw BackupRefusal.Busy("it has not applied the newest change of the schema yet")
         : BackupMessage.Write();

@@ -63,7 +63,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
         return BackupMessage.Write();
     }
 
-    /// <summary>Restores field types. A node without shards keeps no type for a field without values.</summary>
+    /// <summary>Restores field types.</summary>
     public async Task<ReadOnlyMemory<byte>> KeepFieldsAsync(List<SchemaRecord> fields)
     {
         if (!fields.TrueForAll(field => field is SchemaRecord.KeepField { Measurement.Length: > 0, Field.Length: > 0 }))
@@ -79,11 +79,8 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
                 throw UnknownPolicy();
             }
 
-            if (api.Coordinator is not null)
-            {
-                NewField[] types = [.. policy.Select(field => new NewField(field.Measurement, field.Field, field.Type))];
-                await ChangeAsync(new StoreChange.KeepFields(policy.Key.Database, policy.Key.Policy, types));
-            }
+            NewField[] types = [.. policy.Select(field => new NewField(field.Measurement, field.Field, field.Type))];
+            await ChangeAsync(new StoreChange.KeepFields(policy.Key.Database, policy.Key.Policy, types));
         }
 
         return BackupMessage.Write();
@@ -114,26 +111,15 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
     {
         var (database, policy, batch, groups) = points;
         await service.Queries.Lookup.AwaitAsync(database, policy);
-        var coordinator = api.Coordinator;
-        var takesGroups = coordinator is not null && service.Store.TakesGroupWrites;
-        if (groups.Length > 0 && !takesGroups)
+        if (groups.Length > 0 && !service.Store.TakesGroupWrites)
         {
             (batch, groups) = (DenseGroups.Points(groups), []);
         }
 
         batch.IsRestored = true;
-        WriteResult result;
-        if (coordinator is not null)
-        {
-            var write = coordinator.Restore(database, policy, batch, groups, WriteRoute.Deadline);
-            result = await write.Done;
-            await write.Released.WaitAsync(Straggling, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-        else
-        {
-            result = await service.WriteAsync(database, policy, batch);
-        }
-
+        var write = api.Coordinator.Restore(database, policy, batch, groups, WriteRoute.Deadline);
+        var result = await write.Done;
+        await write.Released.WaitAsync(Straggling, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         RequireStored(result);
         return BackupMessage.Write();
     }

@@ -2,7 +2,6 @@ using Trefoil.Node.Context;
 using Trefoil.Node.TimeSeries;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
-using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.TimeSeries.Store;
@@ -12,12 +11,16 @@ namespace Trefoil.Node.Static;
 /// <summary>Time series with the shards of a cluster file.</summary>
 internal sealed class StaticTimeSeries(NodeContext node, WatchedClusterFile file) : TimeSeriesHosting(node)
 {
+    private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     /// <summary>Null until the store is being opened, and if time series are off.</summary>
     public StaticPeers? Probe { get; private set; }
 
     public override DeletionProgress? Deletions => Outdated.Progress;
 
-    protected override ShardRouter Shards => file.Router;
+    public override ShardRouter Shards => file.Router;
+
+    public override Task Serving => _serving.Task;
 
     public override string? Refusal(DeletionProgress? caller) => Node.Status.LostPoints ?? Outdated.Refusal(caller);
 
@@ -28,20 +31,11 @@ internal sealed class StaticTimeSeries(NodeContext node, WatchedClusterFile file
         return options with { Placement = Shards.Placement, KeepsPlacement = false };
     }
 
-    protected override StartFailure? Serve(Func<(WriteCoordinator?, string)> share)
+    protected override void Serve(Action share)
     {
-        var (coordinator, refusal) = share();
-        if (coordinator is null)
-        {
-            return StartFailure.Failed(refusal);
-        }
-
-        (Following, Ready) = (FollowAsync(coordinator), Served.Task);
-        return null;
+        share();
+        (Following, Ready) = (FollowAsync(), Serving);
     }
-
-    /// <remarks>No node can join.</remarks>
-    protected override Task<bool> BecomeSoleOwnerAsync() => Task.FromResult(true);
 
     protected override SchemaView NewSchemaView() =>
         new(Shards, Node.Cluster.Topology, IsStatic: true) { Assumed = Outdated.AssumedWithFile };
@@ -51,20 +45,19 @@ internal sealed class StaticTimeSeries(NodeContext node, WatchedClusterFile file
     protected override string? Unwritable() => Readiness.Unwritable(Probe!.Router, IsUp);
 
     /// <summary>Serves, unless the peers find the store outdated.</summary>
-    private async Task FollowAsync(WriteCoordinator coordinator)
+    private async Task FollowAsync()
     {
-        Api.Hold();
         await Looked;
         if (!Outdated.Found.IsCompleted)
         {
-            Api.Open(Service!, coordinator);
+            _serving.SetResult();
         }
 
-        Served.TrySetResult();
         await Outdated.Found.WaitAsync(Stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Outdated.Found.IsCompleted)
         {
             Close(Outdated.Advice);
+            _serving.TrySetResult();
         }
     }
 }

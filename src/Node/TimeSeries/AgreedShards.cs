@@ -4,72 +4,82 @@ using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Schema;
+using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.Node.TimeSeries;
 
 /// <summary>Who keeps which points in a cluster that agrees by Raft, as this node sees it. Any thread.</summary>
 /// <remarks>
-/// A node that has always been alone needs no shards, and pays nothing for them, unless parts of one series are to lie in several. Before it stores a point it has the cluster
-/// define some all the same, with itself as their only owner: whoever joins later is then known to have nothing of them yet. While it has none it does not, so that the
-/// nodes of a new cluster become owners together.
+/// A lone node without a database asks for no shards until it needs them. So the nodes of a new cluster become owners
+/// together, and the settings for the shards can still be changed.
 /// </remarks>
 internal sealed class AgreedShards
 {
     private readonly Lock _gate = new();
     private readonly IClusterSource _cluster;
+    private readonly TimeSeriesStore _store;
     private readonly Action<bool, ShardPlacement?> _announce;
-    private readonly Func<bool> _hasPoints;
-    private readonly Func<SchemaPosition?> _position;
-    private readonly TaskCompletionSource _outdated = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<bool> _isSoleOwner = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<ShardPlacement> _placed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<ShardPlacement> _displaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private (MetaRange, IReadOnlyList<NodeRecord>, IReadOnlyList<Setting>, NodeId) _seen; // under _gate, as all below
-    private ShardPlacement? _placement;
-    private bool _hasLeft;
+    private readonly Func<SchemaPosition?> _assumed;
+    private readonly TaskCompletionSource _outdated = NewSignal();
+    private TaskCompletionSource _changed = NewSignal(); // under _gate, as all below
+    private TaskCompletionSource _serving = NewSignal();
+    private (MetaRange, IReadOnlyList<NodeRecord>, IReadOnlyList<Setting>, NodeId) _seen;
     private (bool Keeps, ShardPlacement? Placement)? _announced;
+    private ShardPlacement? _placement;
+    private volatile bool _isNeeded;
+    private volatile bool _isOpen;
+    private volatile bool _hasLeft;
+    private volatile ShardRouter? _offered;
     private volatile ShardRouter _current;
 
     /// <summary>Begins to follow.</summary>
     /// <param name="cluster">The cluster.</param>
-    /// <param name="announce">Tells the cluster whether this node keeps time series, and how they are placed already.</param>
-    /// <param name="placement">How the points here are placed; null if they have no shards yet.</param>
-    /// <param name="hasPoints">Whether there are any by now.</param>
-    /// <param name="endpoints">Of this node.</param>
-    /// <param name="position">Of the store's schema.</param>
+    /// <param name="store">This node's points.</param>
+    /// <param name="announce">Tells the cluster whether this node keeps points, and how they are placed.</param>
+    /// <param name="assumed">Stands for the position of the store's schema until it has one.</param>
     public AgreedShards(
-        IClusterSource cluster, Action<bool, ShardPlacement?> announce, ShardPlacement? placement, Func<bool> hasPoints,
-        NodeEndpoints endpoints, Func<SchemaPosition?> position)
+        IClusterSource cluster, TimeSeriesStore store, Action<bool, ShardPlacement?> announce,
+        Func<SchemaPosition?> assumed)
     {
-        _position = position;
-        (_cluster, _announce, _placement, _hasPoints) = (cluster, announce, placement, hasPoints);
-        _current = ShardRouter.Alone(cluster.Self, endpoints);
-        if (placement is not null)
-        {
-            _needed.SetResult();
-        }
-
+        (_cluster, _store, _announce, _assumed) = (cluster, store, announce, assumed);
+        _placement = store.SeriesCount > 0 ? store.Placement : null;
+        _isNeeded = store.HasDatabases;
+        _current = ShardRouter.Closed(cluster.Self, store.Placement ?? new(new ShardingStrategy.BySeries(), 1));
         cluster.TopologyChanged += Look;
         Look();
     }
 
-    /// <summary>Completes when points need shards: there are other nodes, or were.</summary>
-    public Task Needed => _needed.Task;
-
-    /// <summary>Completes when the cluster has shards, too.</summary>
-    public Task<ShardPlacement> Placed => _placed.Task;
-
-    /// <summary>Completes when this node has come into a cluster that places points in another way than its store has them.</summary>
-    public Task<ShardPlacement> Displaced => _displaced.Task;
-
     /// <summary>Completes when the cluster turns out to have forgotten deletions that the store has missed.</summary>
     public Task Outdated => _outdated.Task;
 
-    /// <summary>The newest map. A node that has always been alone keeps everything; between two clusters nobody keeps anything.</summary>
+    /// <summary>Completes at the next change of <see cref="Offered"/>.</summary>
+    public Task Changed => Volatile.Read(ref _changed).Task;
+
+    /// <summary>The cluster's newest map; null if it has no shards, or the store is withheld from it.</summary>
+    public ShardRouter? Offered => _offered;
+
+    /// <summary>That map once the store has been placed in its cluster. Until then, one without owners.</summary>
     public ShardRouter Current => _current;
 
-    public bool IsAlone => _cluster.Topology.Machines.Count <= 1;
+    /// <summary>Completes when requests need not wait for shards, or once this node has left.</summary>
+    public Task Serving
+    {
+        get
+        {
+            if (IsServing())
+            {
+                return Task.CompletedTask;
+            }
+
+            lock (_gate)
+            {
+                _serving = _serving.Task.IsCompleted ? NewSignal() : _serving;
+                return IsServing() ? Task.CompletedTask : _serving.Task;
+            }
+        }
+    }
+
+    private SchemaPosition? Position => _store.Position ?? _assumed();
 
     /// <summary>
     /// Whether the store is outdated, or could still become so: the cluster forgets deletions without a former member
@@ -77,7 +87,7 @@ internal sealed class AgreedShards
     /// </summary>
     public bool Withholds(Topology topology)
     {
-        if (_position() is not { } position || position.Cluster != topology.ClusterId)
+        if (Position is not { } position || position.Cluster != topology.ClusterId)
         {
             return false;
         }
@@ -86,18 +96,27 @@ internal sealed class AgreedShards
         return !isCounted || position.IsOutdatedIn(topology);
     }
 
-    /// <summary>Has shards defined if there are none: this node has points.</summary>
-    public void Join() => Announce(keeps: true);
+    /// <summary>Whether the store's schema is still that of another cluster.</summary>
+    public bool IsForeignTo(ClusterId cluster) => _store.Position is { } position && position.Cluster != cluster;
 
-    /// <summary>Has shards defined before a lone node's first point. False if other nodes have joined first.</summary>
-    public Task<bool> BecomeSoleOwnerAsync()
+    /// <summary>Whether the store is placed by a map, and in its cluster.</summary>
+    public bool Fits(ShardRouter map) => _store.Placement == map.Placement && !IsForeignTo(map.Ownership.Cluster);
+
+    /// <summary>Has shards defined if there are none.</summary>
+    public void Need()
     {
-        if (!_isSoleOwner.Task.IsCompleted)
+        if (!_isNeeded)
         {
-            Join();
+            _isNeeded = true;
+            Look();
         }
+    }
 
-        return _isSoleOwner.Task;
+    /// <summary>Replication runs, so requests may be served whenever the store fits.</summary>
+    public void Open()
+    {
+        _isOpen = true;
+        Look();
     }
 
     /// <summary>This node keeps none any more, and gets none.</summary>
@@ -106,77 +125,82 @@ internal sealed class AgreedShards
         lock (_gate)
         {
             _hasLeft = true;
-        }
-
-        Announce(keeps: false);
-    }
-
-    private void Announce(bool keeps)
-    {
-        lock (_gate)
-        {
-            var placement = _placement ?? Needs(_cluster.Topology);
-            if (_announced != (keeps, placement) && !(keeps && _hasLeft))
-            {
-                _announced = (keeps, placement);
-                _announce(keeps, placement);
-            }
+            Announce(keeps: false);
+            _serving.TrySetResult();
         }
     }
 
-    /// <summary>Where there are points already their series stay whole, whatever the settings say; null if that makes no difference.</summary>
-    private ShardPlacement? Needs(Topology topology)
-    {
-        var wanted = new ShardPlacement(PointSettings.StrategyOf(topology), RangeSettings.Of(topology, RangeKind.TimeSeries).Shards);
-        return wanted.SplitsSeries && _hasPoints() ? wanted with { Strategy = new ShardingStrategy.BySeries() } : null;
-    }
-
-    private void Look()
+    /// <summary>Takes in a change of the topology or of the store's placement.</summary>
+    public void Look()
     {
         lock (_gate)
         {
             var (topology, self) = (_cluster.Topology, _cluster.Self);
-            if (topology.Machines.Count > 1 || (!_needed.Task.IsCompleted && new ShardPlacement(PointSettings.StrategyOf(topology), 1).SplitsSeries && !_hasPoints()))
+            if (Position?.IsOutdatedIn(topology) == true)
             {
-                _needed.TrySetResult();
-            }
-
-            if (_position()?.IsOutdatedIn(topology) == true)
-            {
-                _hasLeft = true;
                 _outdated.TrySetResult();
             }
 
             var seen = (topology.TimeSeries, topology.Machines, topology.Settings, self);
-            if (_needed.Task.IsCompleted && seen != _seen)
+            if (seen != _seen)
             {
                 _seen = seen;
-                Follow(Withholds(topology) ? null : ShardRouter.Of(topology, self), self);
+                _offered = Withholds(topology) ? null : ShardRouter.Of(topology, self);
+                Interlocked.Exchange(ref _changed, NewSignal()).SetResult();
             }
 
-            if (topology.Placement is not null || _needed.Task.IsCompleted)
+            Follow(self);
+            if (!IsUnused(topology) && !_hasLeft && !Outdated.IsCompleted)
             {
                 Announce(keeps: true);
-                _isSoleOwner.TrySetResult(!_needed.Task.IsCompleted);
+            }
+
+            if (IsServing())
+            {
+                _serving.TrySetResult();
             }
         }
     }
 
-    private void Follow(ShardRouter? map, NodeId self)
-    {
-        if (map is not null && (_placement ??= map.Placement) == map.Placement)
-        {
-            _current = map;
-            _placed.TrySetResult(map.Placement);
-            return;
-        }
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // Of the cluster that this node was in, nobody keeps anything for it any more.
-        _current = _current.Closed(self);
-        if (map is not null)
+    private bool IsUnused(Topology topology) => !_isNeeded && topology is { Machines.Count: <= 1, Placement: null };
+
+    /// <summary>It reads the topology itself, which changes just before <see cref="Look"/> is called.</summary>
+    private bool IsServing()
+    {
+        var (topology, map) = (_cluster.Topology, _current);
+        var hasMap = _isOpen && map.Nodes.Count > 0 && map.Ownership.Cluster == topology.ClusterId;
+        return hasMap || _hasLeft || IsUnused(topology);
+    }
+
+    private void Follow(NodeId self)
+    {
+        if (_offered is { } map && Fits(map))
         {
-            _hasLeft = true;
-            _displaced.TrySetResult(map.Placement);
+            (_current, _placement, _isNeeded) = (map, map.Placement, true);
         }
+        else if (_current.Nodes.Count > 0 || _current.Self != self)
+        {
+            _current = ShardRouter.Closed(self, _current.Placement);
+        }
+    }
+
+    private void Announce(bool keeps)
+    {
+        var placement = _placement ?? WholeSeries(_cluster.Topology);
+        if (_announced != (keeps, placement))
+        {
+            _announced = (keeps, placement);
+            _announce(keeps, placement);
+        }
+    }
+
+    /// <summary>Points that were stored without shards cannot be split by time. Null if the settings do not.</summary>
+    private ShardPlacement? WholeSeries(Topology topology)
+    {
+        var shards = RangeSettings.Of(topology, RangeKind.TimeSeries).Shards;
+        var wanted = new ShardPlacement(PointSettings.StrategyOf(topology), shards);
+        return wanted.SplitsSeries && _store.SeriesCount > 0 ? new(new ShardingStrategy.BySeries(), shards) : null;
     }
 }

@@ -1,11 +1,8 @@
 using Trefoil.Node.Cluster;
-using Trefoil.Node.Configuration;
 using Trefoil.Node.Context;
 using Trefoil.Primitives;
-using Trefoil.Rpc;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
-using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.TimeSeries.Store;
@@ -15,8 +12,8 @@ namespace Trefoil.Node.TimeSeries;
 /// <summary>Time series in a cluster that agrees on its shards by Raft.</summary>
 internal sealed class AgreedTimeSeries(NodeContext node) : TimeSeriesHosting(node)
 {
-    /// <summary>How often a lone node checks whether it may serve.</summary>
-    private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
+    /// <summary>How often a joining node asks for the schema of the owners.</summary>
+    private static readonly TimeSpan AskPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How long to wait for other nodes before continuing without them.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -25,28 +22,35 @@ internal sealed class AgreedTimeSeries(NodeContext node) : TimeSeriesHosting(nod
 
     public override DeletionProgress? Deletions => null;
 
-    protected override ShardRouter Shards => _shards.Current;
+    public override ShardRouter Shards => _shards.Current;
 
-    public override string? Refusal(DeletionProgress? caller) =>
-        _shards.Withholds(Node.Cluster.Topology) ? OutdatedStore.Withheld : Node.Status.Clock.PointRefusal();
+    public override Task Serving => _shards.Serving;
+
+    public override void NeedShards() => _shards.Need();
+
+    public override string? Refusal(DeletionProgress? caller)
+    {
+        var topology = Node.Cluster.Topology;
+        return _shards.Withholds(topology) ? OutdatedStore.Withheld
+            : _shards.IsForeignTo(topology.ClusterId) ? "this node is still joining with its points"
+            : Node.Status.Clock.PointRefusal();
+    }
 
     protected override TimeSeriesOptions Prepare(TimeSeriesOptions options) =>
         options with { Placement = null, KeepsPlacement = true };
 
-    protected override void FindShards(TimeSeriesStore store) => _shards = new(
-        Node.Cluster, Announce, store.SeriesCount > 0 ? store.Placement : null, () => store.SeriesCount > 0,
-        Announcement.Of(Node.Config), () => store.Position ?? Outdated.AssumedWithRaft);
+    protected override void FindShards(TimeSeriesStore store) =>
+        _shards = new(Node.Cluster, store, Announce, () => Outdated.AssumedWithRaft);
 
-    protected override StartFailure? Serve(Func<(WriteCoordinator?, string)> share)
+    protected override void Serve(Action share)
     {
-        Following = FollowAsync(share, Node.Time);
-        var awaitsShards = _shards.Needed.IsCompleted && !_shards.Placed.IsCompleted;
-        Ready = awaitsShards ? Task.CompletedTask
-            : Task.WhenAny(Served.Task, Task.Delay(Patience, Node.Time, Stopping.Token));
-        return null;
+        Following = FollowAsync(share);
+        var isAlone = Node.Cluster.Topology.Machines.Count == 1 && Api.Status.NotJoined() is null;
+        if (isAlone || _shards.Offered is not null)
+        {
+            Ready = Task.WhenAny(Serving, Task.Delay(Patience, Node.Time, Stopping.Token));
+        }
     }
-
-    protected override Task<bool> BecomeSoleOwnerAsync() => _shards.BecomeSoleOwnerAsync();
 
     protected override SchemaView NewSchemaView() =>
         new(Shards, Node.Cluster.Topology, IsStatic: false) { Assumed = Outdated.AssumedWithRaft };
@@ -55,33 +59,37 @@ internal sealed class AgreedTimeSeries(NodeContext node) : TimeSeriesHosting(nod
 
     protected override string? Unwritable() => Node.Status.Unwritable(RangeKind.TimeSeries);
 
-    /// <summary>Serves alone until there are other nodes, then as a cluster member. Requests wait in between.</summary>
-    private async Task FollowAsync(Func<(WriteCoordinator?, string)> share, TimeProvider time)
+    /// <summary>Places the store in each cluster that this node comes into, and starts replication once.</summary>
+    private async Task FollowAsync(Action share)
     {
-        var stopped = Task.Delay(Timeout.Infinite, Stopping.Token);
+        var isNew = Service!.Store.Placement is null;
         try
         {
-            await ServeAloneAsync(time);
-            Api.Hold();
-            await Task.WhenAny(_shards.Placed, _shards.Displaced, _shards.Outdated, stopped);
-            if (_shards.Placed.IsCompleted && !stopped.IsCompleted
-                && await JoinAsync(await _shards.Placed, share, time) is { } refusal)
+            for (var isShared = false; !_shards.Outdated.IsCompleted;)
             {
-                Leave(refusal);
-                return;
+                var changed = _shards.Changed;
+                if (_shards.Offered is { } map && !_shards.Fits(map) && await PlaceAsync(map) is { } refusal)
+                {
+                    Leave(refusal);
+                    return;
+                }
+
+                if (!isShared && Shards.Nodes.Count > 0)
+                {
+                    isShared = true;
+                    share();
+
+                    // A new cluster's owners start one by one, and the first would find no peer to replicate to.
+                    await (isNew ? Peers!.AwaitStartingAsync(Patience, Stopping.Token) : Task.CompletedTask);
+                    await Looked;
+                    _shards.Open();
+                }
+
+                await Task.WhenAny(changed, _shards.Outdated).WaitAsync(Stopping.Token);
             }
 
-            await Task.WhenAny(_shards.Displaced, _shards.Outdated, stopped);
-            if (_shards.Outdated.IsCompleted && !stopped.IsCompleted)
-            {
-                Leave(Outdated.Advice);
-                Outdated.Replace();
-            }
-            else if (_shards.Displaced.IsCompleted && !stopped.IsCompleted)
-            {
-                Leave(await Service!.Pump.PlaceAsync(await _shards.Displaced)
-                    ?? "this node has joined a cluster with a different shard layout: restart it");
-            }
+            Leave(Outdated.Advice);
+            Outdated.Replace();
         }
         catch (IOException error)
         {
@@ -89,56 +97,42 @@ internal sealed class AgreedTimeSeries(NodeContext node) : TimeSeriesHosting(nod
         }
         catch (OperationCanceledException) when (Stopping.IsCancellationRequested)
         {
-            // The node stopped while it was waiting for its peers.
-        }
-        finally
-        {
-            Served.TrySetResult();
+            // The node stops.
         }
     }
 
-    /// <summary>Switches from serving alone to serving in the cluster. Returns the reason on failure.</summary>
-    private async Task<string?> JoinAsync(
-        ShardPlacement placement, Func<(WriteCoordinator?, string)> share, TimeProvider time)
+    /// <summary>Returns the reason if the store has no place in that map's cluster.</summary>
+    private async Task<string?> PlaceAsync(ShardRouter map)
     {
-        var isFirstJoin = Service!.Store.Placement is null;
-        var others = isFirstJoin ? await AskOwnersAsync(time) : null;
-        if (await Service.Pump.PlaceAsync(placement, others) is { } misplaced)
+        var cluster = map.Ownership.Cluster;
+        var isNewcomer = Service!.Store.Placement is null || _shards.IsForeignTo(cluster);
+        var others = isNewcomer ? await AskOwnersAsync(cluster) : null;
+        if (Node.Cluster.Topology is var topology && topology.ClusterId != cluster)
         {
-            return misplaced;
+            return null;
         }
 
-        var (coordinator, refusal) = share();
-        if (coordinator is null)
-        {
-            return refusal;
-        }
-
-        if (isFirstJoin)
-        {
-            // A new cluster's owners start one by one, and the first would find no peer to replicate to.
-            await Peers!.AwaitStartingAsync(Patience, Stopping.Token);
-        }
-
-        await Looked;
-        Api.Open(Service, coordinator);
-        Served.TrySetResult();
-        return null;
+        var horizon = topology.Schema.Horizon;
+        var position = isNewcomer ? new SchemaPosition(cluster, Index: 0, Confirmed: horizon, horizon) : null;
+        var refusal = await Service.Pump.PlaceAsync(map.Placement, others, position);
+        _shards.Look();
+        WakeSyncers();
+        return refusal;
     }
 
     /// <summary>Fetches the schema that the other owners agreed on; null if this node is the first.</summary>
     /// <remarks>Owners that start together take turns, so that none overrides a schema it has not seen.</remarks>
-    private async Task<SchemaRegisters?> AskOwnersAsync(TimeProvider time)
+    private async Task<SchemaRegisters?> AskOwnersAsync(ClusterId cluster)
     {
-        for (var began = time.GetTimestamp(); ;)
+        var began = Node.Time.GetTimestamp();
+        while (_shards.Offered is { } map && map.Ownership.Cluster == cluster)
         {
-            var now = Shards;
-            var owners = now.Nodes.Where(each => now.ShardsOf(each.Id).Any()).ToList(); // by id
-            var before = owners.TakeWhile(owner => owner.Id != now.Self).Reverse().ToList();
+            var owners = map.Nodes.Where(each => map.ShardsOf(each.Id).Any()).ToList(); // by id
+            var before = owners.TakeWhile(owner => owner.Id != map.Self).Reverse().ToList();
             var isOwner = before.Count < owners.Count;
-            if (before.Count == 0 || (isOwner && time.GetElapsedTime(began) > Patience))
+            if (before.Count == 0 || (isOwner && Node.Time.GetElapsedTime(began) > Patience))
             {
-                return null;
+                break;
             }
 
             foreach (var owner in isOwner ? before[..1] : before)
@@ -149,33 +143,15 @@ internal sealed class AgreedTimeSeries(NodeContext node) : TimeSeriesHosting(nod
                 }
             }
 
-            await Task.Delay(Look / 10, Stopping.Token);
+            await Task.Delay(AskPause, Stopping.Token);
         }
-    }
 
-    private async Task ServeAloneAsync(TimeProvider time)
-    {
-        for (var isOpen = false; !_shards.Needed.IsCompleted && !Stopping.IsCancellationRequested;)
-        {
-            if (!isOpen && Api.Status.NotJoined() is null && _shards.IsAlone)
-            {
-                isOpen = true;
-                Api.Open(Service!);
-            }
-
-            Served.TrySetResult();
-            if (Service!.Store.SeriesCount > 0)
-            {
-                _shards.Join();
-            }
-
-            await Task.WhenAny(_shards.Needed, Polling.NextAsync(time, Look, Stopping.Token));
-        }
+        return null;
     }
 
     private void Leave(string reason)
     {
-        _shards.Leave();
         Close(reason);
+        _shards.Leave();
     }
 }

@@ -27,10 +27,9 @@ internal static class ContinuousHosting
                     now.Self, [.. now.Nodes.Select(each => each.Id).Where(id => id == now.Self || isUp(id))],
                     mayWrite && (now.Nodes.Count == 1 || hasCaughtUp()));
             },
-            Cluster = () => api.Coordinator is null ? null : (map(), peers),
-            Name = () => api.Coordinator is not null && map().Find(node.Cluster.Self) is { } self
-                ? self.Name
-                : new HostPort(node.Config.Bind, node.Config.RespPort).ToString(),
+            Cluster = () => (map(), peers),
+            Name = () =>
+                map().Find(node.Cluster.Self)?.Name ?? new HostPort(node.Config.Bind, node.Config.RespPort).ToString(),
             Ran = (query, took, lagSeconds) =>
             {
                 if (query.Last.Error.Length > 0)

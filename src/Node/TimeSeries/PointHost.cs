@@ -8,10 +8,11 @@ using Trefoil.TimeSeries.Service;
 namespace Trefoil.Node.TimeSeries;
 
 /// <summary>A node as its writes of points see it.</summary>
-internal sealed class PointHost(NodeContext context, Func<ShardRouter> shards, Func<Task<bool>> becomeSoleOwner)
-    : IPointHost
+internal sealed class PointHost(NodeContext context, IShardSource source) : IPointHost
 {
-    public ShardRouter Shards => shards();
+    public ShardRouter Shards => source.Shards;
+
+    public Task Serving => source.Serving;
 
     public RoleGate Role => context.Role.StoredPoints;
 
@@ -24,7 +25,7 @@ internal sealed class PointHost(NodeContext context, Func<ShardRouter> shards, F
 
     public string? ClockRefusal() => context.Status.Clock.AdmitPoints();
 
-    public Task<bool> BecomeSoleOwnerAsync() => becomeSoleOwner();
+    public void NeedShards() => source.NeedShards();
 
     public bool IsUp(NodeId node) => context.Cluster.IsUp(node);
 

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Trefoil.Node.Configuration;
-using Trefoil.Node.Context;
 using Trefoil.Node.Hints;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
@@ -27,16 +26,6 @@ internal sealed class PointReplication : IAsyncDisposable
     private PointReplication(PointPeers peers, HintKeeper hints, WriteCoordinator coordinator) => (_peers, _hints, Coordinator) = (peers, hints, coordinator);
 
     public WriteCoordinator Coordinator { get; }
-
-    /// <summary>Why the stored hints cannot be used; null if they can.</summary>
-    /// <remarks>A member opens them only once it is placed, which is too late to refuse the start.</remarks>
-    public static string? HintProblem(NodeContext node)
-    {
-        var opened = node.Disk.List(Hints).Count == 0 ? null
-            : HintStore.Open(node.Disk, Hints, node.Config.Hints, mayExpire: () => false, node.Random.Fork());
-        (opened as HintOpenResult.Opened)?.Store.Dispose();
-        return opened is HintOpenResult.Refused refused ? HintKeeper.Refusal(refused, Hints) : null;
-    }
 
     /// <summary>Opens the hints and starts to deliver them. Returns null and the reason if they are damaged.</summary>
     public static PointReplication? Start(

@@ -17,13 +17,14 @@ using Trefoil.TimeSeries.Sync;
 
 namespace Trefoil.Node.TimeSeries;
 
-/// <summary>Anti-entropy repair in a multi-node cluster: of points with the other owners of each shard, and of the
-/// schema with every node.</summary>
+/// <summary>Anti-entropy repair: of points with the other owners of each shard, and of the schema with every
+/// node.</summary>
 internal sealed class ShardSyncing(
     NodeContext node, TimeSeriesService service, Func<ShardRouter> map, ClockFile clock, Stack<Func<ValueTask>> stops)
 {
     private Func<ShardNode, SyncStep, CancellationToken, Task<SyncAnswer>> _askSchema = null!;
     private Func<ShardNode, ShardStep, CancellationToken, Task<ShardAnswer>> _askPoints = null!;
+    private Action? _wake;
 
     /// <summary>The failure detector's verdict on a peer.</summary>
     public required Func<NodeId, bool> IsUp { get; init; }
@@ -61,11 +62,9 @@ internal sealed class ShardSyncing(
     /// <summary>Serves anti-entropy repair of points, and starts it once <paramref name="after"/> completes.</summary>
     public ShardSyncer Start(Task after)
     {
-        var placement = map().Placement;
-        var answers = new ShardAnswers(service, placement, clock.Observe);
+        var answers = new ShardAnswers(service, clock.Observe);
         var calls = PeerCalls.NewClient(node);
         stops.Push(Shutdown.Step(calls.Dispose));
-        var client = new ShardClient(calls, node.Cluster.Self, placement);
         _askPoints = (peer, step, ended) =>
             step.Side == SyncSide.Local ? answers.AnswerAsync(step.Request, ended) : AskAsync(peer.Rpc, step.Request, ended);
         var syncer = new ShardSyncer(
@@ -81,14 +80,21 @@ internal sealed class ShardSyncing(
             NewPrng(), node.Time, after, Tell);
         stops.Push(syncer.DisposeAsync);
         WakeOnNewMap(syncer.Wake);
-        node.Calls.Add(new ShardCalls(answers.AnswerAsync, syncer.Asked, placement) { Self = map().Self }.Handlers);
+        node.Calls.Add(new ShardCalls(answers.AnswerAsync, syncer.Asked, map).Handlers);
         node.Kind.OnPeerLost(syncer.Repair);
         return syncer;
 
-        async Task<ShardAnswer> AskAsync(HostPort peer, ShardRequest request, CancellationToken ended) =>
-            await node.Cluster.UnlessDeadAsync(peer, client.AskAsync(peer, request, ended), node.Time)
-            ?? new ShardAnswer.Refused($"{peer} is down");
+        async Task<ShardAnswer> AskAsync(HostPort peer, ShardRequest request, CancellationToken ended)
+        {
+            var now = map();
+            var asking = new ShardClient(calls, now.Self, now.Placement).AskAsync(peer, request, ended);
+            return await node.Cluster.UnlessDeadAsync(peer, asking, node.Time)
+                ?? new ShardAnswer.Refused($"{peer} is down");
+        }
     }
+
+    /// <summary>Lets whatever has been started look at the map again.</summary>
+    public void Wake() => _wake?.Invoke();
 
     /// <summary>Pulls the schema and all points of some shards from a peer, even the newest; false on error.</summary>
     public async Task<bool> PullAsync(ShardNode peer, IReadOnlySet<int> shards, CancellationToken ended)
@@ -120,6 +126,7 @@ internal sealed class ShardSyncing(
     /// <summary><see cref="AgreedShards"/> subscribed earlier, so it has the new map by then.</summary>
     private void WakeOnNewMap(Action wake)
     {
+        _wake += wake;
         node.Cluster.TopologyChanged += wake;
         stops.Push(Shutdown.Step(() => node.Cluster.TopologyChanged -= wake));
         wake();

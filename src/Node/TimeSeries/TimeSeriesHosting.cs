@@ -30,7 +30,7 @@ namespace Trefoil.Node.TimeSeries;
 
 /// <summary>The time-series model of a node. Each kind of cluster adds where the shards come from.</summary>
 internal abstract class TimeSeriesHosting(NodeContext node)
-    : IDataModel, IOpenPoints, IReplicationProbe, IAsyncDisposable
+    : IDataModel, IOpenPoints, IReplicationProbe, IShardSource, IAsyncDisposable
 {
     private const string Log = "wal/ts";
     private const string Clock = "hlc-ts";
@@ -49,6 +49,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
     private RpcClient? _calls;
     private Gatherer? _gatherer;
     private BarrierDriver? _barriers;
+    private ShardSyncing _syncing = null!;
     private volatile ShardSyncer? _syncer;
 
     public abstract DeletionProgress? Deletions { get; }
@@ -57,16 +58,15 @@ internal abstract class TimeSeriesHosting(NodeContext node)
 
     long IReplicationProbe.HintBytes => _replication!.Coordinator.HintBytes();
 
-    /// <summary>The newest map.</summary>
-    protected abstract ShardRouter Shards { get; }
+    public abstract ShardRouter Shards { get; }
+
+    public abstract Task Serving { get; }
 
     protected NodeContext Node => node;
 
     protected Stack<Func<ValueTask>> Stops { get; } = new();
 
     protected CancellationTokenSource Stopping { get; } = new();
-
-    protected TaskCompletionSource Served { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Opens and closes the routes, until the node stops.</summary>
     protected Task Following { get; set; } = Task.CompletedTask;
@@ -129,6 +129,10 @@ internal abstract class TimeSeriesHosting(NodeContext node)
 
     public abstract string? Refusal(DeletionProgress? caller);
 
+    public virtual void NeedShards()
+    {
+    }
+
     /// <summary>Stops the store's users, closes the port, commits pending writes, then closes the store.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -166,10 +170,8 @@ internal abstract class TimeSeriesHosting(NodeContext node)
     {
     }
 
-    /// <summary>Begins to serve. <paramref name="share"/> starts replication, or says why it cannot.</summary>
-    protected abstract StartFailure? Serve(Func<(WriteCoordinator?, string)> share);
-
-    protected abstract Task<bool> BecomeSoleOwnerAsync();
+    /// <summary>Begins to serve. <paramref name="share"/> starts the exchange with peers, and is called once.</summary>
+    protected abstract void Serve(Action share);
 
     protected abstract SchemaView NewSchemaView();
 
@@ -181,6 +183,9 @@ internal abstract class TimeSeriesHosting(NodeContext node)
     /// <summary>Tells the cluster whether to give this node shards, and how its points are placed already.</summary>
     protected void Announce(bool isOn, ShardPlacement? placement) =>
         node.Kind.Tell(new ControlInput.KeepsRanges(RangeKind.TimeSeries, isOn) { Placement = placement });
+
+    /// <summary>Call it when <see cref="Shards"/> has changed although the topology has not.</summary>
+    protected void WakeSyncers() => _syncing.Wake();
 
     /// <summary>Stops serving time series and leaves their data in place. The node keeps running.</summary>
     protected void Close(string reason)
@@ -228,11 +233,6 @@ internal abstract class TimeSeriesHosting(NodeContext node)
         }
 
         Stops.Push(clock.DisposeAsync);
-        if (PointReplication.HintProblem(node) is { } problem)
-        {
-            return StartFailure.Failed(problem);
-        }
-
         _hold = node.Status.Room.Holds.Open(node.Disk, Log, HoldReport.Points, () => node.Cluster.Self);
         var (options, storeHost) = (Prepare(NewStoreOptions()), new PointStoreHost(node, _reclaimer!));
         var opened = ModelStore.Points.TryRead(
@@ -246,21 +246,27 @@ internal abstract class TimeSeriesHosting(NodeContext node)
         FindShards(store);
         Func<ShardRouter> shards = () => Shards;
         Connect(store, shards, clock);
-        Service = NewService(store, new PointHost(node, shards, BecomeSoleOwnerAsync), clock);
-        var syncing = new ShardSyncing(node, Service, shards, clock, Stops)
+        Service = NewService(store, new PointHost(node, this), clock);
+        var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
+        _replication = PointReplication.Start(
+            Service, shards, clock.Read, _config, _log, node.Disk, random, time, node.DiskFailed,
+            () => PeerCalls.NewClient(node), out refusal);
+        if (_replication is null)
+        {
+            return StartFailure.Failed(refusal);
+        }
+
+        _syncing = new ShardSyncing(node, Service, shards, clock, Stops)
         {
             IsUp = IsUp,
             Outdated = Outdated,
             View = NewSchemaView,
         };
-        ServeBackups(syncing, shards);
+        Api.Open(Service, _replication.Coordinator);
+        ServeBackups(shards);
         _continuous = ContinuousHosting.Start(node, Api, Service, Peers!, shards, IsUp, HasCaughtUp);
         node.Points = this;
-        if (Serve(() => (Share(syncing, shards, clock, out var reason), reason)) is { } unserved)
-        {
-            return unserved;
-        }
-
+        Serve(() => Share(clock));
         NodeLog.TimeSeriesReady(
             _log, new HostPort(_config.Bind, _config.LineProtocolPort).ToString(), (long)time.GetElapsedTime(began).TotalMilliseconds, report.Replayed, report.TornBytes);
         return null;
@@ -310,33 +316,22 @@ internal abstract class TimeSeriesHosting(NodeContext node)
             Barriers = _barriers,
         };
 
-    private void ServeBackups(ShardSyncing syncing, Func<ShardRouter> shards)
+    private void ServeBackups(Func<ShardRouter> shards)
     {
         _backup = new PointBackupCalls(node, Api, Service!, shards, async (peer, shared, ended) =>
-            IsUp(peer.Id) && await syncing.PullAsync(peer, shared, ended));
+            IsUp(peer.Id) && await _syncing.PullAsync(peer, shared, ended));
         _backup.Add();
     }
 
-    /// <summary>Starts replication with peers. Returns the write coordinator, or null and the reason.</summary>
-    private WriteCoordinator? Share(ShardSyncing syncing, Func<ShardRouter> shards, ClockFile clock, out string refusal)
+    /// <summary>Takes the calls of peers, and starts anti-entropy repair.</summary>
+    private void Share(ClockFile clock)
     {
-        var (service, time, placement) = (Service!, node.Time, shards().Placement);
-        var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
-        _replication = PointReplication.Start(
-            service, shards, clock.Read, _config, _log, node.Disk, random, time, node.DiskFailed,
-            () => PeerCalls.NewClient(node), out refusal);
-        if (_replication is null)
-        {
-            return null;
-        }
-
         // Calls end before the store that they read is closed.
-        node.Calls.Add([.. PointService.Handlers(service, placement, clock.Observe), .. _gatherer!.Handlers]);
+        node.Calls.Add([.. PointService.Handlers(Service!, clock.Observe), .. _gatherer!.Handlers]);
         Stops.Push(node.Calls.DisposeAsync);
         node.Barriers.Open(RangeKind.TimeSeries, _barriers!);
-        Looked = syncing.StartSchema(Peers!, _replication.Coordinator.HintBytes).Looked;
-        _syncer = syncing.Start(Looked);
+        Looked = _syncing.StartSchema(Peers!, _replication!.Coordinator.HintBytes).Looked;
+        _syncer = _syncing.Start(Looked);
         node.Probes.TimeSeries.Replication = this;
-        return _replication.Coordinator;
     }
 }

@@ -43,7 +43,7 @@ internal sealed class Ownership
     /// <summary>The <see cref="SchemaLog.Index"/> when this map was made. It is 0 for claims.</summary>
     public ulong SchemaIndex { get; private init; }
 
-    /// <summary>The other members with time series, if a majority of all acknowledges each change of the schema.</summary>
+    /// <summary>The other members with time series, if they can acknowledge a schema change without this one.</summary>
     public IReadOnlyList<NodeId> SchemaPeers { get; init; } = [];
 
     /// <summary>Whether any other node owns a range.</summary>
@@ -68,9 +68,7 @@ internal sealed class Ownership
         {
             Cluster = topology.ClusterId,
             SchemaIndex = kind == RangeKind.TimeSeries ? topology.Schema.Index : 0,
-            SchemaPeers = kind == RangeKind.TimeSeries && topology.MinCopies() > 1
-                ? [.. topology.Machines.Where(topology.HasPointsOn).Select(node => node.Id).Where(id => id != self)]
-                : [],
+            SchemaPeers = kind == RangeKind.TimeSeries ? SchemaPeersOf(topology, self) : [],
             HasCommonSet = kind == RangeKind.Assertions,
             ReplaceAfter = RangeSettings.Of(topology, kind).ReplaceAfter,
             Withdrawn = [.. topology.Machines.Where(node => !node.Keeps(kind)).Select(node => node.Id)],
@@ -84,4 +82,10 @@ internal sealed class Ownership
 
     private static bool StartsBeforeEnd(RangeDescriptor range, RangeDescriptor other) =>
         other.End.IsEmpty || range.Start.Span.SequenceCompareTo(other.End.Span) < 0;
+
+    /// <summary>A majority of two nodes is both, so one of them has every change and can answer alone.</summary>
+    private static NodeId[] SchemaPeersOf(Topology topology, NodeId self) =>
+        topology.OrdersSchema() && (topology.Machines.Count > 2 || topology.MinCopies() > 1)
+            ? [.. topology.Machines.Where(topology.HasPointsOn).Select(node => node.Id).Where(id => id != self)]
+            : [];
 }

@@ -40,7 +40,7 @@ internal sealed class ShardRouter
     /// <summary>The fewest nodes on which a write is acknowledged, whatever level it asks for.</summary>
     internal int MinCopies { get; init; } = 1;
 
-    /// <summary>The cluster is too small for Raft to order its schema, although <see cref="MinCopies"/> is two.</summary>
+    /// <summary>The cluster has only two nodes, and <see cref="MinCopies"/> is two.</summary>
     internal bool IsPair { get; init; }
 
     /// <summary>Whether a write at the default level needs a second node, whichever shard it is for.</summary>
@@ -115,13 +115,10 @@ internal sealed class ShardRouter
         };
     }
 
-    /// <summary>A node by itself: one shard, which it keeps.</summary>
-    public static ShardRouter Alone(NodeId self, NodeEndpoints endpoints) => new(
-        self, new ShardPlacement(new ShardingStrategy.BySeries(), 1), ReplicationMode.Quorum, [new ShardNode(self, self.ToString(), endpoints)],
-        [new Shard(0, self, ShardNode.LineProtocolOf(endpoints), [], ShardState.Active)]);
-
-    /// <summary>The same shards while nobody is known to keep them: reads and writes are refused, to be tried again.</summary>
-    public ShardRouter Closed(NodeId self) => new(self, Placement, Mode, [], _shards.Select(shard => new Shard(shard.Id, NodeId.None, default, [], ShardState.Offline)));
+    /// <summary>Shards that nobody is known to keep: reads and writes are refused, to be tried again.</summary>
+    public static ShardRouter Closed(NodeId self, ShardPlacement placement) => new(
+        self, placement, ReplicationMode.Quorum, [],
+        Enumerable.Range(0, placement.ShardCount).Select(id => new Shard(id, NodeId.None, default, [], ShardState.Offline)));
 
     /// <summary>The shard that a point is in; see <see cref="ShardPlacement.ShardOf"/>.</summary>
     public Shard Route(ulong measurement, ulong series, long timeNs) => _shards[Placement.ShardOf(measurement, series, timeNs)];

@@ -21,7 +21,7 @@ internal sealed class PointComparisons(SimulatedNode node, Simulation world, Prn
     public void Start()
     {
         _comparisons = new(random, node.Points.Barriers.Round, peer => world.Nodes[world.Points.Map.NodeOf(peer)].Up);
-        _contents = new ShardContents(node.Points.Store, node.Points.Map.Placement);
+        _contents = new ShardContents(node.Points.Store);
     }
 
     public void Turn()

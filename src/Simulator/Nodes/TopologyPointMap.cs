@@ -54,11 +54,8 @@ internal sealed class TopologyPointMap(Simulation world, Prng random) : PointMap
 
         var router = ShardRouter.Of(topology, self);
         var wasPlaced = router is not null || (last is { WasPlaced: true } && last.Seen.Life == node.Life);
-        return _views[node.Index] = new View(seen, router ?? Closed(self), wasPlaced);
+        return _views[node.Index] = new View(seen, router ?? ShardRouter.Closed(self, Placement), wasPlaced);
     }
-
-    private ShardRouter Closed(NodeId self) => new(self, Placement, Mode, [], Enumerable.Range(0, Placement.ShardCount)
-        .Select(shard => new Shard(shard, NodeId.None, default, [], ShardState.Offline)));
 
     private sealed record View(
         (uint Life, MetaRange Shards, IReadOnlyList<NodeRecord> Nodes, IReadOnlyList<Setting> Settings) Seen,

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
-using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
@@ -12,22 +11,21 @@ using Trefoil.Wire.Grpc;
 namespace Trefoil.TimeSeries.Cluster;
 
 /// <summary>Stores points that other nodes accepted.</summary>
-internal sealed class PointCalls(TimeSeriesService service, ShardPlacement? placement, Action<HybridTime> observe)
+internal sealed class PointCalls(TimeSeriesService service, Action<HybridTime> observe)
 {
     /// <summary>Refuses versions further ahead of our clock (ms), since no later write could replace them.</summary>
     public const long MaxAheadMs = 10 * 60 * 1000;
 
     private const int MostKept = 64;
     private static readonly TimeSpan SchemaWait = TimeSpan.FromSeconds(8); // within the sender's timeout
-    private readonly string _placement = PlacementCodec.Describe(placement);
     private readonly ConcurrentBag<PointBatch> _idle = []; // MostKept, about
 
     /// <summary>Stores each write independently. Writes that arrive together share a commit.</summary>
     public async Task<RpcAnswer<StorePointsResponse>> StoreAsync(StorePointsRequest request, CancellationToken ended)
     {
-        if (request.Placement != _placement)
+        if (PointMessages.Mismatch(request.Placement, service.Store.Placement) is { } mismatch)
         {
-            return new GrpcStatus(GrpcCode.FailedPrecondition, $"the sender has {request.Placement}, this node {_placement}: they must be the same on all nodes");
+            return mismatch;
         }
 
         if (!await service.ReachesSchemaAsync(request.SchemaIndex, SchemaWait))

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Quorums;
+using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
@@ -131,6 +132,11 @@ internal static class PointMessages
         PointStatus.ClockAhead => new ReplicationError.ReplicationFailed("the clocks of the nodes are more than ten minutes apart"),
         _ => new ReplicationError.Serialization("it cannot read the points"),
     };
+
+    /// <summary>The refusal of a call whose sender places points in another way; null if it does not.</summary>
+    public static GrpcStatus? Mismatch(string sender, ShardPlacement? placement) =>
+        PlacementCodec.Describe(placement) is var here && here == sender ? null : new GrpcStatus(
+            GrpcCode.FailedPrecondition, $"the sender has {sender}, this node {here}: they must be the same on all nodes");
 
     /// <summary>Why a call brought nothing.</summary>
     public static ReplicationError Read(GrpcStatus status) => status.Code switch

@@ -1,6 +1,5 @@
 using Trefoil.Primitives;
 using Trefoil.Rpc;
-using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Service;
 
 namespace Trefoil.TimeSeries.Cluster;
@@ -10,9 +9,9 @@ internal static class PointService
 {
     /// <summary>Creates the RPC handlers. <paramref name="observe"/> receives the versions of remote writes, so that
     /// later local writes supersede them.</summary>
-    public static IReadOnlyList<RpcHandler> Handlers(TimeSeriesService service, ShardPlacement? placement, Action<HybridTime> observe)
+    public static IReadOnlyList<RpcHandler> Handlers(TimeSeriesService service, Action<HybridTime> observe)
     {
-        var points = new PointCalls(service, placement, observe);
+        var points = new PointCalls(service, observe);
         return
         [
             RpcHandler.Unary(PointMethods.StorePoints, points.StoreAsync),

@@ -140,7 +140,7 @@ internal sealed class WriteCoordinator
 
         var types = new NewFields(target, _service.Store.MaxFields);
         var fields = types.Find(request.Batch);
-        var mayMeetOtherTypes = _service.Store.Position is not null && _router() is { MinCopies: 1 } or { IsPair: true };
+        var mayMeetOtherTypes = _service.Store.Position is not null && _service.Schema is not { IsOrdered: true };
         request = request with
         {
             Policy = target.Settings.Name,

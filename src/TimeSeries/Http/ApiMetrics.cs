@@ -49,7 +49,7 @@ internal sealed class ApiMetrics
         metrics.Gauge(Prefix + "queries", "Running queries.", () => Service?.Queries.Running.Count);
         metrics.Counter(
             Prefix + "replaced_types_total", "Fields whose type was replaced by the one that the cluster agreed on.",
-            () => Coordinator is null ? null : Service!.Store.ReplacedTypes);
+            () => Service?.Store.ReplacedTypes);
         metrics.Counter(
             Prefix + "too_few_copies_total", "Writes that did not reach their consistency level in time.",
             () => Coordinator?.TooFew);

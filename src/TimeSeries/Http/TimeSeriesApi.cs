@@ -29,14 +29,12 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
     ]);
 
     private const int MaxHeader = 1000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10); // of a request that is held
     private readonly Action<string, Exception> _failed;
     private readonly ApiMetrics _metrics = new();
     private readonly RequestMetrics _requests;
     private readonly CancellationTokenSource _stopping = new();
     private volatile Opened? _opened;
     private volatile string? _closed; // why
-    private volatile TaskCompletionSource? _held;
 
     /// <summary>Creates the API. <paramref name="failed"/> receives any exception that ends a request.</summary>
     public TimeSeriesApi(PortStatus status, Action<string, Exception> failed) =>
@@ -57,8 +55,8 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <summary>How long queries may still run after <see cref="Stop"/>.</summary>
     internal TimeSpan Grace { get; init; }
 
-    /// <summary>Null on a standalone node.</summary>
-    internal WriteCoordinator? Coordinator => _metrics.Coordinator;
+    /// <summary>Known from <see cref="Open"/> on.</summary>
+    internal WriteCoordinator Coordinator => _metrics.Coordinator!;
 
     /// <summary>Used only for metrics.</summary>
     internal ContinuousRunner? Continuous
@@ -68,20 +66,10 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
     }
 
     /// <summary>Refuses all further requests with this reason.</summary>
-    public void Close(string reason)
-    {
-        _closed = reason;
-        _held?.TrySetResult();
-    }
+    public void Close(string reason) => _closed = reason;
 
-    /// <summary>Holds requests until <see cref="Open"/> while the cluster agrees on shard ownership. They are refused
-    /// after a few seconds.</summary>
-    public void Hold() => _held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    /// <summary>Starts serving after recovery. Call it again, with the same <paramref name="service"/>, when a
-    /// standalone node joins a cluster. A null <paramref name="coordinator"/> means that all points are stored
-    /// locally.</summary>
-    public void Open(TimeSeriesService service, WriteCoordinator? coordinator = null)
+    /// <summary>Starts serving after recovery.</summary>
+    public void Open(TimeSeriesService service, WriteCoordinator coordinator)
     {
         (_metrics.Service, _metrics.Coordinator) = (service, coordinator);
         service.Queries.Sink = async (database, policy, batch) =>
@@ -91,16 +79,14 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
                 throw new QueryFailure(role);
             }
 
-            var result = await (coordinator?.Write(database, policy, batch, null, WriteRoute.Deadline).Done
-                ?? service.WriteAsync(database, policy, batch));
+            var result = await coordinator.Write(database, policy, batch, null, WriteRoute.Deadline).Done;
             _metrics.Count(result, (result as Store.WriteResult.Stored)?.Refused ?? 0);
             return result;
         };
         _opened = new Opened(
             service,
             new WriteRoute(service, coordinator, _metrics, Limits),
-            _opened?.Query ?? new QueryRoute(service, Limits.MaxQueries, _stopping.Token));
-        _held?.TrySetResult();
+            new QueryRoute(service, Limits.MaxQueries, _stopping.Token));
     }
 
     /// <summary>Ends queries. Writes are served until the port is closed.</summary>
@@ -233,9 +219,10 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
                 return null;
         }
 
-        if (_held is { Task.IsCompleted: false } held && Status.NotJoined() is null)
+        if (Serving is { IsCompleted: false } serving && (_closed ?? Status.NotJoined()) is null)
         {
-            await held.Task.WaitAsync(Patience, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await serving.WaitAsync(TimeSeriesService.ShardWait, context.RequestAborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         var stall = Status.Disk.Enter(context, out var entry);
@@ -293,9 +280,11 @@ internal sealed class TimeSeriesApi : IDisposable, IHttpApi
     /// <summary>Why requests are refused now; null if they are served.</summary>
     internal string? Obstacle =>
         (_closed ?? Status.NotJoined()) is { } reason ? reason
-        : _held is { Task.IsCompleted: false } ? "time-series shards are not assigned yet: try again"
-        : _opened is null ? "starting: loading points from disk"
-        : null;
+        : Serving is not { } serving ? "starting: loading points from disk"
+        : !serving.IsCompleted ? TimeSeriesService.Unassigned
+        : _closed; // A node that has left no longer waits for shards.
+
+    private Task? Serving => _opened?.Service.Host.Serving;
 
     /// <summary>The InfluxDB 2 health check, for load balancers.</summary>
     private Task HealthAsync(HttpContext context)

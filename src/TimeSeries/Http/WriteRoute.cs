@@ -17,11 +17,11 @@ namespace Trefoil.TimeSeries.Http;
 /// Prometheus' samples.
 /// </summary>
 /// <param name="service">This node's store.</param>
-/// <param name="coordinator">Sends points to who keeps them; null: that is this node alone.</param>
+/// <param name="coordinator">Sends points to their owners.</param>
 /// <param name="metrics">Counted in.</param>
 /// <param name="limits">On bodies.</param>
 internal sealed class WriteRoute(
-    TimeSeriesService service, WriteCoordinator? coordinator, ApiMetrics metrics, PortLimits limits)
+    TimeSeriesService service, WriteCoordinator coordinator, ApiMetrics metrics, PortLimits limits)
 {
     public const string SamplesPath = "/api/v1/prom/write";
 
@@ -88,7 +88,7 @@ internal sealed class WriteRoute(
 
         return service.Host.ClockRefusal();
 
-        bool NeedsPeer() => coordinator?.NeedsPeer(target.Consistency) == true;
+        bool NeedsPeer() => coordinator.NeedsPeer(target.Consistency);
     }
 
     /// <summary>Stores what can be; null if that was everything.</summary>
@@ -241,18 +241,9 @@ internal sealed class WriteRoute(
         }
     }
 
-    private PendingWrite Write(WriteTarget target, PointBatch batch)
-    {
-        if (batch.Count > 0 && coordinator is not null)
-        {
-            return coordinator.Write(target.Database, target.RetentionPolicy, batch, target.Consistency, CopyDeadline);
-        }
-
-        var stored = batch.Count > 0
-            ? service.WriteAsync(target.Database, target.RetentionPolicy, batch)
-            : Task.FromResult<WriteResult>(new WriteResult.Stored(0, 0, []));
-        return new PendingWrite(stored, stored);
-    }
+    private PendingWrite Write(WriteTarget target, PointBatch batch) => batch.Count > 0
+        ? coordinator.Write(target.Database, target.RetentionPolicy, batch, target.Consistency, CopyDeadline)
+        : PendingWrite.Of(new WriteResult.Stored(0, 0, []));
 
     private static Refusal? AnswerTo(WriteResult result)
     {

@@ -21,7 +21,7 @@ internal sealed record SchemaView(ShardRouter Map, Topology Topology, bool IsSta
     public IEnumerable<ShardNode> Peers => Map.Nodes.Where(node => node.Id != Map.Self);
 
     /// <summary>Whether Raft orders the changes. Otherwise every node makes its own, and they merge.</summary>
-    public bool IsOrdered => HasLevel && Topology.MinCopies() > 1;
+    public bool IsOrdered => !IsStatic && HasLevel && Topology.OrdersSchema();
 
     /// <summary>Whether a change of the default policy that a member has missed is fenced before it is answered.</summary>
     public bool FencesOldDefaults => IsOrdered && FeatureLevel.Of(Topology) >= FeatureLevel.DefaultFences;
@@ -39,5 +39,5 @@ internal sealed record SchemaView(ShardRouter Map, Topology Topology, bool IsSta
 
     /// <summary>Whether every quorum of every shard includes one of these nodes, where writes need two copies.</summary>
     public bool MeetsAllQuorums(IReadOnlySet<NodeId> nodes) =>
-        Map.MinCopies == 1 || Map.Shards.All(shard => 2 * shard.Owners.Count(nodes.Contains) >= shard.Owners.Count);
+        !Map.NeedsSecondNode || Map.Shards.All(shard => 2 * shard.Owners.Count(nodes.Contains) >= shard.Owners.Count);
 }

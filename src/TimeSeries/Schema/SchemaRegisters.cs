@@ -12,7 +12,7 @@ internal readonly record struct SchemaMerge(bool IsNews, SchemaRecord? Newer);
 /// <summary>What this node knows of all that nodes must agree on: databases, retention policies, types of fields, and what was dropped.</summary>
 /// <remarks>
 /// A set of records that converges (a state-based CRDT; Shapiro et al. 2011): nodes that have had the same records, in any order and any number of
-/// times, hold the same. A managed cluster puts only committed records into it. One owner.
+/// times, hold the same. A cluster with Raft puts only committed records into it. One owner.
 /// </remarks>
 internal sealed class SchemaRegisters
 {
@@ -61,6 +61,10 @@ internal sealed class SchemaRegisters
 
     /// <summary>The records of a database, in order.</summary>
     public IEnumerable<SchemaRecord> Of(string database) => _databases.TryGetValue(database, out var records) ? records.Values : [];
+
+    /// <summary>Whether both have been in one cluster, as a record with the same time and origin shows.</summary>
+    public bool SharesRecordWith(SchemaRegisters other) =>
+        Records.Any(record => other.Find(SchemaKey.Of(record)) == record);
 
     /// <summary>Takes a record in, if it counts.</summary>
     public SchemaMerge Merge(SchemaRecord record)

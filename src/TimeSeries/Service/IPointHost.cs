@@ -10,6 +10,9 @@ internal interface IPointHost
     /// <summary>The current shards, whose states may forbid a deletion.</summary>
     ShardRouter Shards { get; }
 
+    /// <summary>Completes when requests need not wait for the cluster to agree on the owners of its shards.</summary>
+    Task Serving { get; }
+
     /// <summary>Closed by the cluster's role alone, because a restore writes as clients do.</summary>
     RoleGate Role { get; }
 
@@ -25,8 +28,8 @@ internal interface IPointHost
     /// <summary>Why the clock refuses a write or change now; null if it does not. Call it before each.</summary>
     string? ClockRefusal();
 
-    /// <summary>Has the cluster record this node as the only owner. False if other nodes have joined first.</summary>
-    Task<bool> BecomeSoleOwnerAsync();
+    /// <summary>Has shards defined if the node is alone and has none yet. <see cref="Serving"/> then waits.</summary>
+    void NeedShards();
 
     /// <summary>The failure detector's verdict on a node.</summary>
     bool IsUp(NodeId node);

@@ -4,7 +4,6 @@ using Trefoil.Rpc.Barriers;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Gather;
-using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
@@ -17,9 +16,11 @@ internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
 {
     private const long NsPerTick = 100;
 
-    private static readonly TimeSpan OwnerWait = TimeSpan.FromSeconds(5);
-    private static readonly WriteResult.TooFewCopies Unassigned =
-        new(new(0, 1), "the shards are being assigned: nothing was stored, retry in a second");
+    /// <summary>Why a request is refused after <see cref="AwaitShardsAsync"/> has failed.</summary>
+    public const string Unassigned = "time-series shards are not assigned yet: try again";
+
+    /// <summary>How long a request waits for the shards.</summary>
+    public static readonly TimeSpan ShardWait = TimeSpan.FromSeconds(10);
 
     private readonly TimeProvider _time;
     private readonly SchemaPeers? _peers;
@@ -42,7 +43,7 @@ internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
         pump ??= new();
         (Store, Host, _time, _peers) = (store, host, time, peers);
         Pump = new TimeSeriesPump(store, pump, clock, () => host.RetentionMs, diskFailed);
-        Queries = new QueryEngine(store, ChangeAsync, this, limits, time, cluster) { Sink = WriteAsync };
+        Queries = new QueryEngine(store, ChangeAsync, this, limits, time, cluster);
     }
 
     /// <summary>For reads and metrics. Only <see cref="Pump"/> writes to it.</summary>
@@ -62,7 +63,7 @@ internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
     /// <summary>Null until a node has made this service a member of its cluster.</summary>
     internal SchemaDriver? Schema { get; set; }
 
-    /// <summary>Merges the schema of peers into this node's. Null while it is alone, and so has all of it.</summary>
+    /// <summary>Merges the schema of peers into this node's. Null until the node has shards.</summary>
     internal SchemaAnswers? Answers { get; set; }
 
     internal TimeProvider Time => _time;
@@ -70,27 +71,26 @@ internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
     /// <summary>The wall clock: nanoseconds since 1970.</summary>
     public long NowNs => (_time.GetUtcNow().UtcDateTime - DateTime.UnixEpoch).Ticks * NsPerTick;
 
-    /// <summary>Stores points. Completes when they are durable and visible and the batch may be reused.</summary>
-    /// <remarks>A node that joined before the record of the only owner would count as a copy of these points.</remarks>
-    public async Task<WriteResult> WriteAsync(string database, string policy, PointBatch batch)
+    /// <summary>Has shards defined if there are none. False if the node cannot use them in time.</summary>
+    public async Task<bool> AwaitShardsAsync()
     {
-        var recorded = Host.BecomeSoleOwnerAsync();
-        await ((Task)recorded).WaitAsync(OwnerWait, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!recorded.IsCompleted || !await recorded)
-        {
-            return Unassigned;
-        }
-
-        return await Pump.WriteAsync(database, policy, batch).ConfigureAwait(false);
+        Host.NeedShards();
+        await Host.Serving.WaitAsync(ShardWait, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Host.Serving.IsCompleted && Host.Shards.Nodes.Count > 0;
     }
 
-    /// <summary>Makes a change on all reachable nodes, in a managed cluster only if a majority commits it.</summary>
+    /// <summary>Makes a change on all reachable nodes, and with Raft only if a majority commits it.</summary>
     public async Task<ChangeResult> ChangeAsync(StoreChange change)
     {
         using var write = change is StoreChange.Repeat ? default : Host.Role.BeginWrite();
         if (write.Refusal is { } role)
         {
             return new ChangeResult.Refused(role);
+        }
+
+        if (!await AwaitShardsAsync())
+        {
+            return new ChangeResult.Refused(Unassigned);
         }
 
         if (ClosedShards.Refusal(Host.Shards, change) is { } closed)

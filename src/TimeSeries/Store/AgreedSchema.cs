@@ -24,16 +24,24 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
 
     private SchemaRegisters Registers => catalog.Registers;
 
-    /// <summary>Called after the store opens. Turns a formerly standalone node's schema into records for its peers.
-    /// <paramref name="others"/> is what the peers have already agreed on, as far as known.</summary>
-    public void Begin(HybridTime at, SchemaRegisters? others)
+    /// <summary>Called after the store opens or is placed. Makes records of a schema that has none yet.</summary>
+    /// <param name="at">The time of those records.</param>
+    /// <param name="strangers">The schema of a cluster that this store was never in, which it joins now.</param>
+    public void Begin(HybridTime at, SchemaRegisters? strangers)
     {
-        if (Registers.Records.All(record => record.IsOfQuery))
+        if (strangers is not null && Registers.Position is { } former)
+        {
+            // This store's deletions have been applied, and must not reach the points of the other cluster.
+            var last = Math.Max(former.Confirmed, Registers.LastDrop.Packed);
+            Apply(at, [new CatalogRecord.Advance(former with { Confirmed = last, Horizon = last })]);
+        }
+
+        if (strangers is not null || Registers.Records.All(record => record.IsOfQuery))
         {
             // // Continuous queries get their database's timestamp; otherwise a peer's older drop would end only them.
             var queries = Registers.Queries.Where(query => catalog.Find(query.Database) is not null)
                 .Select(query => query with { At = at });
-            Merge([.. catalog.Databases.SelectMany(each => LoneSchema.Describe(each, others, at)), .. queries], at);
+            Merge([.. catalog.Databases.SelectMany(each => LoneSchema.Describe(each, strangers, at)), .. queries], at);
         }
 
         Registers.Records.Select(record => record.Database).Concat(catalog.Databases.Select(database => database.Name)).Distinct().ToList().ForEach(name => Follow(name, at));

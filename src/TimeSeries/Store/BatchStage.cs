@@ -5,24 +5,21 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Puts the points of a batch into the memtable: finds or makes their series, and refuses those that do not fit. Reused: nothing is allocated per point.</summary>
-internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
+internal sealed class BatchStage(Catalog catalog)
 {
     private readonly List<PointRefusal> _refusals = [];
-    private readonly LimitCheck _limits = new(catalog, options);
     private NamedSeries[] _series = new NamedSeries[64];
     private NamedShape[] _shapes = new NamedShape[16];
     private int _seriesCount;
     private int _shapeCount;
     private string? _problem; // of the point under way, where it has one
     private RefusalKind _kind;
-    private bool _isRestored;
     private TimeBounds _times = TimeBounds.None;
 
     /// <summary>Takes a new batch in, and marks in it what is refused.</summary>
     public WriteResult.Stored Take(in Intake intake, PointBatch batch)
     {
         _refusals.Clear();
-        _isRestored = batch.IsRestored;
         var (written, refused) = (0, 0);
         var reader = new PointReader(batch.Bytes);
         for (var i = 0; Next(ref reader, intake.Policy); i++)
@@ -165,16 +162,9 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         // Not in memory when the batch named it: it may be cold, or a point that spells it in another way has made it since.
         var shard = catalog.ShardOf(key, named.Id, reader.Time);
         named = named with { Series = named.Series ?? catalog.FindSeries(policy, key, named.Id, shard, intake.Lsn) };
-        var maxFields = intake.HasLimits ? options.MaxFieldsPerMeasurement : GroupStage.MaxFields;
-        if (intake.IsNew && !Fits(measurement, name, fields, maxFields, intake.KeepsConflicts))
+        if (intake.IsNew && !Fits(measurement, name, fields, intake.KeepsConflicts))
         {
             return false;
-        }
-
-        if (intake.HasLimits && named.Series is null && _limits.OfSeries(policy, name, key, named.Id) is { } excess
-            && LimitCheck.Applies(excess.Kind, _isRestored))
-        {
-            return Refuse(excess.Kind, excess.Error);
         }
 
         named = named with { Series = named.Series ?? catalog.Create(policy, key, named.Id, shard, intake.Lsn) };
@@ -183,7 +173,7 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
         return true;
     }
 
-    private bool Fits(Measurement? measurement, string name, ReadOnlySpan<byte> fields, int maxFields, bool keepsConflicts)
+    private bool Fits(Measurement? measurement, string name, ReadOnlySpan<byte> fields, bool keepsConflicts)
     {
         var reader = new FieldsReader(fields);
         var count = measurement?.Fields.Count ?? 0;
@@ -200,7 +190,8 @@ internal sealed class BatchStage(Catalog catalog, TimeSeriesOptions options)
             }
         }
 
-        return LimitCheck.OfFields(name, count, maxFields) is not { } excess || Refuse(excess.Kind, excess.Error);
+        return LimitCheck.OfFields(name, count, GroupStage.MaxFields) is not { } excess
+            || Refuse(excess.Kind, excess.Error);
     }
 
     /// <summary>A point may name a new field twice: the first decides, as between points.</summary>

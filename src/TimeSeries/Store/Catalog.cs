@@ -239,6 +239,7 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     private void Place(ShardPlacement? placement)
     {
         (Placement, SplitsSeries) = (placement, placement is { SplitsSeries: true });
+        IdleShards.Clear();
         Agreed ??= placement is null ? null : Registers;
         foreach (var series in _series.All)
         {

@@ -9,9 +9,6 @@ namespace Trefoil.TimeSeries.Store;
 /// <param name="IsNew">It is not from the log: types are looked at.</param>
 internal readonly record struct Intake(Policy Policy, ulong Lsn, ulong Version, Memtable Memtable, LatePoints? Late, bool IsNew)
 {
-    /// <summary>No node has admitted it yet: limits are looked at.</summary>
-    public bool HasLimits { get; init; }
-
     /// <summary>Its types were accepted elsewhere, so a value of a conflicting type is kept, not refused.</summary>
     public bool KeepsConflicts { get; init; }
 }

@@ -27,7 +27,7 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options)
         RefusalKind.FieldLimit, $"max-fields-per-measurement limit exceeded ({limit}): measurement=\"{measurement}\"");
 
     /// <summary>Null if the series exists or may be added.</summary>
-    public Excess? OfSeries(Policy policy, string name, ReadOnlySpan<byte> key, ulong id)
+    private Excess? OfSeries(Policy policy, string name, ReadOnlySpan<byte> key, ulong id)
     {
         if (RoomIn(policy.Database, options) > _series.Count || _series.Contains(id) || catalog.HasSeries(policy, key, id))
         {

@@ -73,7 +73,7 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
         }
     }
 
-    private BatchStage Stage { get; } = new(parts.Catalog, parts.Options);
+    private BatchStage Stage { get; } = new(parts.Catalog);
 
     private GroupStage GroupStage => _groups ??= new GroupStage(Catalog);
 
@@ -116,15 +116,13 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
     /// <param name="batch">Is marked.</param>
     /// <param name="at">When it was accepted: the version of its values.</param>
     /// <param name="flushing">What is on its way into the ordered store.</param>
-    /// <param name="hasLimits">See <see cref="Intake.HasLimits"/>.</param>
-    public WriteResult.Stored Take(
-        Wal wal, Policy policy, PointBatch batch, HybridTime at, Memtable? flushing, bool hasLimits)
+    public WriteResult.Stored Take(Wal wal, Policy policy, PointBatch batch, HybridTime at, Memtable? flushing)
     {
         var dropped = _dropped.Mark(Catalog.Agreed, policy, batch, at.Packed);
         _late.Begin();
         var intake = IntakeOf(policy, wal.NextLsn, at) with { Late = Catalog.KeepsVersions ? _late : null, IsNew = true };
         var keepsConflicts = batch.HasAcceptedTypes && Catalog.Registers.Position is not null;
-        var result = Stage.Take(intake with { HasLimits = hasLimits, KeepsConflicts = keepsConflicts }, batch);
+        var result = Stage.Take(intake with { KeepsConflicts = keepsConflicts }, batch);
         _late.Settle(intake, batch, flushing, parts.Blocks);
         if (result.Written > _late.Superseded + dropped)
         {

@@ -31,18 +31,24 @@ internal static class LoneSchema
     public static IEnumerable<SchemaRecord> Describe(Database database, SchemaRegisters? others, HybridTime at)
     {
         var there = others?.Of(database.Name).ToList() ?? [];
+        var own = new SchemaRecord.PreferPolicy(database.Name, database.Default?.Settings.Name ?? "", at);
+        var preferred = there.OfType<SchemaRecord.PreferPolicy>().FirstOrDefault() ?? own;
         return
         [
             new SchemaRecord.KeepDatabase(database.Name, at),
-            there.OfType<SchemaRecord.PreferPolicy>().FirstOrDefault() ?? new SchemaRecord.PreferPolicy(database.Name, database.Default?.Settings.Name ?? "", at),
+            preferred.Policy == own.Policy ? preferred : preferred with { At = at },
             .. database.Policies.Select(policy => Longer(policy.Settings)),
             .. database.Policies.SelectMany(policy => policy.Measurements).SelectMany(measurement => measurement.Fields.Select(field =>
                 new SchemaRecord.KeepField(database.Name, measurement.Policy.Settings.Name, measurement.Name, field.Name, field.Type, Since: 0, at))),
         ];
 
+        // A record of the others that differs gets a new time, so that it wins against this store's own.
         SchemaRecord.KeepPolicy Longer(RetentionPolicy settings) =>
-            there.OfType<SchemaRecord.KeepPolicy>().FirstOrDefault(keep => keep.Settings.Name == settings.Name) is { } known && !settings.KeepsLongerThan(known.Settings)
-                ? known
-                : new SchemaRecord.KeepPolicy(database.Name, settings, at);
+            there.OfType<SchemaRecord.KeepPolicy>().FirstOrDefault(keep => keep.Settings.Name == settings.Name) switch
+            {
+                { } known when known.Settings == settings => known,
+                { } known when !settings.KeepsLongerThan(known.Settings) => known with { At = at },
+                _ => new(database.Name, settings, at),
+            };
     }
 }

@@ -81,20 +81,7 @@ internal sealed class TimeSeriesPump : IDisposable
     /// <summary>Commits so far, each one sync.</summary>
     public long Commits => _writer.Commits;
 
-    /// <summary>Hands points over; completes when they are durable and visible, and the batch may be used again.</summary>
-    /// <param name="database">Its name.</param>
-    /// <param name="policy">The name of one of its retention policies; empty for the default one.</param>
-    /// <param name="batch">Not to be touched before the end.</param>
-    /// <exception cref="IOException">The disk failed: whether they are stored is unknown.</exception>
-    public Task<WriteResult> WriteAsync(string database, string policy, PointBatch batch)
-    {
-        var post = new Post<WriteResult>(
-            PointBatch.QueuedSize(batch.Bytes.Length),
-            at => _store.Stage(database, policy, batch, CoolSeries(database, policy, [batch], at)));
-        return Room.AdmitsWrites ? _writer.PostAsync(post, Full, Closed) : Task.FromResult(NoRoom);
-    }
-
-    /// <summary>Hands points over that some node of a cluster accepted, see <see cref="TimeSeriesStore.Merge"/>; otherwise as <see cref="WriteAsync"/>.</summary>
+    /// <summary>Hands points over that some node of a cluster accepted, see <see cref="TimeSeriesStore.Merge"/>. Completes when they are durable and visible.</summary>
     /// <param name="database">Its name.</param>
     /// <param name="policy">The name of one of its retention policies; empty for the default one.</param>
     /// <param name="batch">Not to be touched before the end; its bytes may be read meanwhile, to be sent to others.</param>
@@ -108,7 +95,7 @@ internal sealed class TimeSeriesPump : IDisposable
     }
 
     /// <summary>Hands copied groups over, see <see cref="TimeSeriesStore.MergeGroups"/>; otherwise as
-    /// <see cref="WriteAsync"/>.</summary>
+    /// <see cref="MergeAsync"/>.</summary>
     internal Task<WriteResult?> MergeGroupsAsync(VersionedPoints groups) => Room.TryCopy()
         ? _writer.PostAsync(new Post<WriteResult?>(groups.Points.Length, _ => _store.MergeGroups(groups)), Full, Closed)
         : Task.FromResult<WriteResult?>(NoRoom);
@@ -156,8 +143,11 @@ internal sealed class TimeSeriesPump : IDisposable
 
     /// <summary>Has the points put into the shards of a cluster: see <see cref="TimeSeriesStore.Place"/>. Why not; null if they are.</summary>
     /// <exception cref="IOException">The disk failed: whether they are is unknown.</exception>
-    public Task<string?> PlaceAsync(ShardPlacement placement, SchemaRegisters? others = null) =>
-        _writer.PostAsync(new Post<string?>(0, at => _store.Place(placement, at, others)), whenFull: null, whenClosed: "the server is shutting down"); // without bytes it is never too much
+    public Task<string?> PlaceAsync(ShardPlacement placement, SchemaRegisters? others, SchemaPosition? position) =>
+        _writer.PostAsync(
+            new Post<string?>(0, at => _store.Place(placement, at, others, position)),
+            whenFull: null, // A post without bytes is never too much.
+            whenClosed: "the server is shutting down");
 
     /// <summary>Hands a change over; completes when it is durable and visible.</summary>
     /// <exception cref="IOException">The disk failed: whether it is made is unknown.</exception>
@@ -204,7 +194,7 @@ internal sealed class TimeSeriesPump : IDisposable
         }
     }
 
-    /// <summary>Only a cluster compares its sums routinely. A lone node begins only when a backup asks.</summary>
+    /// <summary>A store without shards gets its sums when it is placed.</summary>
     private void StartRebuild()
     {
         var isWanted = _store.Placement is not null || _store.Rebuild.IsUnderWay;
@@ -267,9 +257,9 @@ internal sealed class TimeSeriesPump : IDisposable
 
     /// <summary>
     /// An import or restore adds ended series faster than they become cold. Before a limit refuses its batches, the
-    /// writer therefore waits for the flushes that move those series out of memory. Returns the time afterwards.
+    /// writer therefore waits for the flushes that move those series out of memory.
     /// </summary>
-    private HybridTime CoolSeries(string database, string policy, IReadOnlyList<PointBatch> batches, HybridTime now)
+    private void CoolSeries(string database, string policy, IReadOnlyList<PointBatch> batches, HybridTime now)
     {
         for (; Room.AdmitsWrites && _store.NeedsCooling(database, policy, batches, now); now = _clock())
         {
@@ -281,8 +271,6 @@ internal sealed class TimeSeriesPump : IDisposable
 
             EndSeal();
         }
-
-        return now;
     }
 
     private void StartFlush(SealTask task)

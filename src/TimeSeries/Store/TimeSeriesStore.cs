@@ -119,6 +119,9 @@ internal sealed class TimeSeriesStore : IDisposable
     /// <summary>Maps points to shards; null on a node that has always been standalone.</summary>
     public ShardPlacement? Placement => _catalog.Placement;
 
+    /// <summary>Any thread.</summary>
+    public bool HasDatabases => _catalog.Databases.Count > 0;
+
     /// <summary>The number of series in all databases. Any thread.</summary>
     public int SeriesCount => _catalog.Databases.Sum(database => database.SeriesCount);
 
@@ -165,26 +168,6 @@ internal sealed class TimeSeriesStore : IDisposable
         return new StoreOpener(ordered, options, host).Open(disk, directory);
     }
 
-    /// <summary>Stages a batch for the WAL. An empty <paramref name="policy"/> means the default retention policy.
-    /// Refused and superseded points are marked in <paramref name="batch"/>, which may be cleared on return.
-    /// <paramref name="at"/> is when this node accepted it; see <see cref="Merge"/>.</summary>
-    public WriteResult Stage(string database, string policy, PointBatch batch, HybridTime at) =>
-        Stage(database, policy, batch, at, hasLimits: true);
-
-    private WriteResult Stage(string database, string policy, PointBatch batch, HybridTime at, bool hasLimits)
-    {
-        ThrowIfFailed();
-        if (Find(database, policy, out var missing) is not { } target)
-        {
-            return missing!;
-        }
-
-        _failed = true;
-        var result = _records.Take(_wal, target, batch, at, _generations.Flushing, hasLimits);
-        _failed = false;
-        return result;
-    }
-
     /// <summary>Finds a write's retention policy; an empty <paramref name="policy"/> means the default. If there is
     /// none, returns null and sets <paramref name="missing"/> to the write's result. Any thread.</summary>
     public Policy? Find(string database, string policy, out WriteResult? missing)
@@ -203,8 +186,19 @@ internal sealed class TimeSeriesStore : IDisposable
     /// the higher version wins, then the greater value; within a batch the last value wins. Superseded values count as
     /// written. This requires a <see cref="TimeSeriesOptions.Placement"/>; without one, the last arrival
     /// wins. No limit applies, because the write's coordinator has applied them.</remarks>
-    public WriteResult Merge(string database, string policy, PointBatch batch, ulong version) =>
-        Stage(database, policy, batch, HybridTime.Unpack(version, NodeId.None), hasLimits: false);
+    public WriteResult Merge(string database, string policy, PointBatch batch, ulong version)
+    {
+        ThrowIfFailed();
+        if (Find(database, policy, out var missing) is not { } target)
+        {
+            return missing!;
+        }
+
+        _failed = true;
+        var result = _records.Take(_wal, target, batch, HybridTime.Unpack(version, NodeId.None), _generations.Flushing);
+        _failed = false;
+        return result;
+    }
 
     /// <inheritdoc cref="LimitCheck.RoomIn"/>
     internal int RoomIn(string database) => _catalog.Find(database) is { } found ? LimitCheck.RoomIn(found, _options) : 0;
@@ -312,31 +306,46 @@ internal sealed class TimeSeriesStore : IDisposable
         return _agreed.MergeFromPeer(records, at);
     }
 
-    /// <summary>Switches to clustered operation: existing points get shards and new ones get versions. Returns the
-    /// reason for a refusal, or null on success. The placement then holds for as long as there are series.</summary>
-    /// <remarks><paramref name="others"/> is the schema that the peers have already agreed on; null if none.</remarks>
-    public string? Place(ShardPlacement placement, HybridTime at, SchemaRegisters? others = null)
+    /// <summary>Puts the points into the shards of a cluster. Returns the reason for a refusal, or null.</summary>
+    /// <param name="placement">That of the cluster.</param>
+    /// <param name="at">The time of the records that this makes.</param>
+    /// <param name="others">The schema of a cluster that the store is new to; null if there is none.</param>
+    /// <param name="position">Where the store begins in that cluster; null if it stays where it is.</param>
+    public string? Place(
+        ShardPlacement placement, HybridTime at, SchemaRegisters? others = null, SchemaPosition? position = null)
     {
         ThrowIfFailed();
-        var refusal = _catalog.Misplaced(placement) ?? (others is null ? null : LoneSchema.Conflict(_catalog.Databases, others));
-        if (refusal is null && _catalog.Placement != placement)
+        var strangers = others?.SharesRecordWith(_catalog.Registers) == false ? others : null;
+        var keepsSeriesWhole = !_catalog.SplitsSeries && !placement.SplitsSeries;
+        var refusal = (keepsSeriesWhole ? null : _catalog.Misplaced(placement))
+            ?? (strangers is null ? null : LoneSchema.Conflict(_catalog.Databases, strangers));
+        if (refusal is not null)
         {
-            Apply([new CatalogRecord.Place(placement)], at);
-            Begin(at, others);
+            return refusal;
         }
 
-        return refusal;
+        if (_catalog.Placement != placement)
+        {
+            Apply([new CatalogRecord.Place(placement)], at);
+        }
+
+        Begin(at, strangers);
+        if (position is not null)
+        {
+            _agreed.Advance([], position, at);
+        }
+
+        return null;
     }
 
-    /// <summary>Call once before staging anything, then <see cref="Commit"/>. In a cluster, turns a formerly standalone
-    /// node's schema into records for its peers.</summary>
-    public void Begin(HybridTime at, SchemaRegisters? others = null)
+    /// <summary>Call it before staging anything, then <see cref="Commit"/>. See <see cref="AgreedSchema.Begin"/>.</summary>
+    public void Begin(HybridTime at, SchemaRegisters? strangers = null)
     {
         ThrowIfFailed();
         if (Agreed is not null)
         {
             _stored.Sums.Activate();
-            _agreed.Begin(at, others);
+            _agreed.Begin(at, strangers);
         }
     }
 

@@ -1,5 +1,4 @@
 using Trefoil.Primitives;
-using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Cluster;
@@ -11,11 +10,10 @@ namespace Trefoil.TimeSeries.Sync;
 /// <summary>Serves local and remote <see cref="ShardSession"/> requests on this node. Any thread.
 /// <paramref name="observe"/> receives the versions of remote writes, so that later local writes supersede
 /// them.</summary>
-internal sealed class ShardAnswers(TimeSeriesService service, ShardPlacement placement, Action<HybridTime> observe)
+internal sealed class ShardAnswers(TimeSeriesService service, Action<HybridTime> observe)
 {
-    private readonly PointCalls _points = new(service, placement, observe);
-    private readonly ShardContents _contents = new(service.Store, placement);
-    private readonly string _placement = PlacementCodec.Describe(placement);
+    private readonly PointCalls _points = new(service, observe);
+    private readonly ShardContents _contents = new(service.Store);
 
     /// <summary>Reads in the background and stores through the pump. Damaged data is reported, not compared.</summary>
     public async Task<ShardAnswer> AnswerAsync(ShardRequest request, CancellationToken ended)
@@ -35,7 +33,8 @@ internal sealed class ShardAnswers(TimeSeriesService service, ShardPlacement pla
 
     private async Task<ShardAnswer> StoreAsync(ShardRequest.StorePoints request, CancellationToken ended)
     {
-        var stored = await _points.StoreAsync(ShardMessages.Write(request, _placement), ended);
+        var placement = PlacementCodec.Describe(service.Store.Placement);
+        var stored = await _points.StoreAsync(ShardMessages.Write(request, placement), ended);
         return stored.IsOk ? ShardMessages.Read(stored.Message) : new ShardAnswer.Refused(stored.Status.Message);
     }
 }

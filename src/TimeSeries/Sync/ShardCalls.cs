@@ -11,14 +11,10 @@ namespace Trefoil.TimeSeries.Sync;
 /// <summary>Answers other nodes that compare their shards with those here.</summary>
 /// <param name="here">Answers for this node.</param>
 /// <param name="asked">Told of who begins to compare, or goes on.</param>
-/// <param name="placement">What puts points into shards.</param>
-internal sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<ShardAnswer>> here, Action<NodeId> asked, ShardPlacement placement)
+/// <param name="map">Says which node this is, and what puts points into shards.</param>
+internal sealed class ShardCalls(
+    Func<ShardRequest, CancellationToken, Task<ShardAnswer>> here, Action<NodeId> asked, Func<ShardRouter> map)
 {
-    private readonly string _placement = PlacementCodec.Describe(placement);
-
-    /// <summary>Without it, a handoff is answered whoever it is for.</summary>
-    internal NodeId? Self { get; init; }
-
     /// <summary>For the server of this node.</summary>
     public IReadOnlyList<RpcHandler> Handlers =>
     [
@@ -28,9 +24,9 @@ internal sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<Shar
 
     private async Task<RpcAnswer<GetDigestsResponse>> GetDigestsAsync(GetDigestsRequest request, CancellationToken ended)
     {
-        if (request.Placement != _placement)
+        if (PointMessages.Mismatch(request.Placement, map().Placement) is { } mismatch)
         {
-            return new GrpcStatus(GrpcCode.FailedPrecondition, $"the sender has {request.Placement}, this node {_placement}: they must be the same on all nodes");
+            return mismatch;
         }
 
         if (ShardMessages.Read(request) is not { } question)
@@ -38,7 +34,7 @@ internal sealed class ShardCalls(Func<ShardRequest, CancellationToken, Task<Shar
             return new GrpcStatus(GrpcCode.InvalidArgument, $"level is at most {(int)DigestLevel.Series}");
         }
 
-        if (Self is { } self && !question.IsFor(self))
+        if (map().Self is var self && !question.IsFor(self))
         {
             return new GrpcStatus(GrpcCode.FailedPrecondition, $"this is node {self}, not {question.Addressee}");
         }

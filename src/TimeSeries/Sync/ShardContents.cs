@@ -1,4 +1,3 @@
-using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Store;
 
@@ -6,9 +5,10 @@ namespace Trefoil.TimeSeries.Sync;
 
 /// <summary>Looks up in a store what a <see cref="ShardSession"/> asks, except to store something. Synchronous, and may take long; any thread.</summary>
 /// <param name="store">Where points are kept.</param>
-/// <param name="placement">What puts them into shards.</param>
-internal sealed class ShardContents(TimeSeriesStore store, ShardPlacement placement)
+internal sealed class ShardContents(TimeSeriesStore store)
 {
+    private int ShardCount => store.Placement?.ShardCount ?? 0;
+
     /// <summary>What there is as of the last commit.</summary>
     /// <param name="request">Digests, or points.</param>
     /// <param name="ended">Nobody waits for it any more: it throws.</param>
@@ -18,7 +18,7 @@ internal sealed class ShardContents(TimeSeriesStore store, ShardPlacement placem
         ShardRequest.GetDigests { Level: DigestLevel.Shards } question => Page(question, DigestShards(question.Through, ended)),
         ShardRequest.GetDigests question when IsShard(question.Shard) => Page(question, Digest(question, ended)),
         ShardRequest.GetGroups question when IsShard(question.Shard) => Read(question),
-        _ => new ShardAnswer.Refused($"there are {placement.ShardCount} shards here: {request}"),
+        _ => new ShardAnswer.Refused($"there are {ShardCount} shards here: {request}"),
     };
 
     private static PartDigest PartOf(long key, DigestSum sum) => new(key, sum.Digest) { Count = sum.Count };
@@ -40,7 +40,7 @@ internal sealed class ShardContents(TimeSeriesStore store, ShardPlacement placem
         return (first, first + (1L << bits) - 1);
     }
 
-    private bool IsShard(int shard) => shard >= 0 && shard < placement.ShardCount;
+    private bool IsShard(int shard) => shard >= 0 && shard < ShardCount;
 
     private List<PartDigest> DigestShards(ulong through, CancellationToken ended)
     {

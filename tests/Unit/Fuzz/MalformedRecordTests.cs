@@ -32,7 +32,7 @@ public sealed class MalformedRecordTests
     [Fact]
     public void A_hint_that_holds_no_points_goes_to_no_owner()
     {
-        var routes = new PointHintRoutes(() => ShardRouter.Alone(new NodeId(0, 1), new NodeEndpoints("a")), _ => true);
+        var routes = new PointHintRoutes(() => OneNode.Map(new NodeId(0, 1), new NodeEndpoints("a")), _ => true);
 
         Assert.Empty(routes.ToOwners(new HintBatch(default, [new byte[3]], 0))!);
     }

@@ -80,7 +80,7 @@ internal static class StoredPointTargets
     public static FuzzTarget Hints()
     {
         using var world = new SeriesWorld();
-        var router = ShardRouter.Alone(new NodeId(0, 1), new NodeEndpoints("a"));
+        var router = OneNode.Map(new NodeId(0, 1), new NodeEndpoints("a"));
         var routes = new PointHintRoutes(() => router, _ => true);
         return new(input => _ = (routes.IsReadable(input), routes.ToOwners(new HintBatch(default, [input], 0))))
         {

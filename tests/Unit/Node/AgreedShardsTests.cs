@@ -3,48 +3,62 @@ using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.Unit.KeyValue.Server;
+using Trefoil.Unit.TimeSeries.Store;
 using Xunit;
 
 namespace Trefoil.Unit.Node;
 
 /// <summary>When a node says that it keeps time series, and which map it goes by.</summary>
-public sealed class AgreedShardsTests
+public sealed class AgreedShardsTests : IDisposable
 {
     private static readonly ShardingStrategy BySeries = new ShardingStrategy.BySeries();
+    private static readonly ShardPlacement One = new(BySeries, 1);
     private readonly List<(bool Keeps, ShardPlacement? Placement)> _announced = [];
-    private bool _hasPoints;
+    private SeriesWorld _world = new();
+
+    public AgreedShardsTests() => _world.Start();
+
+    public void Dispose() => _world.Dispose();
 
     [Fact]
-    public async Task A_node_by_itself_keeps_everything_and_has_shards_defined_only_once_it_has_points()
+    public async Task A_lone_node_has_shards_defined_once_it_needs_them_and_waits_until_its_store_has_them()
     {
         var cluster = new ScriptedCluster();
         var shards = Follow(cluster);
         Assert.Empty(_announced);
-        Assert.Equal(cluster.Self, Assert.Single(shards.Current.Shards).Primary);
+        Assert.True(shards.Serving.IsCompleted);
 
-        shards.Join();
-        shards.Join();
+        shards.Need();
+        shards.Need();
         Assert.Equal([(true, null)], _announced);
+        var serving = shards.Serving;
         await KeepAsync(cluster);
         await DefineAsync(cluster, BySeries, owner: 0);
+        Assert.Equal(ShardState.Offline, Assert.Single(shards.Current.Shards).State);
+        Place(shards);
+        Assert.False(serving.IsCompleted);
+        shards.Open();
 
-        Assert.Equal((false, false), (shards.Needed.IsCompleted, shards.Placed.IsCompleted));
-        Assert.Single(shards.Current.Nodes);
+        Assert.True(serving.IsCompleted);
+        Assert.Equal(cluster.Self, Assert.Single(shards.Current.Shards).Primary);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_node_by_itself_whose_series_are_to_lie_in_several_shards_has_them_from_its_first_point_on(bool hasPoints)
+    public async Task Points_that_were_stored_without_shards_keep_their_series_whole(bool hasPoints)
     {
-        _hasPoints = hasPoints;
+        if (hasPoints)
+        {
+            Store(placement: null);
+        }
+
         var cluster = new ScriptedCluster();
-        var shards = Follow(cluster);
         await cluster.ProposeAsync(id => new TopologyCommand.SetSetting(id, PointSettings.StrategyKey, "ByTime:1h"), TestContext.Current.CancellationToken);
 
-        Assert.Equal(!hasPoints, shards.Needed.IsCompleted);
-        shards.Join();
-        Assert.Equal([(true, hasPoints ? new ShardPlacement(BySeries, 16) : null)], _announced); // What is there already has no place in several.
+        Follow(cluster).Need();
+
+        Assert.Equal([(true, hasPoints ? new ShardPlacement(BySeries, 16) : null)], _announced);
     }
 
     [Fact]
@@ -53,21 +67,21 @@ public sealed class AgreedShardsTests
         var cluster = new ScriptedCluster(2);
         var shards = Follow(cluster);
         Assert.Equal([(true, null)], _announced);
-        Assert.Equal((true, false), (shards.Needed.IsCompleted, shards.Placed.IsCompleted));
+        Assert.Equal((false, null), (shards.Serving.IsCompleted, shards.Offered));
         Assert.Equal(ShardState.Offline, Assert.Single(shards.Current.Shards).State);
-        Assert.False(await shards.BecomeSoleOwnerAsync());
 
         await KeepAsync(cluster);
         await DefineAsync(cluster, BySeries, owner: 1);
+        Place(shards);
 
-        Assert.Equal(new ShardPlacement(BySeries, 1), await shards.Placed);
         Assert.Equal(cluster.Ids[1], shards.Current.Shards[0].Primary);
-        Assert.Equal([(true, null), (true, new ShardPlacement(BySeries, 1))], _announced); // Should it be alone one day, it goes on with these.
+        Assert.Equal([(true, null), (true, One)], _announced); // Should it be alone one day, it goes on with these.
     }
 
     [Fact]
     public async Task A_new_owner_serves_once_it_is_promoted_in_the_generation_of_its_map()
     {
+        Store(One);
         var cluster = new ScriptedCluster(2);
         var shards = Follow(cluster);
         await KeepAsync(cluster);
@@ -87,28 +101,44 @@ public sealed class AgreedShardsTests
     [Fact]
     public async Task A_node_whose_points_are_placed_otherwise_than_its_new_clusters_keeps_none_of_them()
     {
+        Store(One);
         var cluster = new ScriptedCluster(2);
         await KeepAsync(cluster);
         await DefineAsync(cluster, BySeries, owner: 0);
-        var shards = Follow(cluster, new ShardPlacement(BySeries, 1));
-        Assert.True(shards.Placed.IsCompleted);
+        var shards = Follow(cluster);
+        shards.Open();
+        Assert.True(shards.Serving.IsCompleted);
         var other = new ScriptedCluster(2);
         await KeepAsync(other);
 
         cluster.Become(other);
         Assert.Equal(ShardState.Offline, shards.Current.Shards[0].State); // Nobody in the new one keeps anything yet.
-        Assert.False(shards.Displaced.IsCompleted);
+        var (serving, changed) = (shards.Serving, shards.Changed);
         await DefineAsync(cluster, new ShardingStrategy.ByMeasurement(), owner: 1);
 
-        Assert.Equal(new ShardingStrategy.ByMeasurement(), (await shards.Displaced).Strategy);
+        Assert.Equal((true, false, false), (changed.IsCompleted, shards.Fits(shards.Offered!), serving.IsCompleted));
         Assert.Equal((ShardState.Offline, BySeries), (shards.Current.Shards[0].State, shards.Current.Placement.Strategy));
         shards.Leave();
         cluster.Changed();
+        Assert.True(serving.IsCompleted);
         Assert.Equal([true, false], _announced.Select(told => told.Keeps));
     }
 
-    private AgreedShards Follow(ScriptedCluster cluster, ShardPlacement? placement = null) =>
-        new(cluster, (keeps, placed) => _announced.Add((keeps, placed)), placement, () => _hasPoints, cluster.Topology.Find(cluster.Self)!.Endpoints, () => null);
+    private AgreedShards Follow(ScriptedCluster cluster) =>
+        new(cluster, _world.Store, (keeps, placed) => _announced.Add((keeps, placed)), () => null);
+
+    private void Store(ShardPlacement? placement)
+    {
+        _world.Dispose();
+        _world = SeriesWorld.Open(placement);
+        _world.Write("m v=1 1");
+    }
+
+    private void Place(AgreedShards shards)
+    {
+        Assert.Null(_world.Store.Place(shards.Offered!.Placement, SeriesWorld.At(1)));
+        shards.Look();
+    }
 
     private static async Task KeepAsync(ScriptedCluster cluster)
     {

@@ -70,6 +70,56 @@ public sealed class JoinedPointsTests : IDisposable
     }
 
     [Fact]
+    public async Task What_a_node_has_deleted_alone_is_not_deleted_in_the_cluster_that_it_joins()
+    {
+        var (first, second) = (Config("1"), Config("2"));
+        await using var a = await StartedAsync(first);
+        await using var b = await StartedAsync(second);
+        await WriteAsync(first, "m f=1 1\nm f=2 2");
+        await WriteAsync(second, "m f=50 5");
+        Assert.DoesNotContain("error", await AskAsync(second, "DELETE FROM m WHERE time < 2; DROP DATABASE db"), StringComparison.Ordinal);
+        await WriteAsync(second, "m f=4 3");
+
+        await MeetAsync(b, a);
+
+        await BothHaveAsync(first, second, ",7,3]");
+    }
+
+    [Fact]
+    public async Task A_node_brings_its_points_into_a_cluster_with_other_shards()
+    {
+        Setting[] others = [new("timeseries_strategy", "ByMeasurement"), new("timeseries_shards", "3")];
+        var (first, second) = (Config("1") with { RangeSettings = others }, Config("2"));
+        await using var a = await StartedAsync(first);
+        await using var b = await StartedAsync(second);
+        await WriteAsync(first, "m f=1 1");
+        await WriteAsync(second, string.Join('\n', Enumerable.Range(0, 100).Select(n => $"m,n={n} f=2 2")));
+
+        await MeetAsync(b, a);
+
+        await BothHaveAsync(first, second, ",201,101]");
+        await WriteAsync(second, "m f=9 9");
+        await BothHaveAsync(first, second, ",210,102]");
+    }
+
+    [Fact]
+    public async Task A_lone_node_answers_without_shards_until_it_gets_a_database()
+    {
+        var config = Config("1");
+        await using var node = await StartedAsync(config);
+
+        foreach (var query in new[] { "SHOW DATABASES", "SHOW QUERIES", "SHOW CONTINUOUS QUERIES" })
+        {
+            Assert.DoesNotContain("error", await AskAsync(config, query), StringComparison.Ordinal);
+        }
+
+        Assert.Contains("database not found", await AskAsync(config, "SELECT f FROM m"), StringComparison.Ordinal);
+        Assert.Null(node.Cluster.Topology.Placement);
+        Assert.DoesNotContain("error", await AskAsync(config, "CREATE DATABASE db"), StringComparison.Ordinal);
+        Assert.Equal(SchemaLog.MergedIndex + 1, node.Cluster.Topology.Schema.Index);
+    }
+
+    [Fact]
     public async Task A_field_that_has_another_type_in_the_cluster_is_named_and_hidden_from_nobody()
     {
         var (first, second) = (Config("1"), Config("2"));
@@ -97,7 +147,7 @@ public sealed class JoinedPointsTests : IDisposable
 
         for (var starts = 0; starts < 2; starts++)
         {
-            await Eventually.True("it says why", async () => (await AskAsync(second, "SELECT f FROM m")).Contains("were placed by no shards", StringComparison.Ordinal), Within);
+            await Eventually.True("it says why", async () => (await AskAsync(second, "SELECT f FROM m")).Contains("were placed by sharding_strategy = \\\"BySeries", StringComparison.Ordinal), Within);
             await b.DisposeAsync();
             b = await StartedAsync(second); // with keys and assertions as before
         }
@@ -123,6 +173,15 @@ public sealed class JoinedPointsTests : IDisposable
         var (host, failure) = await NodeHost.StartAsync(config, NullLoggerFactory.Instance, TimeProvider.System, TestContext.Current.CancellationToken);
         Assert.True(host is not null, failure?.Message);
         return host;
+    }
+
+    private async Task BothHaveAsync(NodeConfig first, NodeConfig second, string sumAndCount)
+    {
+        foreach (var node in new[] { first, second })
+        {
+            await Eventually.True("all points are on both", async () =>
+                (await AskAsync(node, "SELECT sum(f), count(f) FROM m", "&local=true")).Contains(sumAndCount, StringComparison.Ordinal), Within);
+        }
     }
 
     private async Task WriteAsync(NodeConfig node, string points)

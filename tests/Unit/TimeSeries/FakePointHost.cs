@@ -11,7 +11,9 @@ namespace Trefoil.Unit.TimeSeries;
 /// <summary>A healthy node at the newest feature level, which has all of the schema.</summary>
 internal sealed class FakePointHost : IPointHost, IStoreHost, ISchemaCheck
 {
-    public ShardRouter Shards { get; } = ShardRouter.Alone(new NodeId(0, 1), new NodeEndpoints("127.0.0.1"));
+    public ShardRouter Shards { get; } = OneNode.Map(new NodeId(0, 1), new NodeEndpoints("127.0.0.1"));
+
+    public Task Serving { get; set; } = Task.CompletedTask;
 
     public RoleGate Role { get; } = new(writeRefusal: () => null, readRefusal: () => null);
 
@@ -31,7 +33,9 @@ internal sealed class FakePointHost : IPointHost, IStoreHost, ISchemaCheck
 
     public string? ClockRefusal() => null;
 
-    public Task<bool> BecomeSoleOwnerAsync() => Task.FromResult(true);
+    public void NeedShards()
+    {
+    }
 
     public bool IsUp(NodeId node) => true;
 

@@ -17,7 +17,7 @@ public sealed class SchemaComparisonsTests
     public void A_node_compares_about_twice_in_five_seconds_whatever_the_size_of_the_cluster(int nodes, bool areDown)
     {
         var self = new NodeId(1, 0);
-        var alone = ShardRouter.Alone(self, new NodeEndpoints("10.0.0.1", RespPort: 1, RpcPort: 2, SwimPort: 3));
+        var alone = OneNode.Map(self, new NodeEndpoints("10.0.0.1", RespPort: 1, RpcPort: 2, SwimPort: 3));
         var members = Enumerable.Range(0, nodes).Select(i => alone.Nodes.Single() with { Id = new(1, (ulong)i) });
         var comparisons = new SchemaComparisons(new Prng(1));
         comparisons.Follow(new ShardRouter(self, alone.Placement, alone.Mode, members, alone.Shards), TimeSpan.Zero);

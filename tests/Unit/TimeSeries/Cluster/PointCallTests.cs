@@ -35,7 +35,7 @@ public sealed class PointCallTests : IDisposable
         _service = new TimeSeriesService(
             opened.Store, new FakePointHost(), () => new HybridTime(1, 0, default), new FakeClock(), new QueryLimits(),
             error => throw error);
-        _calls = new PointCalls(_service, placement, _observed.Add);
+        _calls = new PointCalls(_service, _observed.Add);
     }
 
     private ulong Now => (ulong)(_service.NowNs / 1_000_000) << 16;
@@ -76,7 +76,7 @@ public sealed class PointCallTests : IDisposable
     {
         await _service.Pump.ChangeAsync(new StoreChange.CreateDatabase("db"));
         var placement = new ShardPlacement(new ShardingStrategy.BySeries(), 4);
-        await using var calls = await RpcWorld.StartAsync(PointService.Handlers(_service, placement, _observed.Add));
+        await using var calls = await RpcWorld.StartAsync(PointService.Handlers(_service, _observed.Add));
         var node = new ShardNode(new NodeId(0, 2), "node2", new NodeEndpoints("127.0.0.1", RpcPort: calls.Peer.Port));
         var router = new ShardRouter(
             new NodeId(0, 1), placement, ReplicationMode.Quorum, [node], Enumerable.Range(0, 4).Select(shard => new Shard(shard, node.Id, default, [], ShardState.Active)));

@@ -180,6 +180,8 @@ internal sealed class PointCluster : IAsyncDisposable
             Service = new TimeSeriesService(
                 opened.Store, new FakePointHost(), Read, TimeProvider.System, new QueryLimits(), error => throw error,
                 cluster: null, _peers);
+            Service.Queries.Sink = (database, policy, batch) =>
+                Replication.Coordinator.Write(database, policy, batch, level: null, Timeout.InfiniteTimeSpan).Done;
             Service.Answers = Agreed = new SchemaAnswers(Service, Observe, replaced);
         }
 
@@ -199,7 +201,7 @@ internal sealed class PointCluster : IAsyncDisposable
 
         public PointReplication Replication { get; private set; } = null!;
 
-        public async Task ListenAsync() => Rpc = await RpcWorld.StartAsync([.. PointService.Handlers(Service, Placement, Observe), .. new SchemaCalls(Agreed).Handlers]);
+        public async Task ListenAsync() => Rpc = await RpcWorld.StartAsync([.. PointService.Handlers(Service, Observe), .. new SchemaCalls(Agreed).Handlers]);
 
         public async Task FreezeAsync()
         {

@@ -20,7 +20,7 @@ internal sealed class ContinuousNode : IAsyncDisposable
     private static readonly NodeId Self = new(1, 1);
     private readonly MemoryOrderedStore _ordered = new();
     private readonly TimeSeriesOptions _options;
-    private ushort _counter;
+    private int _counter;
 
     public ContinuousNode(ShardPlacement? placement = null, long sealBytes = 1 << 20)
     {
@@ -46,7 +46,7 @@ internal sealed class ContinuousNode : IAsyncDisposable
             .Select(parts => $"{parts[0]} {parts[1]} {noon + (60 * int.Parse(parts[2], null))}");
         var loader = new PointLoader();
         Assert.True(loader.TryRead(Encoding.UTF8.GetBytes(string.Join('\n', text)), TimePrecision.Seconds, 0));
-        var stored = await Service.WriteAsync("d", "", loader.Batch);
+        var stored = await Service.Queries.Sink!("d", "", loader.Batch);
         Assert.Equal(lines.Length, Assert.IsType<WriteResult.Stored>(stored).Written);
     }
 
@@ -92,13 +92,16 @@ internal sealed class ContinuousNode : IAsyncDisposable
         ? DateTime.UnixEpoch.AddTicks(cell.Integer / 100).ToString("HH:mm", null)
         : cell.ToString();
 
+    private HybridTime Read() =>
+        new(Clock.GetUtcNow().ToUnixTimeMilliseconds(), (ushort)Interlocked.Increment(ref _counter), Self);
+
     private void Open()
     {
         var store = ((StoreOpenResult.Opened)TimeSeriesStore.Open(
             Disk, "wal/ts", _ordered, _options, new FakePointHost())).Store;
         Service = new TimeSeriesService(
-            store, new FakePointHost(), () => new(Clock.GetUtcNow().ToUnixTimeMilliseconds(), ++_counter, Self), Clock,
-            new QueryLimits(), error => throw error);
+            store, new FakePointHost(), Read, Clock, new QueryLimits(), error => throw error);
+        Service.Queries.Sink = (database, policy, batch) => Service.Pump.MergeAsync(database, policy, batch, Read().Packed);
         Runner = new ContinuousRunner(Service, TimeSpan.FromMinutes(5), Clock)
         {
             View = () => new(Self, [Self], IsReady: true),

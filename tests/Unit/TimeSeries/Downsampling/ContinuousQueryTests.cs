@@ -272,7 +272,7 @@ public sealed class ContinuousQueryTests
         node.Ask(Create);
         await node.RunAfterAsync(11);
 
-        Assert.Null(await node.Service.Pump.PlaceAsync(Sharded));
+        Assert.Null(await node.Service.Pump.PlaceAsync(Sharded, others: null, position: null));
 
         Assert.Equal(0, await node.RunAfterAsync(1));
         Assert.Equal(1, await node.RunAfterAsync(10));

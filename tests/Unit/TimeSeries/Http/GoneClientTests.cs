@@ -59,11 +59,12 @@ public sealed class GoneClientTests
     [Fact]
     public async Task A_long_write_keeps_no_buffers_however_few_its_points_are()
     {
-        using var world = SeriesWorld.Open();
+        using var world = SeriesWorld.Open(OneNode.Placement);
         using var service = new TimeSeriesService(
             world.Store, new FakePointHost(), () => SeriesWorld.At(1), TimeProvider.System, new QueryLimits(),
             failure => throw failure);
-        var route = new WriteRoute(service, null, new ApiMetrics(), new PortLimits());
+        var route = new WriteRoute(
+            service, OneNode.Coordinator(service, () => SeriesWorld.At(1)), new ApiMetrics(), new PortLimits());
 
         await WriteAsync("m s=\"short\" 1");
         Assert.Equal(1, route.Idle);

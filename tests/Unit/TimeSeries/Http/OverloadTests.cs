@@ -25,12 +25,13 @@ public sealed class OverloadTests
     [Fact]
     public async Task Writes_that_the_store_cannot_keep_up_with_are_refused_unread_and_leave_nothing()
     {
-        using var world = SeriesWorld.Open();
+        using var world = SeriesWorld.Open(OneNode.Placement);
         var clock = new FakeClock();
         using var service = new TimeSeriesService(
             world.Store, new FakePointHost(), () => SeriesWorld.At(1), clock, new QueryLimits(),
             failure => throw failure);
-        var route = new WriteRoute(service, null, new ApiMetrics(), new PortLimits());
+        var route = new WriteRoute(
+            service, OneNode.Coordinator(service, () => SeriesWorld.At(1)), new ApiMetrics(), new PortLimits());
         var busy = new TaskCompletionSource();
         var held = service.Pump.RunAsync(_ => Block(busy.Task));
         try
@@ -138,7 +139,7 @@ public sealed class OverloadTests
         var busy = new TaskCompletionSource();
         var held = service.Pump.RunAsync(_ => Block(busy.Task));
 
-        var delivered = new PointCalls(service, null, _ => { }).StoreAsync(
+        var delivered = new PointCalls(service, _ => { }).StoreAsync(
             new() { Placement = PlacementCodec.Describe(null), Writes = { writes } }, CancellationToken.None);
         var redirected = PointHintRoutes.StoreHereAsync(service.Pump, [.. writes.Select(each => each.ToByteArray())]);
         busy.SetResult();

@@ -28,6 +28,8 @@ internal sealed class ServedStore : IAsyncDisposable
 
     public TimeSeriesService Service => _service!;
 
+    public FakePointHost Host { get; } = new();
+
     public TimeSeriesApi Api { get; }
 
     public int Port { get; }
@@ -58,16 +60,14 @@ internal sealed class ServedStore : IAsyncDisposable
     public void Open(TimeSeriesOptions options, QueryLimits? limits = null)
     {
         var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(
-            new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), options, new FakePointHost());
+            new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), options with { Placement = OneNode.Placement }, Host);
         var ticks = 0L;
         _service = new TimeSeriesService(
-            opened.Store, new FakePointHost(), () => new HybridTime(++ticks, 0, new NodeId(1, 1)), TimeProvider.System,
-            limits ?? new QueryLimits(), error => throw error);
-        Api.Open(_service);
-    }
+            opened.Store, Host, Read, TimeProvider.System, limits ?? new QueryLimits(), error => throw error);
+        Api.Open(_service, OneNode.Coordinator(_service, Read));
 
-    /// <summary>As when a node by itself is one of several from now on.</summary>
-    public void Reopen() => Api.Open(_service!);
+        HybridTime Read() => new(Interlocked.Increment(ref ticks), 0, new NodeId(1, 1));
+    }
 
     public Task<string> WriteAsync(string points, string more = "") => SendAsync(HttpMethod.Post, "/write?db=db" + more, new StringContent(points));
 

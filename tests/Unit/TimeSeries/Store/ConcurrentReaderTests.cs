@@ -22,7 +22,7 @@ public class ConcurrentReaderTests
         for (var time = 0; time < Soak.Times(600, 50_000); time++)
         {
             var batch = world.Batch([.. Enumerable.Range(0, Series).Select(series => $"m,host={series} f={time},s=text{time} {time}")]);
-            Assert.Equal(Series, Assert.IsType<WriteResult.Stored>(await pump.WriteAsync(SeriesWorld.Database, "", batch)).Written);
+            Assert.Equal(Series, Assert.IsType<WriteResult.Stored>(await pump.MergeAsync(SeriesWorld.Database, "", batch, 1)).Written);
         }
 
         Volatile.Write(ref done, true);

@@ -26,7 +26,7 @@ public sealed class IngestAllocationTests
         {
             var batch = world.Batch([.. numbers.Select(n => $"m{n % 4},a={n / 256},b={n % 256} v=1 {time}")]);
             var before = GC.GetAllocatedBytesForCurrentThread();
-            world.Store.Stage(SeriesWorld.Database, "", batch, SeriesWorld.At(1 + time));
+            world.Store.Merge(SeriesWorld.Database, "", batch, SeriesWorld.At(1 + time).Packed);
             var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
             world.Store.Commit();
             return bytes / (double)Series;

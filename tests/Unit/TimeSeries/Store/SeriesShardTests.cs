@@ -182,6 +182,22 @@ public class SeriesShardTests
         Assert.Equal(restarted.Read("m", "v"), running.Read("m", "v"));
         Assert.Contains("10=900", running.Read("m", "v"), StringComparison.Ordinal);
 
+        // It can also move to other shards that keep series whole.
+        foreach (var count in new[] { 3, 40 })
+        {
+            var placement = BySeries with { ShardCount = count };
+            using var direct = Alone();
+            Assert.Null(direct.Store.Place(placement, SeriesWorld.At(1)));
+            direct.Merge(version: 9, "m,host=a v=900 10", "m,host=c v=1 10");
+            direct.Merge(version: 7, "m,host=a v=700,w=7 10", "m,host=b v=7 -87");
+            Assert.Null(running.Store.Place(placement, SeriesWorld.At(2)));
+            running.Store.Commit();
+            Assert.Equal(Digests(direct), Digests(running));
+            running.Seal();
+            running.Restart();
+            Assert.Equal(Digests(direct), Digests(running));
+        }
+
         static SeriesWorld Alone()
         {
             var world = SeriesWorld.Open();
@@ -191,7 +207,7 @@ public class SeriesShardTests
             return world;
         }
 
-        static string Digests(SeriesWorld world) => string.Join('\n', Enumerable.Range(0, BySeries.ShardCount).Select(shard => string.Join(' ', world.Digest(shard))));
+        static string Digests(SeriesWorld world) => string.Join('\n', Enumerable.Range(0, world.Store.Placement!.ShardCount).Select(shard => string.Join(' ', world.Digest(shard))));
     }
 
     private static IEnumerable<string> Points() => Enumerable.Range(0, 40).Select(i => $"m,host={(i % 2 == 0 ? "a" : "b")} v={i} {(i * 13) - 100}");

@@ -84,7 +84,7 @@ public sealed class TimeSeriesPumpTests : IDisposable
         await stopped;
         Assert.Equal(written, Count(store));
 
-        Task WriteNextAsync(int count) => pump.WriteAsync("db", "", Batch("m"u8, (written += count) - count, count))
+        Task WriteNextAsync(int count) => pump.MergeAsync("db", "", Batch("m"u8, (written += count) - count, count), 1)
             .WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
     }
 
@@ -95,15 +95,15 @@ public sealed class TimeSeriesPumpTests : IDisposable
         var (held, entered) = (new ManualResetEventSlim(), new ManualResetEventSlim());
         var pump = new TimeSeriesPump(
             world.Store, new() { MaxWaitingBytes = 1 }, Clock, () => long.MaxValue, failure => throw failure);
-        var first = pump.WriteAsync(SeriesWorld.Database, "", Batch("m"u8, 1, 1));
+        var first = pump.MergeAsync(SeriesWorld.Database, "", Batch("m"u8, 1, 1), 1);
         entered.Wait(TestContext.Current.CancellationToken);
-        var second = pump.WriteAsync(SeriesWorld.Database, "", Batch("m"u8, 2, 1));
+        var second = pump.MergeAsync(SeriesWorld.Database, "", Batch("m"u8, 2, 1), 1);
 
-        Assert.IsType<WriteResult.Full>(await pump.WriteAsync(SeriesWorld.Database, "", Batch("m"u8, 3, 1)));
+        Assert.IsType<WriteResult.Full>(await pump.MergeAsync(SeriesWorld.Database, "", Batch("m"u8, 3, 1), 1));
         held.Set();
         Assert.Equal((1, 1), (((WriteResult.Stored)await first).Written, ((WriteResult.Stored)await second).Written));
         pump.Dispose();
-        Assert.IsType<WriteResult.Closed>(await pump.WriteAsync(SeriesWorld.Database, "", Batch("m"u8, 4, 1)));
+        Assert.IsType<WriteResult.Closed>(await pump.MergeAsync(SeriesWorld.Database, "", Batch("m"u8, 4, 1), 1));
         Assert.Equal(": 1=1 2=1", world.Read("m", "f"));
 
         HybridTime Clock()
@@ -115,12 +115,10 @@ public sealed class TimeSeriesPumpTests : IDisposable
     }
 
     [Theory]
-    [InlineData(5000, 1_000_000, false)]
-    [InlineData(5000, 1_000_000, true)]
-    [InlineData(1_000_000, 5000, false)]
-    [InlineData(1_000_000, 5000, true)]
+    [InlineData(5000, 1_000_000)]
+    [InlineData(1_000_000, 5000)]
     public async Task A_fast_import_of_ended_series_waits_for_the_cold_index_and_meets_no_limit(
-        int maxSeries, int maxValues, bool isAdmitted)
+        int maxSeries, int maxValues)
     {
         const long dayMs = 86_400_000;
         using var world = new SeriesWorld();
@@ -141,8 +139,8 @@ public sealed class TimeSeriesPumpTests : IDisposable
         async Task<int> RefusedAsync(int day, int series)
         {
             var batch = world.Batch([.. Enumerable.Range(0, series).Select(n => $"m,pod={day}-{n} v=1 {day * dayMs}000000")]);
-            var refusals = isAdmitted ? (await pump.AdmitAsync("db", "", [batch]))![0].Count : 0;
-            return refusals > 0 ? refusals : Assert.IsType<WriteResult.Stored>(await pump.WriteAsync("db", "", batch)).Refused;
+            var refusals = (await pump.AdmitAsync("db", "", [batch]))![0].Count;
+            return refusals > 0 ? refusals : Assert.IsType<WriteResult.Stored>(await pump.MergeAsync("db", "", batch, 1)).Refused;
         }
     }
 
@@ -150,7 +148,7 @@ public sealed class TimeSeriesPumpTests : IDisposable
     {
         for (var i = 0; i < batches; i++)
         {
-            var result = await pump.WriteAsync("db", "", Batch(Encoding.UTF8.GetBytes($"m{client}"), start + (i * 100), 100));
+            var result = await pump.MergeAsync("db", "", Batch(Encoding.UTF8.GetBytes($"m{client}"), start + (i * 100), 100), 1);
             Assert.Equal(100, Assert.IsType<WriteResult.Stored>(result).Written);
         }
     }

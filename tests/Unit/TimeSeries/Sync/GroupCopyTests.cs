@@ -200,7 +200,7 @@ public sealed class GroupCopyTests
     private static VersionedPoints GroupsOf(SeriesWorld world, long firstNs, long lastNs)
     {
         var request = new ShardRequest.GetGroups(0, firstNs, lastNs, [], GroupCursor.First);
-        return ((ShardAnswer.Groups)new ShardContents(world.Store, One).Answer(request, CancellationToken.None))
+        return ((ShardAnswer.Groups)new ShardContents(world.Store).Answer(request, CancellationToken.None))
             .Batches.Single();
     }
 

@@ -57,13 +57,11 @@ internal sealed class PointsNode : IAsyncDisposable
         var service = new TimeSeriesService(
             opened.Store, new FakePointHost(), () => new HybridTime(nowMs, 0, Member(number)), TimeProvider.System,
             new QueryLimits(), error => throw error);
-        var answers = new ShardAnswers(service, Placement, _ => { });
+        var answers = new ShardAnswers(service, _ => { });
         PointsNode? node = null;
-        var calls = new ShardCalls(answers.AnswerAsync, asker => node?._syncer?.Asked(asker), Placement)
-        {
-            Self = Member(number),
-        };
-        node = new PointsNode(number, service, answers, await RpcWorld.StartAsync([.. calls.Handlers, .. PointService.Handlers(service, Placement, _ => { })]));
+        var map = OneNode.Map(Member(number), new NodeEndpoints("127.0.0.1"), Placement);
+        var calls = new ShardCalls(answers.AnswerAsync, asker => node?._syncer?.Asked(asker), () => map);
+        node = new PointsNode(number, service, answers, await RpcWorld.StartAsync([.. calls.Handlers, .. PointService.Handlers(service, _ => { })]));
         await service.Pump.ChangeAsync(new StoreChange.CreateDatabase("db", new RetentionPolicy("rp", 24 * RetentionPolicy.HourNs, RetentionPolicy.HourNs)));
         return node;
     }

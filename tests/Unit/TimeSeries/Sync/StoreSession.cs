@@ -73,7 +73,7 @@ internal sealed class StoreSession(SeriesWorld here, SeriesWorld there)
     }
 
     private static ShardAnswer Answer(SeriesWorld world, ShardRequest request) =>
-        new ShardContents(world.Store, world.Store.Placement!).Answer(request, CancellationToken.None);
+        new ShardContents(world.Store).Answer(request, CancellationToken.None);
 
     private ShardAnswer Call(ShardRequest request)
     {
