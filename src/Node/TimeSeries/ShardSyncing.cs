@@ -73,7 +73,7 @@ internal sealed class ShardSyncing(
             {
                 TakeLack = service.Pump.Room.TakeLack,
                 IsUp = IsUp,
-                Barriers = service.Barriers!,
+                Barriers = service.Barriers,
                 PullSchema = PullSchemaAsync,
                 Promote = PromoteAsync,
             },

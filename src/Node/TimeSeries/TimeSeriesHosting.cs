@@ -47,7 +47,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
     private ContinuousRunner? _continuous;
     private PointReplication? _replication;
     private RpcClient? _calls;
-    private Gatherer? _gatherer;
+    private PartCalls? _parts;
     private BarrierDriver? _barriers;
     private ShardSyncing _syncing = null!;
     private volatile ShardSyncer? _syncer;
@@ -150,7 +150,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
         await (_listener?.DisposeAsync() ?? ValueTask.CompletedTask);
         await (_replication?.DisposeAsync() ?? ValueTask.CompletedTask);
         _calls?.Dispose();
-        _gatherer?.Dispose();
+        _parts?.Dispose();
         _barriers?.Dispose();
         if (Service is null)
         {
@@ -245,8 +245,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
         Outdated = new(node, store);
         FindShards(store);
         Func<ShardRouter> shards = () => Shards;
-        Connect(store, shards, clock);
-        Service = NewService(store, new PointHost(node, this), clock);
+        Service = NewService(store, Connect(store, shards, clock), clock);
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
         _replication = PointReplication.Start(
             Service, shards, clock.Read, _config, _log, node.Disk, random, time, node.DiskFailed,
@@ -272,31 +271,35 @@ internal abstract class TimeSeriesHosting(NodeContext node)
         return null;
     }
 
-    private TimeSeriesService NewService(TimeSeriesStore store, PointHost host, ClockFile clock)
+    private TimeSeriesService NewService(TimeSeriesStore store, PeerLinks links, ClockFile clock)
     {
         var time = node.Time;
         store.Backlog = new ChangeBacklog(time);
         store.Removed = _reclaimer!.Request;
         var service = new TimeSeriesService(
-            store, host, clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, _gatherer, Peers,
-            new() { MaxWaitingBytes = Api.Limits.QueueBytes })
-        {
-            Barriers = _barriers,
-        };
+            store, new PointHost(node, this), clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, links,
+            new() { MaxWaitingBytes = Api.Limits.QueueBytes });
         service.Pump.Room = new(node.Status.Room.Disk);
         return service;
     }
 
     /// <summary>Creates what calls other nodes.</summary>
-    private void Connect(TimeSeriesStore store, Func<ShardRouter> shards, ClockFile clock)
+    private PeerLinks Connect(TimeSeriesStore store, Func<ShardRouter> shards, ClockFile clock)
     {
         _calls = PeerCalls.NewClient(node);
         var schema = new BarrierSchema(
             () => store.SchemaIndex, (index, within) => Service?.ReachesSchemaAsync(index, within) ?? new(false));
         _barriers = PeerCalls.NewBarriers(
             node, RangeKind.TimeSeries, () => shards().Ownership, schema, id => shards().Find(id)?.Rpc);
-        _gatherer = NewGatherer(store, shards);
+        _parts = new PartCalls(store, _config.PointLimits.Queries, shards, HasCaughtUp, _calls, node.Time);
+        var gatherer = new Gatherer(shards, HasCaughtUp, IsCutOff, _parts.Open, node.Time)
+        {
+            PrefersSelf = true,
+            Barriers = _barriers,
+            Running = _parts.Running,
+        };
         Peers = new SchemaPeers(_calls, shards, clock.Observe, node.Time) { Barriers = _barriers };
+        return new(_barriers, gatherer, Peers);
     }
 
     private bool HasCaughtUp() => _syncer?.HasCaughtUp == true;
@@ -309,13 +312,6 @@ internal abstract class TimeSeriesHosting(NodeContext node)
         Hold = _hold,
     };
 
-    private Gatherer NewGatherer(TimeSeriesStore store, Func<ShardRouter> shards) =>
-        new(store, _config.PointLimits.Queries, shards, HasCaughtUp, IsCutOff, _calls!, node.Time)
-        {
-            PrefersSelf = true,
-            Barriers = _barriers,
-        };
-
     private void ServeBackups(Func<ShardRouter> shards)
     {
         _backup = new PointBackupCalls(node, Api, Service!, shards, async (peer, shared, ended) =>
@@ -327,7 +323,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
     private void Share(ClockFile clock)
     {
         // Calls end before the store that they read is closed.
-        node.Calls.Add([.. PointService.Handlers(Service!, clock.Observe), .. _gatherer!.Handlers]);
+        node.Calls.Add([.. PointService.Handlers(Service!, clock.Observe), .. _parts!.Handlers]);
         Stops.Push(node.Calls.DisposeAsync);
         node.Barriers.Open(RangeKind.TimeSeries, _barriers!);
         Looked = _syncing.StartSchema(Peers!, _replication!.Coordinator.HintBytes).Looked;

@@ -44,6 +44,9 @@ internal sealed class BarrierDriver : IDisposable
 
     public BarrierRound Round { get; }
 
+    /// <summary>The newest map, which <see cref="Round"/> may not have seen yet.</summary>
+    public Ownership Map => _map();
+
     /// <summary>How long a read waits before its answer is marked. A peer counts as silent a little sooner.</summary>
     public required TimeSpan DefaultWait { get; init; }
 

@@ -33,8 +33,8 @@ internal sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Act
     private readonly ConcurrentDictionary<NodeId, bool> _silent = new(); // asked, never walked
     private readonly ConcurrentDictionary<NodeId, SharedCalls<ShardNode, bool>> _comparisons = new();
 
-    /// <summary>Ends the wait for a silent node before <see cref="Patience"/>; null where nothing does.</summary>
-    internal BarrierDriver? Barriers { get; init; }
+    /// <summary>Ends the wait for a silent node before <see cref="Patience"/>.</summary>
+    internal required BarrierDriver Barriers { get; init; }
 
     /// <summary>Completes when every node has it on its disk that is there, and has answered within <see cref="Patience"/>.</summary>
     /// <remarks>A dead process refuses its port at once, so only a machine that is gone, or frozen, costs time, and that once: nobody waits for it again before it has answered something.</remarks>
@@ -122,7 +122,7 @@ internal sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Act
     /// <summary>Asks a peer to reach a position of the schema; null if it does not answer.</summary>
     internal async Task<SchemaState?> AwaitAsync(ShardNode peer, SchemaState wanted, CancellationToken ended)
     {
-        var within = Patience + (Barriers?.DefaultWait ?? Patience);
+        var within = Patience + Barriers.DefaultWait;
         return peer.Rpc.Port == 0 ? null
             : (await calls.CallAsync(peer.Rpc, PointMethods.AwaitSchema, wanted, within, ended)).Message;
     }
@@ -207,7 +207,7 @@ internal sealed class SchemaPeers(RpcClient calls, Func<ShardRouter> router, Act
         try
         {
             var awaited = calls.Where(each => each.IsAwaited)
-                .Select(each => Barriers?.UnlessSilentAsync(each.Id, each.Answer) ?? (Task)each.Answer);
+                .Select(each => Barriers.UnlessSilentAsync(each.Id, each.Answer));
             await Task.WhenAll(awaited).WaitAsync(Patience, time);
         }
         catch (TimeoutException)

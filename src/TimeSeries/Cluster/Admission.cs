@@ -41,7 +41,7 @@ internal sealed class Admission(TimeSeriesService service, PointPeers peers)
         foreach (var owner in Others(part))
         {
             var asking = peers.AdmitAsync(owner, PointMessages.Write(database, policy, 0, part.Batch));
-            var isSilent = service.Barriers is { } barriers && !await barriers.UnlessSilentAsync(owner, asking);
+            var isSilent = !await service.Barriers.UnlessSilentAsync(owner, asking);
             if (!isSilent && await asking is { } refusals)
             {
                 return InWrite(part, refusals);

@@ -17,8 +17,8 @@ namespace Trefoil.TimeSeries.Cluster;
 internal sealed record WritePaths(
     Func<BatchPart, PointWrite, Task<PointAnswer>> Store, Func<NodeId, PointWrite, Task<PointAnswer>> Send, Func<NodeId, ReadOnlyMemory<byte>, Task<bool>> Keep, TimeProvider Time)
 {
-    /// <summary>Finds out whether an owner is silent; null where nothing does.</summary>
-    public BarrierDriver? Barriers { get; init; }
+    /// <summary>Finds out whether an owner is silent.</summary>
+    public required BarrierDriver Barriers { get; init; }
 }
 
 /// <summary>One part of a write on its way: does what a <see cref="QuorumWrite"/> says.</summary>
@@ -112,7 +112,7 @@ internal sealed class PartWrite
     {
         var sending = to == _self ? _paths.Store(Part, _message) : _paths.Send(to, _message);
         StoredHere = to == _self ? sending : StoredHere;
-        if (_write.Awaited.Contains(to) && _paths.Barriers is { } barriers && !await barriers.UnlessSilentAsync(to, sending))
+        if (_write.Awaited.Contains(to) && !await _paths.Barriers.UnlessSilentAsync(to, sending))
         {
             Step(write => write.Stall(to));
         }

@@ -250,7 +250,7 @@ internal sealed class WriteCoordinator
 
         var writes = parts.Select(part =>
         {
-            var tag = _service.Barriers?.NewTag(router.Ownership, [.. part.Owners.Owners, .. part.Owners.Joining]);
+            var tag = _service.Barriers.NewTag(router.Ownership, [.. part.Owners.Owners, .. part.Owners.Joining]);
             var message = PointMessages.Write(request.Database, request.Policy, request.Version, part.Batch);
             message.HasAcceptedTypes = request.IsFromSource;
             message = request.Groups.IsEmpty ? message
@@ -315,10 +315,10 @@ internal sealed class WriteCoordinator
             return Unconfirmed(new(0, 1), SchemaChanged);
         }
 
-        var isFenced = _service.Barriers is not null && LevelOf(_router(), request.Level) >= Consistency.Quorum;
+        var isFenced = LevelOf(_router(), request.Level) >= Consistency.Quorum;
         foreach (var write in isFenced ? writes : [])
         {
-            var verdict = await _service.Barriers!.CheckAsync(write.Fence, TimeLeft(request));
+            var verdict = await _service.Barriers.CheckAsync(write.Fence, TimeLeft(request));
             if (verdict != FenceVerdict.Holds && await ResendAsync(request, write) is { } failure)
             {
                 return failure;

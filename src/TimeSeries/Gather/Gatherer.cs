@@ -1,6 +1,5 @@
 using Trefoil.Http;
 using Trefoil.Primitives;
-using Trefoil.Rpc;
 using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Query;
@@ -9,53 +8,27 @@ using Trefoil.Wire.Grpc;
 
 namespace Trefoil.TimeSeries.Gather;
 
-/// <summary>Runs queries over the whole cluster and serves peers' queries from local points. Any thread.</summary>
-internal sealed class Gatherer : IDisposable
+/// <summary>Runs queries over the whole cluster. Any thread.</summary>
+internal sealed class Gatherer
 {
     private readonly TimeProvider _time;
     private readonly Func<ShardRouter> _router;
     private readonly Func<bool> _hasCaughtUp;
     private readonly Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> _open;
     private readonly UnreachableNodes _unreachable;
-    private readonly QuestionService? _service;
-
-    /// <summary><paramref name="limits"/> apply to each statement, here and on every queried node.
-    /// <paramref name="router"/> returns the current shard map. Until <paramref name="hasCaughtUp"/> reports that this
-    /// node has the writes it missed, other owners are preferred.</summary>
-    public Gatherer(
-        TimeSeriesStore store, QueryLimits limits, Func<ShardRouter> router, Func<bool> hasCaughtUp,
-        Func<NodeId, bool> isCutOff, RpcClient calls, TimeProvider time)
-    {
-        (_time, Running) = (time, new RunningQueries(time, NodeAmongOthers));
-        var answers = new PartAnswers(store, limits, hasCaughtUp) { Running = Running };
-        (_router, _hasCaughtUp, _unreachable) = (router, hasCaughtUp, new UnreachableNodes(isCutOff, time));
-        _open = (node, question, news, stop) => node == router().Self
-            ? new LocalParts(answers.Answer(question, stop))
-            : new RemoteParts((asked, take, ended) => CallAsync(node, asked, take, ended), question, news, stop);
-        _service = new QuestionService(answers, router);
-        Handlers = [RpcHandler.Streaming(QuestionService.Ask, _service.AnswerAsync)];
-
-        async Task<GrpcStatus> CallAsync(NodeId node, Messages.Question question, Func<Messages.Piece, ValueTask> take, CancellationToken stop) => router().Find(node) is { } peer
-            ? await calls.StreamAsync(peer.Rpc, QuestionService.Ask, question, take, limits.Timeout, stop)
-            : new GrpcStatus(GrpcCode.Unavailable, "it has left the cluster");
-    }
 
     /// <param name="router">Returns the current shard map.</param>
-    /// <param name="hasCaughtUp">True once this node has the writes it missed.</param>
+    /// <param name="hasCaughtUp">True once this node has the writes it missed. Until then others are preferred.</param>
     /// <param name="isCutOff">Whether the link to a node is known to be broken.</param>
-    /// <param name="open">Queries a node, given a callback for new data and a cancellation token.</param>
+    /// <param name="open">See <see cref="PartCalls.Open"/>.</param>
     /// <param name="time">The clock.</param>
-    internal Gatherer(
+    public Gatherer(
         Func<ShardRouter> router, Func<bool> hasCaughtUp, Func<NodeId, bool> isCutOff,
         Func<NodeId, Messages.Question, Action, CancellationToken, PartStream> open, TimeProvider time)
     {
-        (_router, _hasCaughtUp, _open, _unreachable, Handlers) =
-            (router, hasCaughtUp, open, new UnreachableNodes(isCutOff, time), []);
-        (_time, Running) = (time, new RunningQueries(time, NodeAmongOthers));
+        (_router, _hasCaughtUp, _open, _time) = (router, hasCaughtUp, open, time);
+        _unreachable = new UnreachableNodes(isCutOff, time);
     }
-
-    /// <summary>The RPC handlers that serve other nodes.</summary>
-    public IReadOnlyList<RpcHandler> Handlers { get; }
 
     /// <summary>Whether a node that has caught up reads its own copies if it owns every shard that is needed.</summary>
     internal bool PrefersSelf { get; init; }
@@ -63,20 +36,20 @@ internal sealed class Gatherer : IDisposable
     /// <summary>The fewest owners that a shard has.</summary>
     internal int Copies => _router().Shards.Min(shard => shard.Owners.Count);
 
-    /// <summary>Null unless a node hosts this.</summary>
-    internal BarrierDriver? Barriers { get; init; }
+    internal required BarrierDriver Barriers { get; init; }
 
     /// <summary>The queries that this node coordinates.</summary>
-    internal RunningQueries Running { get; }
+    internal required RunningQueries Running { get; init; }
 
-    /// <inheritdoc/>
-    public void Dispose() => _service?.Dispose();
+    /// <summary>A list that names this node beside each query, once it has peers.</summary>
+    internal static RunningQueries NewRunning(Func<ShardRouter> router, TimeProvider time) =>
+        new(time, () => router() is { Nodes.Count: > 1 } map ? map.Self : null);
 
     internal ClusterQueries Queries(CancellationToken stop) =>
         new(_router(), Running, _open, _time, stop);
 
     /// <summary>
-    /// Call it before a statement opens the store. Null if the statement needs no barrier, or can have none.
+    /// Call it before a statement opens the store. Null if the statement needs no barrier.
     /// </summary>
     /// <param name="rule">What the client asks for; null if the statement can take no marked answer.</param>
     /// <param name="readsPoints">The statement is sure to read points. Otherwise it passes barriers when it
@@ -84,8 +57,8 @@ internal sealed class Gatherer : IDisposable
     /// <param name="stop">Ends the statement, which notices that by itself.</param>
     internal async ValueTask<StatementReaders?> ReadersAsync(ReadRule? rule, bool readsPoints, CancellationToken stop)
     {
-        var map = _router().Ownership;
-        if (!map.IsShared || Barriers is null)
+        var map = Barriers.Map;
+        if (!map.IsShared)
         {
             return null;
         }
@@ -138,6 +111,4 @@ internal sealed class Gatherer : IDisposable
             return gathering;
         });
     }
-
-    private NodeId? NodeAmongOthers() => _router() is { Nodes.Count: > 1 } map ? map.Self : null;
 }

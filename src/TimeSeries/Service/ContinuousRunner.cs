@@ -34,8 +34,8 @@ internal sealed class ContinuousRunner : IAsyncDisposable
 
     public required Func<RunnerView> View { get; init; }
 
-    /// <summary>The shard map and the peers; null on a standalone node.</summary>
-    public required Func<(ShardRouter Map, SchemaPeers Peers)?> Cluster { get; init; }
+    /// <summary>The shard map and the peers.</summary>
+    public required Func<(ShardRouter Map, SchemaPeers Peers)> Cluster { get; init; }
 
     /// <summary>This node's name in a query's status.</summary>
     public required Func<string> Name { get; init; }
@@ -127,11 +127,7 @@ internal sealed class ContinuousRunner : IAsyncDisposable
 
     private async Task<(bool HasMajority, bool IsOutdated)> TellAsync(SchemaRecord.KeepQuery record)
     {
-        if (Cluster() is not var (map, peers))
-        {
-            return (true, false);
-        }
-
+        var (map, peers) = Cluster();
         var (newer, reached) = await peers.ExchangeAsync([record]);
         if (newer.Count > 0)
         {

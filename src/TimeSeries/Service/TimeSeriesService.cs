@@ -3,7 +3,6 @@ using Trefoil.Replication.Barriers;
 using Trefoil.Rpc.Barriers;
 using Trefoil.TimeSeries.Agreement;
 using Trefoil.TimeSeries.Cluster;
-using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Ordering;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Store;
@@ -23,7 +22,7 @@ internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
     public static readonly TimeSpan ShardWait = TimeSpan.FromSeconds(10);
 
     private readonly TimeProvider _time;
-    private readonly SchemaPeers? _peers;
+    private readonly SchemaPeers _peers;
 
     /// <summary>Starts the pump.</summary>
     /// <param name="store">An open store with no other writer.</param>
@@ -32,18 +31,16 @@ internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
     /// <param name="time">The wall clock.</param>
     /// <param name="limits">Resource limits per statement.</param>
     /// <param name="diskFailed">Called on a disk failure; must end the process.</param>
-    /// <param name="cluster">Reads the other nodes' points; null if this store has them all.</param>
-    /// <param name="peers">The nodes that must agree on databases, policies, types and deletions; null if none.</param>
+    /// <param name="links">The other nodes.</param>
     /// <param name="pump">The limits of group commit; null for the defaults.</param>
     public TimeSeriesService(
         TimeSeriesStore store, IPointHost host, Func<HybridTime> clock, TimeProvider time, QueryLimits limits,
-        Action<IOException> diskFailed, Gatherer? cluster = null, SchemaPeers? peers = null,
-        TimeSeriesPumpOptions? pump = null)
+        Action<IOException> diskFailed, PeerLinks links, TimeSeriesPumpOptions? pump = null)
     {
         pump ??= new();
-        (Store, Host, _time, _peers) = (store, host, time, peers);
+        (Store, Host, _time, _peers, Barriers) = (store, host, time, links.Schema, links.Barriers);
         Pump = new TimeSeriesPump(store, pump, clock, () => host.RetentionMs, diskFailed);
-        Queries = new QueryEngine(store, ChangeAsync, this, limits, time, cluster);
+        Queries = new QueryEngine(store, ChangeAsync, this, limits, time, links.Gatherer);
     }
 
     /// <summary>For reads and metrics. Only <see cref="Pump"/> writes to it.</summary>
@@ -57,8 +54,7 @@ internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
 
     internal IPointHost Host { get; }
 
-    /// <summary>Null unless a node hosts this service.</summary>
-    internal BarrierDriver? Barriers { get; init; }
+    internal BarrierDriver Barriers { get; }
 
     /// <summary>Null until a node has made this service a member of its cluster.</summary>
     internal SchemaDriver? Schema { get; set; }
@@ -108,7 +104,7 @@ internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
             return await Schema.ChangeAsync(change);
         }
 
-        if (_peers is not null && !await _peers.ConfirmAsync([], isForWrite: change is StoreChange.KeepFields))
+        if (!await _peers.ConfirmAsync([], isForWrite: change is StoreChange.KeepFields))
         {
             return SchemaCoordinator.NoMajority;
         }
@@ -119,35 +115,35 @@ internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
         }
 
         var result = await Pump.ChangeAsync(change);
-        if (_peers is not null && result is ChangeResult.Done { Said: { Count: > 0 } said } && await _peers.TellAsync(said) is { Count: > 0 } newer)
+        if (result is ChangeResult.Done { Said: { Count: > 0 } said } && await _peers.TellAsync(said) is { Count: > 0 } newer)
         {
             await Pump.AgreeAsync(newer);
         }
 
         // New fields come with a write, which counts its own copies.
-        return _peers is not null && change is not StoreChange.KeepFields && result is ChangeResult.Done done
+        return change is not StoreChange.KeepFields && result is ChangeResult.Done done
             && !await _peers.ConfirmAsync(done.Said)
             ? SchemaCoordinator.Unknown
             : result;
     }
 
     public Task<bool>? Confirm(bool isStrict) => Schema is { IsOrdered: true }
-        ? Barriers!.PassSchemaAsync(isStrict ? BarrierDriver.StrictWait : Barriers.DefaultWait)
+        ? Barriers.PassSchemaAsync(isStrict ? BarrierDriver.StrictWait : Barriers.DefaultWait)
         : null;
 
     Task<(bool HasMajority, bool NeedsMajority)> ISchemaCheck.CatchUpAsync() => Answers is { } here
-        ? _peers!.CatchUpAsync(here)
+        ? _peers.CatchUpAsync(here)
         : Task.FromResult((HasMajority: true, NeedsMajority: false));
 
     Task<bool> ISchemaCheck.RefreshAsync() =>
-        Confirm(isStrict: false) ?? (Answers is { } here ? _peers!.RefreshAsync(here) : Task.FromResult(true));
+        Confirm(isStrict: false) ?? (Answers is { } here ? _peers.RefreshAsync(here) : Task.FromResult(true));
 
     /// <summary>Whether the store has the schema log up to an index, or gets it in time.</summary>
     internal async ValueTask<bool> ReachesSchemaAsync(ulong index, TimeSpan within) =>
         !SchemaRound.IsBehind(Store, index) || (Schema is not null && await Schema.AwaitAsync(index, within));
 
     /// <inheritdoc cref="BarrierRound.Stored"/>
-    internal ulong? Journal(WriteTag? tag) => Barriers is null ? 0 : Barriers.Stored(tag);
+    internal ulong? Journal(WriteTag? tag) => Barriers.Stored(tag);
 
     /// <summary>Commits pending writes and closes the store.</summary>
     public void Dispose()

@@ -57,7 +57,6 @@ internal sealed class SeriesSelector
     private static bool Covers(Source.Measurement source, Policy policy) =>
         source.Policy.Length == 0 || source.Policy == policy.Settings.Name;
 
-    /// <summary>Releases below feature level 4 cannot parse a policy here, so none of them deletes too much.</summary>
     private static string TextOf(Source.Measurement source)
     {
         var name = source.Pattern?.ToString() ?? Quoting.Name(source.Name);

@@ -1,6 +1,5 @@
 using Trefoil.Http;
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Service;
@@ -11,7 +10,7 @@ namespace Trefoil.Unit.TimeSeries;
 /// <summary>A healthy node at the newest feature level, which has all of the schema.</summary>
 internal sealed class FakePointHost : IPointHost, IStoreHost, ISchemaCheck
 {
-    public ShardRouter Shards { get; } = OneNode.Map(new NodeId(0, 1), new NodeEndpoints("127.0.0.1"));
+    public ShardRouter Shards => OneNode.Lone;
 
     public Task Serving { get; set; } = Task.CompletedTask;
 

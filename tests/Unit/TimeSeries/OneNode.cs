@@ -1,7 +1,11 @@
 using Trefoil.Primitives;
+using Trefoil.Rpc;
+using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster;
+using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Service;
 using Trefoil.Unit.Rpc;
 
@@ -12,12 +16,28 @@ internal static class OneNode
 {
     public static readonly ShardPlacement Placement = new(new ShardingStrategy.BySeries(), 1);
 
-    private static readonly Trefoil.Rpc.RpcClient Unused = RpcWorld.NewClient();
+    public static readonly ShardRouter Lone = Map(new NodeId(0, 1), new NodeEndpoints("127.0.0.1"));
+
+    private static readonly RpcClient Unused = RpcWorld.NewClient();
 
     public static ShardRouter Map(NodeId self, NodeEndpoints endpoints, ShardPlacement? placement = null) => new(
         self, placement ?? Placement, ReplicationMode.Quorum, [new(self, self.ToString(), endpoints)],
         Enumerable.Range(0, (placement ?? Placement).ShardCount)
             .Select(shard => new Shard(shard, self, ShardNode.LineProtocolOf(endpoints), [], ShardState.Active)));
+
+    /// <summary>The barriers of a node that shares no shard, so that its reads pass none.</summary>
+    public static BarrierDriver Barriers() => NodeBarriers.Of(RangeKind.TimeSeries, () => Lone.Ownership, _ => null);
+
+    public static PeerLinks Links(TimeProvider time)
+    {
+        var barriers = Barriers();
+        var gatherer = new Gatherer(() => Lone, () => true, _ => false, (_, _, _, _) => throw NoPeer(), time)
+        {
+            Barriers = barriers,
+            Running = Gatherer.NewRunning(() => Lone, time),
+        };
+        return new(barriers, gatherer, new(Unused, () => Lone, _ => { }, time) { Barriers = barriers });
+    }
 
     public static WriteCoordinator Coordinator(TimeSeriesService service, Func<HybridTime> clock)
     {
@@ -33,6 +53,7 @@ internal static class OneNode
         };
     }
 
-    private static Task<bool> NoHint(NodeId target, ReadOnlyMemory<byte> points) =>
-        throw new InvalidOperationException("A lone node keeps no hints.");
+    private static Task<bool> NoHint(NodeId target, ReadOnlyMemory<byte> points) => throw NoPeer();
+
+    private static InvalidOperationException NoPeer() => new("A lone node has no peer.");
 }

@@ -1,5 +1,4 @@
 using Trefoil.Primitives;
-using Trefoil.Sharding;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
@@ -8,7 +7,7 @@ namespace Trefoil.Unit.TimeSeries;
 
 internal static class StagedWrites
 {
-    private static readonly OwnerGroups Owners = new(OneNode.Map(new NodeId(0, 1), new NodeEndpoints("127.0.0.1")));
+    private static readonly OwnerGroups Owners = new(OneNode.Lone);
 
     /// <summary>A write as a coordinator makes it on one store: first the limits, then the points within them.</summary>
     public static WriteResult Stage(

@@ -34,7 +34,7 @@ public sealed class PointCallTests : IDisposable
             new FakePointHost());
         _service = new TimeSeriesService(
             opened.Store, new FakePointHost(), () => new HybridTime(1, 0, default), new FakeClock(), new QueryLimits(),
-            error => throw error);
+            error => throw error, OneNode.Links(TimeProvider.System));
         _calls = new PointCalls(_service, _observed.Add);
     }
 

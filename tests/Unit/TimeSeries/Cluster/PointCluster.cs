@@ -5,6 +5,7 @@ using Trefoil.Primitives;
 using Trefoil.Replication.Quorums;
 using Trefoil.Rpc;
 using Trefoil.Sharding;
+using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
@@ -153,6 +154,7 @@ internal sealed class PointCluster : IAsyncDisposable
         {
             await member.Rpc.DisposeAsync();
             member.Service.Dispose();
+            member.Service.Barriers.Dispose();
             member.Calls.Dispose();
         }
     }
@@ -172,14 +174,15 @@ internal sealed class PointCluster : IAsyncDisposable
 
         public Member(int number, Func<ShardRouter> router, TimeProvider patience, Action<ReplacedType> replaced)
         {
-            _peers = new SchemaPeers(Calls, router, Observe, patience);
+            var barriers = NodeBarriers.Of(RangeKind.TimeSeries, () => router().Ownership, _ => null);
+            _peers = new SchemaPeers(Calls, router, Observe, patience) { Barriers = barriers };
             (Number, Id, _router) = (number, new NodeId(1, (ulong)number + 1), router);
             var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(
                 new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = Placement },
                 new FakePointHost());
             Service = new TimeSeriesService(
                 opened.Store, new FakePointHost(), Read, TimeProvider.System, new QueryLimits(), error => throw error,
-                cluster: null, _peers);
+                OneNode.Links(TimeProvider.System) with { Barriers = barriers, Schema = _peers });
             Service.Queries.Sink = (database, policy, batch) =>
                 Replication.Coordinator.Write(database, policy, batch, level: null, Timeout.InfiniteTimeSpan).Done;
             Service.Answers = Agreed = new SchemaAnswers(Service, Observe, replaced);

@@ -99,13 +99,14 @@ internal sealed class ContinuousNode : IAsyncDisposable
     {
         var store = ((StoreOpenResult.Opened)TimeSeriesStore.Open(
             Disk, "wal/ts", _ordered, _options, new FakePointHost())).Store;
+        var links = OneNode.Links(Clock);
         Service = new TimeSeriesService(
-            store, new FakePointHost(), Read, Clock, new QueryLimits(), error => throw error);
+            store, new FakePointHost(), Read, Clock, new QueryLimits(), error => throw error, links);
         Service.Queries.Sink = (database, policy, batch) => Service.Pump.MergeAsync(database, policy, batch, Read().Packed);
         Runner = new ContinuousRunner(Service, TimeSpan.FromMinutes(5), Clock)
         {
             View = () => new(Self, [Self], IsReady: true),
-            Cluster = () => null,
+            Cluster = () => (OneNode.Lone, links.Schema),
             Name = () => "here",
             Faulted = fault => Assert.Fail(fault.ToString()),
         };

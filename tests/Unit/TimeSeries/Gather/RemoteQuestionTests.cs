@@ -5,6 +5,7 @@ using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Gather.Messages;
 using Trefoil.TimeSeries.Query;
+using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.Rpc;
 using Trefoil.Unit.Testing;
 using Trefoil.Unit.TimeSeries.Query;
@@ -23,12 +24,10 @@ public sealed class RemoteQuestionTests
     public async Task Points_of_another_node_come_whole_however_long_they_are()
     {
         using var there = new AskedStore(placement: Placement);
-        await using var world = await RpcWorld.StartAsync(new Gatherer(
-            there.Store, new QueryLimits(), () => Router(Nodes[1], default), () => true, _ => false,
+        await using var world = await RpcWorld.StartAsync(new PartCalls(
+            there.Store, new QueryLimits(), () => Router(Nodes[1], default), () => true,
             RpcWorld.NewClient(), TimeProvider.System).Handlers);
-        using var here = new AskedStore(placement: Placement, cluster: store => new Gatherer(
-            store, new QueryLimits(), () => Router(Nodes[0], world.Peer), () => true, _ => false,
-            world.Client, TimeProvider.System));
+        using var here = new AskedStore(placement: Placement, cluster: store => Asking(store, world));
         var text = new string('x', 6 << 20); // longer than a message
         here.Write(Enumerable.Range(0, 1000).Select(i => $"m,host=a v={i} {i}"));
         there.Write([.. Enumerable.Range(1000, 1000).Select(i => $"m,host=a v={i} {i}"), $"m,host=b s=\"{text}\" 1000"]);
@@ -44,14 +43,12 @@ public sealed class RemoteQuestionTests
     {
         using var there = new AskedStore(placement: Placement);
         var map = Router(Nodes[0], default);
-        await using var world = await RpcWorld.StartAsync(new Gatherer(
-            there.Store, new QueryLimits(), () => map, () => true, _ => false,
+        await using var world = await RpcWorld.StartAsync(new PartCalls(
+            there.Store, new QueryLimits(), () => map, () => true,
             RpcWorld.NewClient(), TimeProvider.System).Handlers);
         string Ask()
         {
-            using var here = new AskedStore(placement: Placement, cluster: store => new Gatherer(
-                store, new QueryLimits(), () => Router(Nodes[0], world.Peer), () => true, _ => false,
-                world.Client, TimeProvider.System));
+            using var here = new AskedStore(placement: Placement, cluster: store => Asking(store, world));
             return here.Ask("SELECT v FROM m")[0];
         }
 
@@ -87,6 +84,18 @@ public sealed class RemoteQuestionTests
 
         await Eventually.True("the node is told", () => ended, TimeSpan.FromSeconds(10));
         Assert.Equal(4, sent);
+    }
+
+    private static Gatherer Asking(TimeSeriesStore store, RpcWorld world)
+    {
+        var parts = new PartCalls(store, new QueryLimits(), Map, () => true, world.Client, TimeProvider.System);
+        return new(Map, () => true, _ => false, parts.Open, TimeProvider.System)
+        {
+            Barriers = OneNode.Barriers(),
+            Running = parts.Running,
+        };
+
+        ShardRouter Map() => Router(Nodes[0], world.Peer);
     }
 
     private static ShardRouter Router(NodeId self, HostPort there, ShardPlacement? placement = null) => new(

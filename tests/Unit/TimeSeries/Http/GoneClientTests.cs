@@ -62,7 +62,7 @@ public sealed class GoneClientTests
         using var world = SeriesWorld.Open(OneNode.Placement);
         using var service = new TimeSeriesService(
             world.Store, new FakePointHost(), () => SeriesWorld.At(1), TimeProvider.System, new QueryLimits(),
-            failure => throw failure);
+            failure => throw failure, OneNode.Links(TimeProvider.System));
         var route = new WriteRoute(
             service, OneNode.Coordinator(service, () => SeriesWorld.At(1)), new ApiMetrics(), new PortLimits());
 

@@ -29,7 +29,7 @@ public sealed class OverloadTests
         var clock = new FakeClock();
         using var service = new TimeSeriesService(
             world.Store, new FakePointHost(), () => SeriesWorld.At(1), clock, new QueryLimits(),
-            failure => throw failure);
+            failure => throw failure, OneNode.Links(TimeProvider.System));
         var route = new WriteRoute(
             service, OneNode.Coordinator(service, () => SeriesWorld.At(1)), new ApiMetrics(), new PortLimits());
         var busy = new TaskCompletionSource();
@@ -133,7 +133,7 @@ public sealed class OverloadTests
         using var world = SeriesWorld.Open();
         using var service = new TimeSeriesService(
             world.Store, new FakePointHost(), () => SeriesWorld.At(1), new FakeClock(), new QueryLimits(),
-            failure => throw failure);
+            failure => throw failure, OneNode.Links(TimeProvider.System));
         var write = PointMessages.Write(SeriesWorld.Database, "", 1, world.Batch("m v=1 1"));
         var writes = Enumerable.Repeat(write, new HintLimits().BatchBytes / write.CalculateSize()).ToList();
         var busy = new TaskCompletionSource();
@@ -156,7 +156,7 @@ public sealed class OverloadTests
         var clock = new FakeClock();
         using var service = new TimeSeriesService(
             world.Store, new FakePointHost(), () => SeriesWorld.At(1), clock, new QueryLimits(),
-            failure => throw failure);
+            failure => throw failure, OneNode.Links(TimeProvider.System));
         using var route = new QueryRoute(service, maxAtOnce: 1, CancellationToken.None);
         var busy = new TaskCompletionSource();
         var held = service.Pump.RunAsync(_ => Block(busy.Task));

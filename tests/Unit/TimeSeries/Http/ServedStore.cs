@@ -63,7 +63,8 @@ internal sealed class ServedStore : IAsyncDisposable
             new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), options with { Placement = OneNode.Placement }, Host);
         var ticks = 0L;
         _service = new TimeSeriesService(
-            opened.Store, Host, Read, TimeProvider.System, limits ?? new QueryLimits(), error => throw error);
+            opened.Store, Host, Read, TimeProvider.System, limits ?? new QueryLimits(), error => throw error,
+            OneNode.Links(TimeProvider.System));
         Api.Open(_service, OneNode.Coordinator(_service, Read));
 
         HybridTime Read() => new(Interlocked.Increment(ref ticks), 0, new NodeId(1, 1));

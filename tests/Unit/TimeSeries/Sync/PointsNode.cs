@@ -56,7 +56,7 @@ internal sealed class PointsNode : IAsyncDisposable
             new TimeSeriesOptions { Placement = Placement, SealBytes = 1500 }, new FakePointHost());
         var service = new TimeSeriesService(
             opened.Store, new FakePointHost(), () => new HybridTime(nowMs, 0, Member(number)), TimeProvider.System,
-            new QueryLimits(), error => throw error);
+            new QueryLimits(), error => throw error, OneNode.Links(TimeProvider.System));
         var answers = new ShardAnswers(service, _ => { });
         PointsNode? node = null;
         var map = OneNode.Map(Member(number), new NodeEndpoints("127.0.0.1"), Placement);
