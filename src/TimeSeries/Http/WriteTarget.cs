@@ -7,7 +7,7 @@ namespace Trefoil.TimeSeries.Http;
 /// <param name="Database">Not empty.</param>
 /// <param name="RetentionPolicy">Empty for the database's default one.</param>
 /// <param name="Precision">Of timestamps without a unit of their own, which is all of them.</param>
-/// <param name="Consistency">Copies that are asked for; null for what the cluster's mode says. A node by itself has one.</param>
+/// <param name="Consistency">Copies that are asked for; null for what the cluster's mode says.</param>
 internal sealed record WriteTarget(string Database, string RetentionPolicy, TimePrecision Precision, Consistency? Consistency = null)
 {
     /// <summary>The size of each timestamp tells its unit, instead of <see cref="Precision"/>.</summary>

@@ -6,7 +6,7 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>What all nodes agree on, and what follows from it here.</summary>
 internal sealed partial class Catalog
 {
-    /// <summary>Null on a node that has always been by itself.</summary>
+    /// <summary>Null until the store is placed.</summary>
     public SchemaRegisters? Agreed { get; private set; }
 
     /// <summary>The same as <see cref="Agreed"/>, and until then only the records of continuous queries.</summary>

@@ -29,7 +29,7 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     /// <summary>By name.</summary>
     public IReadOnlyList<Database> Databases => Volatile.Read(ref _databases);
 
-    /// <summary>Which shard a point is in; null on a node by itself.</summary>
+    /// <summary>Which shard a point is in; null until the store is placed.</summary>
     public ShardPlacement? Placement { get; private set; }
 
     /// <summary>Points of one series may be in different shards.</summary>
@@ -226,7 +226,7 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     }
 
     /// <summary>Why points may not be placed so; null if they may.</summary>
-    /// <remarks>Where there are series their shards stay: other nodes look for them there. A node by itself has none yet, and may join a cluster that keeps series whole.</remarks>
+    /// <remarks>Where there are series their shards stay: other nodes look for them there. A store without shards may get those that keep series whole.</remarks>
     public string? Misplaced(ShardPlacement? wanted) =>
         Placement == wanted
         || Databases.All(database => database.SeriesCount == 0)

@@ -57,7 +57,7 @@ internal abstract record CatalogRecord
     /// <summary>The policy has no points before this time.</summary>
     public sealed record Expire(uint Policy, long CutoffNs) : CatalogRecord;
 
-    /// <summary>Points are in these shards from here on; null for a node by itself.</summary>
+    /// <summary>Points are in these shards from here on; null for none.</summary>
     public sealed record Place(ShardPlacement? Placement) : CatalogRecord;
 
     /// <summary>All nodes agree on this. What follows from it for the rest of the catalog has records of its own.</summary>

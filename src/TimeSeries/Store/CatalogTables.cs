@@ -17,7 +17,7 @@ namespace Trefoil.TimeSeries.Store;
 /// </remarks>
 internal static class CatalogTables
 {
-    /// <summary>Of everything in the ordered store; a higher one is refused. Of a node by itself it is 1: versions that know no shards read that.</summary>
+    /// <summary>Of everything in the ordered store; a higher one is refused. Of a store without shards it is 1: versions that know no shards read that.</summary>
     public const byte Format = 4;
 
     private const byte Sharded = 2;

@@ -4,7 +4,7 @@ using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>What a node that has been by itself says of its databases when it comes to others, so that neither side loses points by it.</summary>
+/// <summary>What a node says of its databases when it joins a cluster, so that neither side loses points.</summary>
 internal static class LoneSchema
 {
     /// <summary>A field that has another type there: values of one of the two would be hidden. Null if there is none.</summary>

@@ -9,7 +9,7 @@ namespace Trefoil.TimeSeries.Store;
 /// <remarks>A byte for the strategy, persisted: numbers stay; its duration in nanoseconds as u64, 0 if it has none; the number of shards as u32.</remarks>
 internal static class PlacementCodec
 {
-    private const byte None = 0; // a node by itself
+    private const byte None = 0; // a store that has no shards yet
     private const byte BySeries = 1;
     private const byte ByMeasurement = 2;
     private const byte ByTime = 3;
@@ -56,7 +56,7 @@ internal static class PlacementCodec
         return null;
     }
 
-    /// <summary>As an operator writes it; null is a node by itself.</summary>
+    /// <summary>As an operator writes it; null is a store without shards.</summary>
     public static string Describe(ShardPlacement? placement)
     {
         var strategy = placement?.Strategy switch

@@ -43,7 +43,7 @@ internal sealed class Series
     /// <summary>In the order of the bytes of their keys.</summary>
     public IReadOnlyList<Tag> Tags => SeriesKey.TagsOf(Key);
 
-    /// <summary>Where its points are. Of a series whose points lie in several shards there is one of these for each; 0 on a node by itself.</summary>
+    /// <summary>Where its points are. Of a series whose points lie in several shards there is one of these for each; 0 in a store without shards.</summary>
     public int Shard { get => _shard; internal set => _shard = checked((ushort)value); }
 
     /// <summary>What names it, see <see cref="SeriesKey"/>.</summary>

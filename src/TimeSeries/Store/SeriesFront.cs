@@ -32,7 +32,7 @@ internal sealed class SeriesFront(ulong version, bool knowsLast)
         (Version, LastNs) = (Math.Max(Version, version), Math.Max(LastNs, lastNs));
 
     /// <summary>Takes note of a point; false if the series may have something newer at its time.</summary>
-    /// <remarks>The first point of a record decides for all that follow: among those of one record the last counts, as on a node by itself.</remarks>
+    /// <remarks>The first point of a record decides for all that follow: among those of one record the last counts.</remarks>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Take(ulong version, ulong lsn, long timeNs)
     {

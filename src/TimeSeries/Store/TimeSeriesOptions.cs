@@ -8,7 +8,7 @@ internal sealed record TimeSeriesOptions
     /// <summary>Refusals of one batch that are told one by one; the rest are counted.</summary>
     public const int MaxRefusals = 100;
 
-    /// <summary>Which shard a point is in; null on a node by itself. Fixed as long as there are series, since it says where their points are.</summary>
+    /// <summary>Which shard a point is in; null for none. Fixed as long as there are series, since it says where their points are.</summary>
     public ShardPlacement? Placement { get; init; }
 
     /// <summary>Opens with the placement that the store has, and not with <see cref="Placement"/>: of a node that learns later what its cluster goes by, see <see cref="TimeSeriesStore.Place"/>.</summary>

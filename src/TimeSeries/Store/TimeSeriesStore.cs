@@ -79,7 +79,7 @@ internal sealed class TimeSeriesStore : IDisposable
     /// <summary>True if no flush is running, all staged data is committed, and some of it is unflushed.</summary>
     public bool CanSeal => _generations.Flushing is null && _visible == _wal.NextLsn - 1 && _visible > _ordered.AppliedLsn;
 
-    /// <summary>This node's copy of the cluster's agreed schema; null on a standalone node. Owner only.</summary>
+    /// <summary>This node's copy of the cluster's agreed schema; null until the store is placed. Owner only.</summary>
     public SchemaRegisters? Agreed => _catalog.Agreed;
 
     /// <summary>Plans and applies the changes that Raft orders. Owner only.</summary>
@@ -116,7 +116,7 @@ internal sealed class TimeSeriesStore : IDisposable
         from loser in measurement.Conflicting
         select $"'{loser.Name}' of {database.Name}.{policy.Settings.Name}.{measurement.Name}";
 
-    /// <summary>Maps points to shards; null on a node that has always been standalone.</summary>
+    /// <summary>Maps points to shards; null until the store is placed.</summary>
     public ShardPlacement? Placement => _catalog.Placement;
 
     /// <summary>Any thread.</summary>

@@ -15,10 +15,12 @@ public sealed class FollowTests
 {
     private const string Standby = "this cluster is a standby";
 
-    [Fact]
-    public async Task A_standby_serves_its_sources_data_refuses_writes_and_takes_over()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_standby_serves_its_sources_data_refuses_writes_and_takes_over(int nodes)
     {
-        var (east, west) = await Region.StartPairAsync();
+        var (east, west) = await Region.StartPairAsync(nodes, nodes);
         await using var first = east;
         await using var second = west;
         await File.WriteAllTextAsync(east.PathOf("key"), new string('7', 64), TestContext.Current.CancellationToken);
@@ -124,23 +126,21 @@ public sealed class FollowTests
     }
 
     [Theory]
-    [InlineData("", "--sharded", "A standby must be standalone")]
-    [InlineData("", "", "is a lone node")]
-    public async Task What_cannot_be_followed_is_refused_before_anything_is_written(
-        string source, string target, string error)
+    [InlineData("--sharded", "A standby must be standalone")]
+    [InlineData("", "is not empty")]
+    public async Task What_cannot_be_followed_is_refused_before_anything_is_written(string target, string error)
     {
-        await using var east = new Region(
-            await Site.StartAsync(1, null, source.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
+        await using var east = new Region(await Site.StartAsync(1, null));
         await using var west = new Region(
             await Site.StartAsync(1, null, target.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
         await east.Archive().SaysAsync("is complete");
+        await west.Site.ChangeAsync("SET", "mine", "1");
+
         var refused = await west.Follow(east).EndAsync();
+
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains(error, refused.Error, StringComparison.Ordinal);
-        await west.Site.ChangeAsync("SET", "mine", "1");
-        Assert.Contains(
-            target == "" ? "is not empty" : error, (await west.Follow(east).EndAsync()).Error,
-            StringComparison.Ordinal);
+        await west.Site.ChangeAsync("SET", "mine", "2");
     }
 
     [Fact]
