@@ -24,7 +24,7 @@ internal static class ShardStateSetting
     {
         _ when server.Cluster.ShardStatesRefusal is { } refusal => refusal,
         _ when value.Length == 0 => null,
-        { Nodes.Count: < 2 } or { Placement: null } => "shards have states only where several nodes keep time series",
+        { Placement: null } => "there are no shards yet: create a database first",
         { Placement.ShardCount: var count } when ShardStates.Parse(value)!.Last >= count =>
             $"the shards go from 0 to {count - 1}",
         _ => null,

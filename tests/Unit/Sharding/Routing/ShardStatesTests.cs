@@ -107,8 +107,8 @@ public sealed class ShardStatesTests
     }
 
     [Theory]
-    [InlineData(1, "offline:0", "only where several nodes keep time series")]
-    [InlineData(2, "offline:0", "only where several nodes keep time series")]
+    [InlineData(1, "offline:0", "there are no shards yet")]
+    [InlineData(2, "offline:0", "there are no shards yet")]
     [InlineData(2, "closed:0", "such as 'readonly:0-3,7 offline:5'")]
     public void States_that_nodes_would_ignore_are_refused(int nodes, string states, string error)
     {
