@@ -23,13 +23,13 @@ internal sealed class ReplicatedWriter
     private readonly AssertionService _service;
     private readonly BarrierDriver _barriers;
     private readonly Func<ClaimCopy, WriteTag?, Task<ulong?>> _send;
-    private readonly Func<ClusterMap>? _newestMap;
+    private readonly Func<ClusterMap> _newestMap;
     private readonly TimeProvider _time;
 
     /// <summary><paramref name="send"/> yields the argument of <see cref="ClaimWrite.Answered"/>.</summary>
     public ReplicatedWriter(
         AssertionService service, BarrierDriver barriers, Func<ClaimCopy, WriteTag?, Task<ulong?>> send,
-        Func<ClusterMap>? newestMap, TimeProvider time) =>
+        Func<ClusterMap> newestMap, TimeProvider time) =>
         (_service, _barriers, _send, _newestMap, _time) = (service, barriers, send, newestMap, time);
 
     /// <summary>Called for each owner that is not sent a write because it is dead.</summary>
@@ -161,7 +161,7 @@ internal sealed class ReplicatedWriter
         var verdict = await _barriers.CheckAsync(write.Fence, TimeLeft() / 4);
         if (verdict == FenceVerdict.OwnersChanged && TimeLeft() is { Ticks: > 0 } left)
         {
-            await ReplicateAsync(Begin(write.Resend(_newestMap!())), left, aborted);
+            await ReplicateAsync(Begin(write.Resend(_newestMap())), left, aborted);
         }
         else if (verdict != FenceVerdict.Holds)
         {

@@ -19,9 +19,9 @@ namespace Trefoil.Assertions.Rpc;
 /// <remarks>An assertion received here is stamped with the local clock, never the sender's time, which would let any
 /// caller backdate a claim. Member RPCs deliver the true time later, and it wins because it is earlier.</remarks>
 /// <param name="service">The local store.</param>
-/// <param name="cluster">The other owners; null if there is no cluster.</param>
+/// <param name="cluster">The other owners.</param>
 /// <param name="observe">Receives the acceptance times of other nodes.</param>
-internal sealed class AssertionCalls(AssertionService service, AssertionCluster? cluster, Action<HybridTime> observe)
+internal sealed class AssertionCalls(AssertionService service, AssertionCluster cluster, Action<HybridTime> observe)
 {
     /// <summary>The timeout for other owners, unless the caller's deadline is earlier.</summary>
     private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(10);
@@ -43,39 +43,38 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
             return new GrpcStatus(GrpcCode.Unavailable, role);
         }
 
-        var map = cluster?.Map;
-        var range = map?.RangeOf(ClaimFields.Read(body.Span).Subject);
+        var map = cluster.Map;
+        var range = map.RangeOf(ClaimFields.Read(body.Span).Subject);
         if (range?.IsOwnedBy(service.Self) == false && !request.PassedOn)
         {
-            return await PassOnAsync(map!.OwnersOf(range), request, ended);
+            return await PassOnAsync(map.OwnersOf(range), request, ended);
         }
 
-        if (cluster?.Host.NotJoined is { } reason)
+        if (cluster.Host.NotJoined is { } reason)
         {
             return new GrpcStatus(GrpcCode.Unavailable, reason);
         }
 
         // A retry may find the only copy here, so a node with peers writes it again.
-        if (map is null or { IsAlone: true, MinCopies: <= 1 } && Contains(id))
+        if (map is { IsAlone: true, MinCopies: <= 1 } && Contains(id))
         {
             return new GossipResponse { Accepted = true };
         }
 
-        if (cluster?.ClockProblem is { } problem)
+        if (cluster.ClockProblem is { } problem)
         {
             return Refused(new Invalid(ProblemCodes.ClockOff, "", problem));
         }
 
-        if (cluster?.RoomProblem(map!, AckLevel.Quorum, range) is { } full)
+        if (cluster.RoomProblem(map, AckLevel.Quorum, range) is { } full)
         {
             return new GrpcStatus(GrpcCode.ResourceExhausted, full.Reason);
         }
 
         observe(at);
         void Make(Func<HybridTime> clock, List<Record> records) => records.Add(new Record.Claim(id, clock(), body));
-        var outcome = map is null
-            ? new WriteOutcome((await service.WriteAsync(Make)).Result, default, IsEnough: true)
-            : await cluster!.Writer.WriteAsync(map, AckLevel.Quorum, [new RangeWrite(range, Make)], CopyTimeout, ended);
+        var outcome =
+            await cluster.Writer.WriteAsync(map, AckLevel.Quorum, [new RangeWrite(range, Make)], CopyTimeout, ended);
         return outcome.Result is not PostResult.Stored ? RecordCalls.NotTaken(outcome.Result)
             : outcome.IsEnough ? new GossipResponse { Accepted = true }
             : new GrpcStatus(GrpcCode.Unavailable, "stored, but not yet on a majority of the owners: retry");
@@ -88,7 +87,7 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
         RpcAnswer<GossipResponse> answer = new GrpcStatus(GrpcCode.Unavailable, "no owner of the subject is reachable");
         for (var i = 0; i < owners.Count && !answer.IsOk; i++)
         {
-            answer = await cluster!.Records.PassOnAsync(owners[i].Rpc, request, CopyTimeout, ended);
+            answer = await cluster.Records.PassOnAsync(owners[i].Rpc, request, CopyTimeout, ended);
         }
 
         return answer;
@@ -155,8 +154,8 @@ internal sealed class AssertionCalls(AssertionService service, AssertionCluster?
     public async Task<RpcAnswer<PingResponse>> PingAsync(PingRequest request, CancellationToken ended)
     {
         // What a node had not delivered before a restart is known only once it has caught up.
-        var canTell = request.AwaitsWrites && request.NodeId.Length == NodeId.Size && cluster is { AnswersAlone: true };
-        var hasDelivered = canTell && await cluster!.Backlog.DeliverAsync(NodeId.Read(request.NodeId.Span));
+        var canTell = request.AwaitsWrites && request.NodeId.Length == NodeId.Size && cluster.AnswersAlone;
+        var hasDelivered = canTell && await cluster.Backlog.DeliverAsync(NodeId.Read(request.NodeId.Span));
         return new PingResponse
         {
             NodeId = SyncMessages.Write(service.Self),

@@ -17,10 +17,10 @@ namespace Trefoil.TimeSeries.Service;
 /// <param name="schemaCheck">Brings the schema up to date.</param>
 /// <param name="limits">Resource limits per statement.</param>
 /// <param name="clock">The source of now().</param>
-/// <param name="cluster">Reads the other nodes' points; null if this store has them all.</param>
+/// <param name="cluster">Reads the other nodes' points.</param>
 internal sealed class QueryEngine(
     TimeSeriesStore store, Func<StoreChange, Task<ChangeResult>> change, ISchemaCheck schemaCheck, QueryLimits limits,
-    TimeProvider clock, Gatherer? cluster = null)
+    TimeProvider clock, Gatherer cluster)
 {
     private const long NsPerTick = 100;
 
@@ -33,7 +33,7 @@ internal sealed class QueryEngine(
     private const int BytesPerSeries = 160;
 
     /// <summary>The queries that run now.</summary>
-    public RunningQueries Running { get; } = cluster?.Running ?? new(clock, node: () => null);
+    public RunningQueries Running => cluster.Running;
 
     /// <summary>Stores the output of SELECT INTO; null if writing is not possible.</summary>
     internal PointSink? Sink { get; set; }
@@ -121,9 +121,9 @@ internal sealed class QueryEngine(
     /// <param name="rule">What the client asks for; null if the read can take no marked answer.</param>
     internal async Task<(string? Warning, QueryFailure? Refusal)> ConfirmSchemaAsync(ReadRule? rule)
     {
-        var barriers = cluster?.Barriers;
-        var isStrict = rule?.AllowsMark(barriers?.AllowsStaleReads == true) != true;
-        var confirmation = isStrict && barriers is not null
+        var barriers = cluster.Barriers;
+        var isStrict = rule?.AllowsMark(barriers.AllowsStaleReads) != true;
+        var confirmation = isStrict
             ? barriers.RepeatWhileStartingAsync(_ => AskAsync(), isCurrent => isCurrent, BarrierDriver.StrictWait)
             : AskAsync();
         if (await confirmation.ConfigureAwait(false))
@@ -331,12 +331,12 @@ internal sealed class QueryEngine(
             case Statement.DropContinuous drop:
                 return (new QueryResult(0, []), new StoreChange.DropQuery(drop.Database, drop.Name));
             case Statement.CreateDatabase or Statement.WritePolicy or Statement.DropPolicy:
-                run.Remark = PolicyStatements.RemarkOn(statement, cluster?.Copies ?? 1);
+                run.Remark = PolicyStatements.RemarkOn(statement, cluster.Copies);
                 return (new QueryResult(0, []), PolicyStatements.Of(statement, reader));
             case Statement.ShowQueries:
-                series = [request.IsLocal || cluster is null ? Running.Show() : cluster.Queries(budget.Stop).Show()];
+                series = [request.IsLocal ? Running.Show() : cluster.Queries(budget.Stop).Show()];
                 break;
-            case Statement.KillQuery kill when cluster is not null && (!request.IsLocal || kill.Host.Length > 0):
+            case Statement.KillQuery kill when !request.IsLocal || kill.Host.Length > 0:
                 cluster.Queries(budget.Stop).Kill(kill.Id, kill.Host);
                 series = [];
                 break;
@@ -362,7 +362,7 @@ internal sealed class QueryEngine(
     private async ValueTask<(Run Run, QueryFailure? Refusal)> AdmitAsync(
         Statement? statement, QueryRequest request, Budget budget, CancellationToken stop)
     {
-        if (request.IsLocal || cluster is null)
+        if (request.IsLocal)
         {
             return (new(request, budget, Readers: null), null);
         }
@@ -381,7 +381,7 @@ internal sealed class QueryEngine(
     private IPoints PointsOf(StoreReader reader, Run run)
     {
         var (request, budget, readers) = run;
-        run.Points = request.IsLocal ? null : cluster?.PointsOf(reader, budget, request.DueNs is not null, readers);
+        run.Points = request.IsLocal ? null : cluster.PointsOf(reader, budget, request.DueNs is not null, readers);
         return run.Points ?? new StoredPoints(reader, budget);
     }
 

@@ -26,17 +26,16 @@ internal static class OneNode
             .Select(shard => new Shard(shard, self, ShardNode.LineProtocolOf(endpoints), [], ShardState.Active)));
 
     /// <summary>The barriers of a node that shares no shard, so that its reads pass none.</summary>
-    public static BarrierDriver Barriers() => NodeBarriers.Of(RangeKind.TimeSeries, () => Lone.Ownership, _ => null);
+    public static BarrierDriver Barriers { get; } = NodeBarriers.Of(RangeKind.TimeSeries, () => Lone.Ownership, _ => null);
 
     public static PeerLinks Links(TimeProvider time)
     {
-        var barriers = Barriers();
         var gatherer = new Gatherer(() => Lone, () => true, _ => false, (_, _, _, _) => throw NoPeer(), time)
         {
-            Barriers = barriers,
+            Barriers = Barriers,
             Running = Gatherer.NewRunning(() => Lone, time),
         };
-        return new(barriers, gatherer, new(Unused, () => Lone, _ => { }, time) { Barriers = barriers });
+        return new(Barriers, gatherer, new(Unused, () => Lone, _ => { }, time) { Barriers = Barriers });
     }
 
     public static WriteCoordinator Coordinator(TimeSeriesService service, Func<HybridTime> clock)

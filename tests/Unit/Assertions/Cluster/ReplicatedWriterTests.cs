@@ -71,7 +71,7 @@ public sealed class ReplicatedWriterTests : IDisposable
             }
 
             return await answers[copy.To.Id].Task ? 0 : null;
-        }, newestMap: null, clock);
+        }, NoNewerMap, clock);
 
         var writing = writer.WriteAsync(map, AckLevel.Quorum, [write], Long, TestContext.Current.CancellationToken);
         await Eventually.True("the write waits", () => clock.HasTimerIn(TimeSpan.FromSeconds(1.5)), Long);
@@ -167,9 +167,11 @@ public sealed class ReplicatedWriterTests : IDisposable
     private static RangeWrite Write(RangeCluster cluster, string subject) => new(
         cluster.Map.Find(System.Text.Encoding.UTF8.GetBytes(subject)), (clock, records) => records.Add(Claim(subject, "p", "1", clock().PhysicalMs)));
 
+    private static ClusterMap NoNewerMap() => throw new InvalidOperationException("The owners do not change here.");
+
     private ReplicatedWriter Writer(Func<NodeId, Task<bool>> take) => new(_service, _barriers, async (copy, _) =>
     {
         _sent.Add((copy.To.Id, copy.Records.Count));
         return await take(copy.To.Id) ? 0 : null;
-    }, newestMap: null, TimeProvider.System);
+    }, NoNewerMap, TimeProvider.System);
 }

@@ -23,7 +23,7 @@ public sealed class AssertionCallTests : CallTests
     private readonly AssertionCalls _calls;
 
     public AssertionCallTests()
-        : base(Accepted) => _calls = new AssertionCalls(Service, null, Observed.Add);
+        : base(Accepted) => _calls = new AssertionCalls(Service, Alone, Observed.Add);
 
     [Fact]
     public async Task A_gossiped_assertion_is_stored_under_our_own_time_and_the_second_time_known()
@@ -69,7 +69,8 @@ public sealed class AssertionCallTests : CallTests
     public async Task Nothing_is_read_while_a_restore_is_unfinished()
     {
         using var closed = LoneService.Open(TimeProvider.System, closed: "a restore is unfinished");
-        var calls = new AssertionCalls(closed, null, Observed.Add);
+        using var cluster = SilentCluster.Alone(closed);
+        var calls = new AssertionCalls(closed, cluster.View, Observed.Add);
         var roots = new RootExchangeRequest { MerkleRoot = ByteString.CopyFrom(new byte[Blake3.HashSize]) };
         var refusal = new GrpcStatus(GrpcCode.Unavailable, "a restore is unfinished");
 
@@ -82,7 +83,8 @@ public sealed class AssertionCallTests : CallTests
     public async Task Gossip_cannot_name_an_agent_where_signatures_are_required()
     {
         using var strict = LoneService.Open(Service.Time, requireSignatures: true);
-        var calls = new AssertionCalls(strict, null, Observed.Add);
+        using var cluster = SilentCluster.Alone(strict);
+        var calls = new AssertionCalls(strict, cluster.View, Observed.Add);
         var anonymous = Claim("a", "p", "v", ms: 1);
         Assert.Null(AssertionCodec.TryDecode(anonymous.Body, out var assertion));
         var body = AssertionCodec.Encode(assertion! with { Agent = Ed25519.PublicKeyOf(new byte[32]) });

@@ -1,3 +1,4 @@
+using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Service;
 using Trefoil.Primitives;
 using Trefoil.Rpc.Barriers;
@@ -24,6 +25,8 @@ public abstract class CallTests : IDisposable
 
     /// <summary>What is stored there.</summary>
     private protected AssertionService Service { get; }
+
+    private protected AssertionCluster Alone => _cluster.View;
 
     private protected BarrierDriver Barriers => _cluster.View.Barriers;
 

@@ -38,7 +38,7 @@ internal sealed class AskedCluster : IDisposable
                 () => router, () => _stores[node].HasCaughtUp, CutOff.Contains, Open, TimeProvider.System)
             {
                 PrefersSelf = prefersSelf,
-                Barriers = OneNode.Barriers(),
+                Barriers = OneNode.Barriers,
                 Running = Gatherer.NewRunning(() => router, TimeProvider.System),
             };
             _stores[node] = new AskedStore(limits, placement: placement, cluster: _ => Gather());

@@ -91,7 +91,7 @@ public sealed class RemoteQuestionTests
         var parts = new PartCalls(store, new QueryLimits(), Map, () => true, world.Client, TimeProvider.System);
         return new(Map, () => true, _ => false, parts.Open, TimeProvider.System)
         {
-            Barriers = OneNode.Barriers(),
+            Barriers = OneNode.Barriers,
             Running = parts.Running,
         };
 

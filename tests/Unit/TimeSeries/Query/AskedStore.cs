@@ -26,7 +26,7 @@ internal sealed class AskedStore : IDisposable
             new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), options, new FakePointHost())).Store;
         Engine = new QueryEngine(
             _store, Change, new FakePointHost(), limits ?? new QueryLimits(), clock ?? TimeProvider.System,
-            cluster?.Invoke(_store));
+            cluster?.Invoke(_store) ?? OneNode.Links(clock ?? TimeProvider.System).Gatherer);
         Parts = new PartAnswers(_store, limits ?? new QueryLimits(), () => HasCaughtUp) { Running = Engine.Running };
         Change(new StoreChange.CreateDatabase("g"));
     }

@@ -360,7 +360,7 @@ public sealed class ColdSeriesTests
     {
         var engine = new QueryEngine(
             world.Store, change => Task.FromResult(world.Change(change)), new FakePointHost(), new(),
-            TimeProvider.System);
+            TimeProvider.System, OneNode.Links(TimeProvider.System).Gatherer);
         var results = engine.RunAsync(AskedStore.Parse(query), new() { Database = SeriesWorld.Database });
         return string.Join('\n', AskedStore.Lines(results.ToBlockingEnumerable(), exactly: true));
     }
