@@ -60,7 +60,7 @@ internal static class FeatureLevel
     /// <summary>A standby stores a checkpoint with its position, for the follower of a sharded source.</summary>
     public const int ShardedSources = 6;
 
-    /// <summary>Raft orders the time-series schema in every cluster, not only in managed ones of three or more.</summary>
+    /// <summary>Raft orders the schema of points in manual clusters too, and in those of one or two nodes.</summary>
     public const int OrderedSchemas = 6;
 
     /// <summary>The highest level that this build supports.</summary>
@@ -72,7 +72,8 @@ internal static class FeatureLevel
     public static bool AwaitsRaise(this Topology topology) => topology.Machines.Count > 0 && Of(topology) < Oldest;
 
     /// <summary>Whether a cluster with Raft commits each change of the time-series schema.</summary>
-    public static bool OrdersSchema(this Topology topology) => Of(topology) >= OrderedSchemas || topology.MinCopies() > 1;
+    public static bool OrdersSchema(this Topology topology) =>
+        Of(topology) >= OrderedSchemas || topology.MinCopies() > 1;
 
     /// <summary>An absent level is <see cref="First"/>.</summary>
     public static int Parse(string? text) =>

@@ -118,7 +118,8 @@ internal sealed class ShardRouter
     /// <summary>Shards that nobody is known to keep: reads and writes are refused, to be tried again.</summary>
     public static ShardRouter Closed(NodeId self, ShardPlacement placement) => new(
         self, placement, ReplicationMode.Quorum, [],
-        Enumerable.Range(0, placement.ShardCount).Select(id => new Shard(id, NodeId.None, default, [], ShardState.Offline)));
+        Enumerable.Range(0, placement.ShardCount)
+            .Select(id => new Shard(id, NodeId.None, default, [], ShardState.Offline)));
 
     /// <summary>The shard that a point is in; see <see cref="ShardPlacement.ShardOf"/>.</summary>
     public Shard Route(ulong measurement, ulong series, long timeNs) => _shards[Placement.ShardOf(measurement, series, timeNs)];

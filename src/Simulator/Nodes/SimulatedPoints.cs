@@ -322,6 +322,8 @@ internal sealed class SimulatedPoints
     /// <summary>A process that may not migrate leaves that to a later one.</summary>
     private sealed record StoreHost(bool MayMigrate) : IStoreHost
     {
+        public bool HasPeers => true;
+
         public bool ReportsRivals => true;
 
         public bool IsReclaiming => false;

@@ -136,7 +136,8 @@ internal static class PointMessages
     /// <summary>The refusal of a call whose sender places points in another way; null if it does not.</summary>
     public static GrpcStatus? Mismatch(string sender, ShardPlacement? placement) =>
         PlacementCodec.Describe(placement) is var here && here == sender ? null : new GrpcStatus(
-            GrpcCode.FailedPrecondition, $"the sender has {sender}, this node {here}: they must be the same on all nodes");
+            GrpcCode.FailedPrecondition,
+            $"the sender has {sender}, this node {here}: they must be the same on all nodes");
 
     /// <summary>Why a call brought nothing.</summary>
     public static ReplicationError Read(GrpcStatus status) => status.Code switch

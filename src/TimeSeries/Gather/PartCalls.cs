@@ -7,7 +7,7 @@ using Trefoil.Wire.Grpc;
 
 namespace Trefoil.TimeSeries.Gather;
 
-/// <summary>Asks a node for its part of a query, and answers such questions from the local points. Any thread.</summary>
+/// <summary>Asks a node for its part of a query, and answers such questions from local points. Any thread.</summary>
 internal sealed class PartCalls : IDisposable
 {
     private readonly Func<ShardRouter> _router;

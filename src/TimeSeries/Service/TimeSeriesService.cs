@@ -115,7 +115,8 @@ internal sealed class TimeSeriesService : ISchemaCheck, IDisposable
         }
 
         var result = await Pump.ChangeAsync(change);
-        if (result is ChangeResult.Done { Said: { Count: > 0 } said } && await _peers.TellAsync(said) is { Count: > 0 } newer)
+        if (result is ChangeResult.Done { Said: { Count: > 0 } said }
+            && await _peers.TellAsync(said) is { Count: > 0 } newer)
         {
             await Pump.AgreeAsync(newer);
         }

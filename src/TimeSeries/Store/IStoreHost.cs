@@ -6,6 +6,9 @@ internal interface IStoreHost
     /// <summary>Whether the feature level allows <see cref="WriteResult.Stored.LostTo"/>.</summary>
     bool ReportsRivals { get; }
 
+    /// <summary>Whether other nodes may compare their points with this store, which needs its sums.</summary>
+    bool HasPeers { get; }
+
     /// <summary>Whether blocks may move into partitions now: the cluster is raised, and the disk has room.</summary>
     bool MayMigrate { get; }
 

@@ -81,7 +81,8 @@ internal sealed class TimeSeriesPump : IDisposable
     /// <summary>Commits so far, each one sync.</summary>
     public long Commits => _writer.Commits;
 
-    /// <summary>Hands points over that some node of a cluster accepted, see <see cref="TimeSeriesStore.Merge"/>. Completes when they are durable and visible.</summary>
+    /// <summary>Hands points over that some node accepted, see <see cref="TimeSeriesStore.Merge"/>. Completes when
+    /// they are durable and visible.</summary>
     /// <param name="database">Its name.</param>
     /// <param name="policy">The name of one of its retention policies; empty for the default one.</param>
     /// <param name="batch">Not to be touched before the end; its bytes may be read meanwhile, to be sent to others.</param>
@@ -194,11 +195,9 @@ internal sealed class TimeSeriesPump : IDisposable
         }
     }
 
-    /// <summary>A store without shards gets its sums when it is placed.</summary>
     private void StartRebuild()
     {
-        var isWanted = _store.Placement is not null || _store.Rebuild.IsUnderWay;
-        if (isWanted && _rebuilder?.IsAlive != true && !_hasRebuildFailed && _store.Rebuild.IsDue())
+        if (_rebuilder?.IsAlive != true && !_hasRebuildFailed && _store.Rebuild.IsDue())
         {
             _rebuilder = new Thread(() => RebuildSums(shard: null)) { IsBackground = true, Name = "time-series-sums" };
             _rebuilder.StartAs(WorkPriority.Background);

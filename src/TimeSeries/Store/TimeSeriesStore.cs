@@ -338,15 +338,21 @@ internal sealed class TimeSeriesStore : IDisposable
         return null;
     }
 
-    /// <summary>Call it before staging anything, then <see cref="Commit"/>. See <see cref="AgreedSchema.Begin"/>.</summary>
+    /// <summary>Call it before any staging, then <see cref="Commit"/>. See <see cref="AgreedSchema.Begin"/>.</summary>
     public void Begin(HybridTime at, SchemaRegisters? strangers = null)
     {
         ThrowIfFailed();
-        if (Agreed is not null)
+        if (Agreed is null)
+        {
+            return;
+        }
+
+        if (_stored.Host.HasPeers)
         {
             _stored.Sums.Activate();
-            _agreed.Begin(at, strangers);
         }
+
+        _agreed.Begin(at, strangers);
     }
 
     /// <summary>Drops points older than their retention policy. Call every minute, then <see cref="Commit"/>.</summary>

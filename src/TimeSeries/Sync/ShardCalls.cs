@@ -3,7 +3,6 @@ using Trefoil.Rpc;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster;
 using Trefoil.TimeSeries.Cluster.Messages;
-using Trefoil.TimeSeries.Store;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.TimeSeries.Sync;

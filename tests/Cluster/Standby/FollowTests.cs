@@ -289,7 +289,8 @@ public sealed class FollowTests
         }
 
         Assert.Contains(
-            "[1500,2]", (await site.QueryAsync("SELECT v FROM dense WHERE time = 1500s")).Body,
+            $"[1500,{site.Running.Count() - 1}]",
+            (await site.QueryAsync("SELECT v FROM dense WHERE time = 1500s")).Body,
             StringComparison.Ordinal);
     }
 }

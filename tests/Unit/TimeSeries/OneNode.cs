@@ -26,7 +26,8 @@ internal static class OneNode
             .Select(shard => new Shard(shard, self, ShardNode.LineProtocolOf(endpoints), [], ShardState.Active)));
 
     /// <summary>The barriers of a node that shares no shard, so that its reads pass none.</summary>
-    public static BarrierDriver Barriers { get; } = NodeBarriers.Of(RangeKind.TimeSeries, () => Lone.Ownership, _ => null);
+    public static BarrierDriver Barriers { get; } =
+        NodeBarriers.Of(RangeKind.TimeSeries, () => Lone.Ownership, _ => null);
 
     public static PeerLinks Links(TimeProvider time)
     {

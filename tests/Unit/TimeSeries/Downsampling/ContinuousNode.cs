@@ -102,7 +102,8 @@ internal sealed class ContinuousNode : IAsyncDisposable
         var links = OneNode.Links(Clock);
         Service = new TimeSeriesService(
             store, new FakePointHost(), Read, Clock, new QueryLimits(), error => throw error, links);
-        Service.Queries.Sink = (database, policy, batch) => Service.Pump.MergeAsync(database, policy, batch, Read().Packed);
+        Service.Queries.Sink = (database, policy, batch) =>
+            Service.Pump.MergeAsync(database, policy, batch, Read().Packed);
         Runner = new ContinuousRunner(Service, TimeSpan.FromMinutes(5), Clock)
         {
             View = () => new(Self, [Self], IsReady: true),

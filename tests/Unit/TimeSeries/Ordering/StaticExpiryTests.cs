@@ -16,7 +16,7 @@ public sealed class StaticExpiryTests
 
     [Theory]
     [InlineData("the peer is down")]
-    [InlineData("the peer is of an older release")]
+    [InlineData("the peer is compared but does not confirm")]
     [InlineData("the peer has hints")]
     [InlineData("this node has hints")]
     public void It_waits_for_as_long_as_a_deleted_point_could_return(string obstacle)
