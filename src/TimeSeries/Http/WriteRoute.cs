@@ -45,8 +45,17 @@ internal sealed class WriteRoute(
     private readonly Stack<PointLoader> _idle = []; // also the lock
     private int _unreleased; // loaders that join the idle ones once the slowest owner has their points
 
-    /// <summary>Loaders that are kept for later writes.</summary>
-    internal int Idle => _idle.Count;
+    /// <summary>Loaders that are kept for later writes, and those whose points an owner may still need.</summary>
+    internal (int Idle, int Unreleased) Loaders
+    {
+        get
+        {
+            lock (_idle)
+            {
+                return (_idle.Count, _unreleased);
+            }
+        }
+    }
 
     /// <summary>What is asked by version 1; the refusal if it cannot be.</summary>
     public static Refusal? TargetOf(IQueryCollection parameters, out WriteTarget target)

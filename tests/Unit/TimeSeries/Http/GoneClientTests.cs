@@ -67,9 +67,9 @@ public sealed class GoneClientTests
             service, OneNode.Coordinator(service, () => SeriesWorld.At(1)), new ApiMetrics(), new PortLimits());
 
         await WriteAsync("m s=\"short\" 1");
-        Assert.Equal(1, route.Idle);
+        Assert.Equal(1, route.Loaders.Idle);
         await WriteAsync(string.Concat(Enumerable.Repeat($"m s=\"{new string('x', 1 << 20)}\" 1\n", 20)));
-        Assert.Equal(0, route.Idle);
+        Assert.Equal(0, route.Loaders.Idle);
 
         async Task WriteAsync(string text)
         {
@@ -77,6 +77,7 @@ public sealed class GoneClientTests
             context.Request.Body = new MemoryStream(Encoding.ASCII.GetBytes(text));
             Assert.Null(WriteRoute.TargetOf(new QueryCollection(new Dictionary<string, StringValues> { ["db"] = SeriesWorld.Database }), out var target));
             Assert.Null(await route.WriteAsync(context, target));
+            await Eventually.True("the batch is released", () => route.Loaders.Unreleased == 0, TimeSpan.FromSeconds(10));
         }
     }
 
