@@ -47,6 +47,26 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
         Registers.Records.Select(record => record.Database).Concat(catalog.Databases.Select(database => database.Name)).Distinct().ToList().ForEach(name => Follow(name, at));
     }
 
+    /// <summary>Why a cluster's deletions keep this store from joining it; null if they cover none of its points.</summary>
+    public string? DeletionConflict(SchemaRegisters strangers)
+    {
+        return strangers.Records.FirstOrDefault(Covers) is not { } drop ? null
+            : $"A deletion that the cluster has made in database '{drop.Database}' would remove points of this node. "
+                + "Remove the node from the cluster and start it alone, then copy its points with 'trefoil ts import'.";
+
+        bool Covers(SchemaRecord record)
+        {
+            var isUnreadable = record is SchemaRecord.DeletePoints delete && SeriesSelector.TryParse(delete.Series) is null;
+            if (!record.IsDrop || record.IsOfQuery || isUnreadable || catalog.Find(record.Database) is not { } database)
+            {
+                return false;
+            }
+
+            var (policies, series, from, to) = ScopeOf(record, database.Policies);
+            return planner.Covers(policies, series, from, to, record.At.Packed);
+        }
+    }
+
     /// <summary>Applies a change locally. The caller sends it to the other nodes.</summary>
     public ChangeResult Stage(StoreChange change, HybridTime at)
     {
@@ -124,19 +144,22 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
     private void Drop(SchemaRecord drop, HybridTime at)
     {
         var there = (catalog.Find(drop.Database)?.Policies ?? []).Where(policy => Head(drop.Database).OfType<SchemaRecord.KeepPolicy>().Any(keep => keep.Settings.Name == policy.Settings.Name));
-        var (policies, series, from, to) = drop switch
-        {
-            SchemaRecord.DropPolicy(_, var name, _) => (there.Where(policy => policy.Settings.Name == name), SeriesSelector.All, long.MinValue, long.MaxValue),
-            SchemaRecord.DropMeasurement(_, var name, _) => (there, SeriesSelector.Measurement(name), long.MinValue, long.MaxValue),
-            SchemaRecord.DeletePoints delete => (there, SeriesSelector.TryParse(delete.Series)!, delete.FromNs, delete.ToNs),
-            _ => (there, SeriesSelector.All, long.MinValue, long.MaxValue),
-        };
+        var (policies, series, from, to) = ScopeOf(drop, there);
         var forgotten = drop is SchemaRecord.DeletePoints ? [] : policies.SelectMany(policy => policy.Measurements)
             .Where(measurement => measurement.IsAgreed && series.Has(measurement.Policy, measurement.Name))
             .Select(measurement => new CatalogRecord.ForgetFields(measurement.Policy.Number, measurement.Name));
         var deletion = planner.Delete(policies, series, from, to, catalog.KeepsVersions ? drop.At.Packed : ulong.MaxValue);
         apply([new CatalogRecord.Agree(drop), .. deletion.Records, .. forgotten], deletion.Rest, at);
     }
+
+    private static (IEnumerable<Policy>, SeriesSelector, long FromNs, long ToNs) ScopeOf(
+        SchemaRecord drop, IEnumerable<Policy> there) => drop switch
+        {
+            SchemaRecord.DropPolicy(_, var name, _) => (there.Where(policy => policy.Settings.Name == name), SeriesSelector.All, long.MinValue, long.MaxValue),
+            SchemaRecord.DropMeasurement(_, var name, _) => (there, SeriesSelector.Measurement(name), long.MinValue, long.MaxValue),
+            SchemaRecord.DeletePoints delete => (there, SeriesSelector.TryParse(delete.Series)!, delete.FromNs, delete.ToNs),
+            _ => (there, SeriesSelector.All, long.MinValue, long.MaxValue),
+        };
 
     /// <summary>The registers' records for a database and its policies.</summary>
     private IEnumerable<SchemaRecord> Head(string database) => Registers.Of(database).TakeWhile(record => record is not SchemaRecord.KeepField);

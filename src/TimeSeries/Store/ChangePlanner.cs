@@ -76,6 +76,16 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read, Tim
             emptied.Count + touched.Count);
     }
 
+    /// <summary>Whether a deletion with these arguments would take any value.</summary>
+    public bool Covers(IEnumerable<Policy> policies, SeriesSelector selector, long fromNs, long toNs, ulong through)
+    {
+        using var reader = read();
+        var late = new LateDeletion(reader, through);
+        return Select(reader, policies, selector, new(fromNs, toNs)).Exists(series => catalog.KeepsVersions
+            ? late.Cut(series, fromNs, toNs, out _).Count > 0
+            : series.Measurement.Fields.Any(field => HasAny(reader, series, field, fromNs, toNs)));
+    }
+
     public bool HasValues(Measurement measurement, Field field)
     {
         using var reader = read();

@@ -318,7 +318,8 @@ internal sealed class TimeSeriesStore : IDisposable
         var strangers = others?.SharesRecordWith(_catalog.Registers) == false ? others : null;
         var keepsSeriesWhole = !_catalog.SplitsSeries && !placement.SplitsSeries;
         var refusal = (keepsSeriesWhole ? null : _catalog.Misplaced(placement))
-            ?? (strangers is null ? null : LoneSchema.Conflict(_catalog.Databases, strangers));
+            ?? (strangers is null ? null : LoneSchema.Conflict(_catalog.Databases, strangers))
+            ?? (strangers is null ? null : _agreed.DeletionConflict(strangers));
         if (refusal is not null)
         {
             return refusal;

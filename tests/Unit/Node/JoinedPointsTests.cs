@@ -85,6 +85,47 @@ public sealed class JoinedPointsTests : IDisposable
         await BothHaveAsync(first, second, ",7,3]");
     }
 
+    [Theory]
+    [InlineData("DELETE FROM m WHERE time <= 2")]
+    [InlineData("DROP MEASUREMENT m")]
+    [InlineData("DROP DATABASE db")]
+    public async Task A_node_keeps_its_points_out_of_a_cluster_whose_deletion_would_remove_them(string deletion)
+    {
+        var (first, second) = (Config("1"), Config("2"));
+        await using var a = await StartedAsync(first);
+        var b = await StartedAsync(second);
+        await WriteAsync(second, "m,of=b f=1 1");
+        await WriteAsync(first, "m,of=a f=2 2");
+        Assert.DoesNotContain("error", await AskAsync(first, deletion), StringComparison.Ordinal);
+        await WriteAsync(first, "m,of=a f=4 3");
+
+        await MeetAsync(b, a);
+
+        await Eventually.True("it says why", async () =>
+            (await AskAsync(second, "SELECT f FROM m")).Contains("would remove points", StringComparison.Ordinal), Within);
+        Assert.Contains(",4,1]", await AskAsync(first, "SELECT sum(f), count(f) FROM m"), StringComparison.Ordinal);
+        Assert.Equal(CommandResult.Ok, await b.Cluster.ResetAsync(hard: true, TestContext.Current.CancellationToken));
+        await b.DisposeAsync();
+        await using var alone = await StartedAsync(second);
+        Assert.Contains("[1,1]", await AskAsync(second, "SELECT f FROM m"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Points_that_a_clusters_deletions_do_not_cover_join_it()
+    {
+        var (first, second) = (Config("1"), Config("2"));
+        await using var a = await StartedAsync(first);
+        await using var b = await StartedAsync(second);
+        await WriteAsync(second, "m f=1 5");
+        await WriteAsync(first, "m f=50 1\nm f=2 6");
+        Assert.DoesNotContain("error", await AskAsync(first, "DELETE FROM m WHERE time < 3"), StringComparison.Ordinal);
+        await WriteAsync(second, "m f=4 2"); // It is later than the deletion.
+
+        await MeetAsync(b, a);
+
+        await BothHaveAsync(first, second, ",7,3]");
+    }
+
     [Fact]
     public async Task A_node_brings_its_points_into_a_cluster_with_other_shards()
     {
