@@ -48,10 +48,9 @@ internal sealed class RpcExchange(
             ArrayPool<byte>.Shared.Return(_borrowed);
         }
 
-        // A malformed request is INVALID_ARGUMENT here; the library calls it INTERNAL.
-        if (!_hasRequest && !context.Response.HasStarted && context.Response.Headers[GrpcStatus.CodeHeader] == "13")
+        if (!_hasRequest && !context.Response.HasStarted)
         {
-            context.Response.Headers[GrpcStatus.CodeHeader] = "3";
+            ExplainUnreadRequest(context.Response.Headers);
         }
 
         return null;
@@ -155,6 +154,21 @@ internal sealed class RpcExchange(
         catch (Exception error) when (error is IOException || context.RequestAborted.IsCancellationRequested)
         {
             return false;
+        }
+    }
+
+    /// <summary>The library calls a malformed request INTERNAL, and one of 2 GiB or more UNKNOWN without a reason.</summary>
+    private static void ExplainUnreadRequest(IHeaderDictionary headers)
+    {
+        var code = headers[GrpcStatus.CodeHeader];
+        if (code == $"{(int)GrpcCode.Internal}")
+        {
+            headers[GrpcStatus.CodeHeader] = $"{(int)GrpcCode.InvalidArgument}";
+        }
+        else if (code == $"{(int)GrpcCode.Unknown}")
+        {
+            headers[GrpcStatus.CodeHeader] = $"{(int)GrpcCode.ResourceExhausted}";
+            headers[GrpcStatus.MessageHeader] = $"a message has at most {GrpcFrame.MaxMessageBytes} bytes";
         }
     }
 

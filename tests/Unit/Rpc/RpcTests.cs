@@ -140,7 +140,7 @@ public class RpcTests
     [InlineData("0100000003 0A0161", "", "3 Request did not include grpc-encoding")]
     [InlineData("0100000003 0A0161", "grpc-encoding: gzip", "12 Unsupported grpc-encoding")]
     [InlineData("0000400001", "", "8 Received message exceeds the maximum")]
-    [InlineData("00FFFFFFFF", "", "2 ")] // The library gives no reason for a length of 2 GiB or more.
+    [InlineData("00FFFFFFFF", "", "8 a message has at most 4194304 bytes")]
     [InlineData("0000000003 0A0161", "grpc-timeout: soon", "3 grpc-timeout 'soon'")]
     public async Task A_request_that_is_none_is_refused_with_its_reason(string body, string header, string expected)
     {
