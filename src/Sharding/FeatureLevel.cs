@@ -63,6 +63,9 @@ internal static class FeatureLevel
     /// <summary>Raft orders the schema of points in manual clusters too, and in those of one or two nodes.</summary>
     public const int OrderedSchemas = 6;
 
+    /// <summary>A small group of points stores its versions in the block of its times.</summary>
+    public const int InlineVersions = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

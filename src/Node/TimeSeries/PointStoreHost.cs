@@ -11,6 +11,8 @@ internal sealed class PointStoreHost(NodeContext node, Reclaimer reclaimer) : IS
 {
     public bool ReportsRivals => node.Level >= FeatureLevel.Restamps;
 
+    public bool MayInlineVersions => node.Level >= FeatureLevel.InlineVersions;
+
     public bool HasPeers => node.Cluster.Topology.Machines.Count > 1;
 
     public bool MayMigrate => node.Level >= FeatureLevel.Oldest && node.Status.Room.Disk.Level == DiskLevel.Ample;

@@ -319,9 +319,11 @@ internal sealed class SimulatedPoints
         }
     }
 
-    /// <summary>A process that may not migrate leaves that to a later one.</summary>
+    /// <summary>A process that may not migrate, or use the newest format, leaves that to a later one.</summary>
     private sealed record StoreHost(bool MayMigrate) : IStoreHost
     {
+        public bool MayInlineVersions => MayMigrate;
+
         public bool HasPeers => true;
 
         public bool ReportsRivals => true;

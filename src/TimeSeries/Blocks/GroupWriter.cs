@@ -6,9 +6,10 @@ namespace Trefoil.TimeSeries.Blocks;
 /// <summary>Puts groups of rows into a batch for the ordered store, and takes them away.</summary>
 /// <param name="changes">Of the flush.</param>
 /// <param name="batch">Where to.</param>
-/// <param name="keepsVersions">Each value has one, and each group a block of them.</param>
+/// <param name="versions">Where the versions of a group go.</param>
 /// <param name="atRest">May write the batch and clear it: called where groups do not overlap and none is there in part.</param>
-internal sealed class GroupWriter(BlockChanges changes, OrderedBatch batch, bool keepsVersions, Action? atRest = null)
+internal sealed class GroupWriter(
+    BlockChanges changes, OrderedBatch batch, VersionPlace versions, Action? atRest = null)
 {
     private readonly ByteWriter _block = new(1 << 16);
     private readonly long[] _scratch = new long[StoredBlock.MaxRows];
@@ -16,18 +17,25 @@ internal sealed class GroupWriter(BlockChanges changes, OrderedBatch batch, bool
     private readonly long[] _times = new long[StoredBlock.MaxRows];
     private readonly ulong[] _values = new ulong[StoredBlock.MaxRows];
     private readonly VersionBlock _versions = new();
+    private readonly ByteWriter _versionBlock = new();
 
     public BlockChanges Changes => changes;
 
-    public bool KeepsVersions => keepsVersions;
+    public bool KeepsVersions => versions != VersionPlace.None;
 
     /// <summary>Writes the rows from <paramref name="start"/> to <paramref name="end"/>, that not included: at least one, at most <see cref="StoredBlock.MaxRows"/>.</summary>
     public void Put(StoredSeries series, RowGroup rows, int start, int end)
     {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
         var times = rows.Times[start..end];
+        var inlinesVersions = versions == VersionPlace.InlineIfFew && times.Length <= VersionBlock.MaxInlineRows;
+        if (KeepsVersions)
+        {
+            _versions.Write(_versionBlock, rows, start, end);
+        }
+
         BlockKeys.Write(key, series.Number, BlockKeys.Times, times[0]);
-        StoredBlock.WriteTimes(_block, key, times, _scratch);
+        StoredBlock.WriteTimes(_block, key, times, inlinesVersions ? _versionBlock.Written : [], _scratch);
         changes.Put(batch, series.Policy, key, _block.Written);
         foreach (var column in rows.Columns)
         {
@@ -52,16 +60,17 @@ internal sealed class GroupWriter(BlockChanges changes, OrderedBatch batch, bool
             changes.Put(batch, series.Policy, key, _block.Written);
         }
 
-        if (keepsVersions)
+        if (KeepsVersions && !inlinesVersions)
         {
             BlockKeys.WriteVersions(key, series.Number, times[0]);
-            _versions.Write(_block, key, rows, start, end);
-            changes.Put(batch, series.Policy, key, _block.Written);
+            StoredBlock.Close(_versionBlock, key);
+            changes.Put(batch, series.Policy, key, _versionBlock.Written);
         }
     }
 
     /// <summary>Takes a group away, whichever of the measurement's fields it has.</summary>
-    public void Delete(StoredSeries series, int fields, long startNs)
+    /// <remarks><paramref name="hasInlineVersions"/> saves one deletion, where the caller has read the group.</remarks>
+    public void Delete(StoredSeries series, int fields, long startNs, bool hasInlineVersions = false)
     {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
         for (var column = 0; column <= fields; column++)
@@ -70,7 +79,7 @@ internal sealed class GroupWriter(BlockChanges changes, OrderedBatch batch, bool
             changes.Delete(batch, series.Policy, key);
         }
 
-        if (keepsVersions)
+        if (KeepsVersions && !hasInlineVersions)
         {
             BlockKeys.WriteVersions(key, series.Number, startNs);
             changes.Delete(batch, series.Policy, key);

@@ -8,7 +8,8 @@ namespace Trefoil.TimeSeries.Blocks;
 
 /// <summary>How a group of rows is stored: a block of times, and a block per field that has values.</summary>
 /// <remarks>
-/// Times: count as varint, <see cref="PackedIntegers"/>, the last one as i64. Values: a byte of flags, count as varint, the numbers of their rows unless all have one, <see cref="BlockColumn"/>,
+/// Times: count as varint, <see cref="PackedIntegers"/>, perhaps the group's <see cref="VersionBlock"/>, the last one as i64.
+/// Values: a byte of flags, count as varint, the numbers of their rows unless all have one, <see cref="BlockColumn"/>,
 /// and for <see cref="SummarizedValues"/> or more nine 64-bit words: sum, lowest, highest, first, last, and the times of the last four. Both end with a CRC32C whose salt
 /// is that of the key, so a block is not taken for another's.
 /// </remarks>
@@ -31,12 +32,16 @@ internal static class StoredBlock
     private const int SummarySize = 9 * sizeof(ulong);
     private const int CrcSize = sizeof(uint);
 
-    public static void WriteTimes(ByteWriter writer, ReadOnlySpan<byte> key, ReadOnlySpan<long> times, Span<long> scratch)
+    /// <summary><paramref name="versions"/> is empty unless the block is to hold those of its group.</summary>
+    public static void WriteTimes(
+        ByteWriter writer, ReadOnlySpan<byte> key, ReadOnlySpan<long> times, ReadOnlySpan<byte> versions,
+        Span<long> scratch)
     {
         writer.Clear();
         writer.Varint((ulong)times.Length);
         times.CopyTo(scratch);
         PackedIntegers.Write(writer, scratch[..times.Length]);
+        writer.Raw(versions);
         writer.UInt64((ulong)times[^1]);
         Close(writer, key);
     }
@@ -107,13 +112,20 @@ internal static class StoredBlock
         return reader.Remaining > sizeof(long) ? (count, BinaryPrimitives.ReadInt64LittleEndian(block[^sizeof(long)..])) : throw Damaged(key);
     }
 
-    /// <summary>Reads a checked block of times; returns how many there are.</summary>
-    public static int ReadTimes(ReadOnlySpan<byte> key, ReadOnlySpan<byte> block, Span<long> times)
+    /// <summary>Reads a checked block of times. Returns how many there are, and the versions if it holds them.</summary>
+    public static int ReadTimes(
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> block, Span<long> times, out ReadOnlySpan<byte> versions)
     {
         var reader = new ByteReader(block);
         var count = reader.Count(MaxRows);
         PackedIntegers.Read(ref reader, times[..count]);
-        return reader.Failed || count == 0 ? throw Damaged(key) : count;
+        if (reader.Failed || count == 0 || reader.Remaining < sizeof(long))
+        {
+            throw Damaged(key);
+        }
+
+        versions = reader.Rest[..^sizeof(long)];
+        return count;
     }
 
     /// <summary>How many values a checked block has, when the first and the last are, and what they come to; no times if it has no summary.</summary>

@@ -99,7 +99,7 @@ internal sealed class StoredColumn : IDisposable
         _space.TimesBlock.Clear();
         _space.Cursors.TryGet(_series.Policy, key, _space.TimesBlock);
         var times = _space.Times;
-        var count = StoredBlock.ReadTimes(key, StoredBlock.Check(key, _space.TimesBlock.Written), times);
+        var count = StoredBlock.ReadTimes(key, StoredBlock.Check(key, _space.TimesBlock.Written), times, out _);
         var (values, sparse) = StoredBlock.ReadValues(
             _cursor.Key, StoredBlock.WithoutChecksum(_cursor.Value), _type, _space.Values, _space.Rows.AsSpan(0, count),
             into);

@@ -17,8 +17,12 @@ internal sealed class StoredGroups(CursorPool cursors)
     private readonly ulong[] _values = new ulong[StoredBlock.MaxRows];
     private readonly long[] _rows = new long[StoredBlock.MaxRows];
     private readonly VersionBlock _versions = new();
+    private readonly ByteWriter _inlineVersions = new();
     private (Field[]? Fields, int Rows, long Bytes) _sample;
     private int _estimates;
+
+    /// <summary>Whether the group whose times were read last has its versions with them.</summary>
+    public bool HasInlineVersions => _inlineVersions.Length > 0;
 
     /// <summary>The last group that begins at or before a time; none if there is none.</summary>
     public GroupExtent LastUpTo(StoredSeries series, long timeNs)
@@ -95,10 +99,12 @@ internal sealed class StoredGroups(CursorPool cursors)
         BlockKeys.Write(key, series.Number, BlockKeys.Times, group.StartNs);
         _block.Clear();
         cursors.TryGet(series.Policy, key, _block);
-        StoredBlock.ReadTimes(key, StoredBlock.Check(key, _block.Written), into.Begin(group.Rows));
+        StoredBlock.ReadTimes(key, StoredBlock.Check(key, _block.Written), into.Begin(group.Rows), out var versions);
+        _inlineVersions.Clear();
+        _inlineVersions.Raw(versions);
     }
 
-    /// <summary>Reads the rest, after the times.</summary>
+    /// <summary>Reads the rest of the group whose times were read last.</summary>
     public void ReadValues(StoredSeries series, Field[] fields, GroupExtent group, RowGroup into)
     {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
@@ -112,13 +118,18 @@ internal sealed class StoredGroups(CursorPool cursors)
             }
         }
 
-        if (into.KeepsVersions)
+        if (into.KeepsVersions && HasInlineVersions)
+        {
+            BlockKeys.Write(key, series.Number, BlockKeys.Times, group.StartNs);
+            _versions.Read(key, _inlineVersions.Written, into);
+        }
+        else if (into.KeepsVersions)
         {
             BlockKeys.WriteVersions(key, series.Number, group.StartNs);
             _block.Clear();
             if (cursors.TryGet(series.Policy, key, _block))
             {
-                _versions.Read(key, _block.Written, into);
+                _versions.Read(key, StoredBlock.Check(key, _block.Written), into);
             }
         }
     }

@@ -5,11 +5,15 @@ namespace Trefoil.TimeSeries.Blocks;
 /// <summary>The versions of the values of a group of rows, as a block. A group without one has version 0 throughout.</summary>
 /// <remarks>
 /// Count as varint; a version for each row, that of its first value; how many fields have others somewhere, and for each of these its number and a
-/// version for each row; the checksum of <see cref="StoredBlock"/>. Versions are written as runs, for a batch may have many rows of a series: how many runs, their lengths, their
+/// version for each row. Under a key of its own it ends with the checksum of <see cref="StoredBlock"/>.
+/// Versions are written as runs, for a batch may have many rows of a series: how many runs, their lengths, their
 /// milliseconds and their counters, each packed by itself: the milliseconds come as evenly as the batches do, and the counters are mostly 0.
 /// </remarks>
 internal sealed class VersionBlock
 {
+    /// <summary>From level 6, so few are stored with their times: a key and a checksum would be larger than they are.</summary>
+    public const int MaxInlineRows = 64;
+
     private const int CounterBits = 16;
     private readonly ulong[] _rows = new ulong[StoredBlock.MaxRows];
     private readonly ulong[] _own = new ulong[StoredBlock.MaxRows];
@@ -19,7 +23,7 @@ internal sealed class VersionBlock
     private readonly List<RowColumn> _others = [];
 
     /// <summary>Writes those of the rows from <paramref name="start"/> to <paramref name="end"/>, that not included.</summary>
-    public void Write(ByteWriter writer, ReadOnlySpan<byte> key, RowGroup rows, int start, int end)
+    public void Write(ByteWriter writer, RowGroup rows, int start, int end)
     {
         var count = end - start;
         for (var column = rows.Columns.Count - 1; column >= 0; column--)
@@ -47,14 +51,12 @@ internal sealed class VersionBlock
             writer.Varint((ulong)column.Field.Number);
             Pack(writer, _own.AsSpan(0, count));
         }
-
-        StoredBlock.Close(writer, key);
     }
 
-    /// <summary>Gives them to the values of a group, which are there already.</summary>
+    /// <summary>Gives those of a checked block to the values of a group, which are there already.</summary>
     public void Read(ReadOnlySpan<byte> key, ReadOnlySpan<byte> block, RowGroup into)
     {
-        var reader = new ByteReader(StoredBlock.Check(key, block));
+        var reader = new ByteReader(block);
         var count = reader.Count(into.Count);
         Unpack(ref reader, _rows.AsSpan(0, count));
         foreach (var column in into.Columns)

@@ -38,6 +38,9 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     /// <summary>Other nodes have the same points: each value has a version, by which they agree.</summary>
     public bool KeepsVersions => Placement is not null;
 
+    /// <summary>Whether flushes may store versions with the times. Once true it stays so.</summary>
+    public bool HasInlineVersions { get; set; }
+
     /// <summary>No value has a higher version.</summary>
     public ulong HighestVersion { get; private set; }
 

@@ -14,14 +14,17 @@ namespace Trefoil.TimeSeries.Store;
 /// number and count of series, and then the value of format 1 or 2. S has only the series in memory, and C, with the
 /// key of F, a <see cref="ColdSummary"/>.
 /// A store that has begun to use partitions has format 4: A is that byte, and then the value of an earlier format.
+/// One whose blocks of times may hold versions has format 5, in the same way.
 /// </remarks>
 internal static class CatalogTables
 {
-    /// <summary>Of everything in the ordered store; a higher one is refused. Of a store without shards it is 1: versions that know no shards read that.</summary>
-    public const byte Format = 4;
+    /// <summary>The newest format of everything in the ordered store. A higher one is refused.</summary>
+    public const byte Format = WithInlineVersions;
 
     private const byte Sharded = 2;
     private const byte WithCold = 3;
+    private const byte Partitioned = 4;
+    private const byte WithInlineVersions = 5;
     private const byte Cold = (byte)'C';
     private const byte All = (byte)'A';
     private const byte Fields = (byte)'F';
@@ -38,7 +41,8 @@ internal static class CatalogTables
         Catalog catalog, OrderedBatch batch, OrderedBatch ahead, ulong before, IEnumerable<Series> cooled, bool isPartitioned)
     {
         var (key, value) = (new ByteWriter(), new ByteWriter());
-        value.Raw(isPartitioned ? [Format] : []);
+        value.Raw(catalog.HasInlineVersions ? [WithInlineVersions] : []);
+        value.Raw(isPartitioned ? [Partitioned] : []);
         WriteCounts(value, [.. catalog.Databases.SelectMany(database => database.Policies)]);
         WriteDatabases(value, catalog);
         batch.Put([All], value.Written);
@@ -103,7 +107,12 @@ internal static class CatalogTables
             return format;
         }
 
-        format = format == Format ? reader.Byte() : format;
+        // A mark is put before whatever is stored, so they come in any order.
+        for (; format is Partitioned or WithInlineVersions; format = reader.Byte())
+        {
+            catalog.HasInlineVersions |= format == WithInlineVersions;
+        }
+
         var counts = format == WithCold ? ReadCounts(ref reader) : [];
         if ((format == WithCold ? reader.Byte() : format) == Sharded)
         {
@@ -143,10 +152,16 @@ internal static class CatalogTables
     }
 
     /// <summary>Gives the stored catalog the format that older releases refuse. They would find no moved block.</summary>
-    public static void MarkPartitioned(IOrderedReader stored, OrderedBatch batch)
+    public static void MarkPartitioned(IOrderedReader stored, OrderedBatch batch) => Mark(stored, batch, Partitioned);
+
+    /// <summary>The same before the first inline versions, which older releases would take for version 0.</summary>
+    public static void MarkInlineVersions(IOrderedReader stored, OrderedBatch batch) =>
+        Mark(stored, batch, WithInlineVersions);
+
+    private static void Mark(IOrderedReader stored, OrderedBatch batch, byte format)
     {
         var value = new ByteWriter();
-        value.Byte(Format);
+        value.Byte(format);
         if (!stored.TryGet([All], value))
         {
             WriteDatabases(value, new Catalog(stored, isPartitioned: () => false));

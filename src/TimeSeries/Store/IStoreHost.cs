@@ -6,6 +6,9 @@ internal interface IStoreHost
     /// <summary>Whether the feature level allows <see cref="WriteResult.Stored.LostTo"/>.</summary>
     bool ReportsRivals { get; }
 
+    /// <summary>Whether the feature level allows <see cref="Blocks.VersionPlace.InlineIfFew"/>.</summary>
+    bool MayInlineVersions { get; }
+
     /// <summary>Whether other nodes may compare their points with this store, which needs its sums.</summary>
     bool HasPeers { get; }
 

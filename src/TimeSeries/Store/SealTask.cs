@@ -25,7 +25,8 @@ internal sealed class SealTask
     private readonly ulong _before;
     private readonly Series[] _dropped;
     private readonly IndexUpkeep? _upkeep;
-    private readonly bool _keepsVersions;
+    private readonly VersionPlace _versions;
+    private readonly bool _beginsInlineVersions;
     private readonly bool _migrates;
 
     /// <summary>Takes the current memtable, and puts an empty one in its place.</summary>
@@ -37,7 +38,12 @@ internal sealed class SealTask
         records.Memtable = new Memtable(records.Space) { Number = memtable.Number + 1 };
         _state = new FlushedState(memtable, lsn, catalog);
         _changes = new BlockChanges(_stored.Blocks, _state.RetentionOf);
-        (_before, _keepsVersions) = (Ordered.AppliedLsn, catalog.KeepsVersions);
+        _before = Ordered.AppliedLsn;
+        _beginsInlineVersions = catalog.KeepsVersions && !catalog.HasInlineVersions && _stored.Host.MayInlineVersions;
+        catalog.HasInlineVersions |= _beginsInlineVersions;
+        _versions = !catalog.KeepsVersions ? VersionPlace.None
+            : catalog.HasInlineVersions ? VersionPlace.InlineIfFew
+            : VersionPlace.OwnKey;
         _migrates = (upkeep is not null || _before == 0) && _stored.Migration.IsDue;
         _stored.Sums.BeginFlush(_state);
         _dropped = [.. catalog.Dropped];
@@ -69,10 +75,17 @@ internal sealed class SealTask
     public void Run()
     {
         Garbage.AddRange(_migrates ? _stored.Migration.Step(_changes) : []);
+        if (_beginsInlineVersions)
+        {
+            var mark = new OrderedBatch();
+            CatalogTables.MarkInlineVersions(Ordered, mark);
+            Ordered.Write(mark);
+        }
+
         var sums = _stored.Sums.Count(_state);
         using (var cursors = _stored.Blocks.Read(readsOnce: true))
         {
-            var flusher = new SeriesFlusher(cursors, new GroupWriter(_changes, _ahead, _keepsVersions, WriteAheadIfFull));
+            var flusher = new SeriesFlusher(cursors, new GroupWriter(_changes, _ahead, _versions, WriteAheadIfFull));
             Sweep(flusher, cursors.Snapshot);
             if (sums is not null)
             {
@@ -80,7 +93,7 @@ internal sealed class SealTask
             }
 
             Drop(flusher, cursors.Snapshot);
-            Fill(flusher, new SeriesFlusher(cursors, new GroupWriter(_changes, _last, _keepsVersions)));
+            Fill(flusher, new SeriesFlusher(cursors, new GroupWriter(_changes, _last, _versions)));
             _upkeep?.Run(new StoredGroups(cursors), new ColdWriter(cursors.Snapshot, _last));
         }
 

@@ -87,7 +87,7 @@ internal sealed class SeriesFlusher(CursorPool cursors, GroupWriter writer)
 
             Unite(0, _chain.Rows.Count);
             _united = _chain.Exchange(_united);
-            writer.Delete(series.Stored, series.Measurement.ByNumber.Length, last.StartNs);
+            writer.Delete(series.Stored, series.Measurement.ByNumber.Length, last.StartNs, _groups.HasInlineVersions);
 
             // Looking for a group costs as much as reading one. Of one that stays, only the size is needed.
             last = last.StartNs == long.MinValue ? default
@@ -132,7 +132,8 @@ internal sealed class SeriesFlusher(CursorPool cursors, GroupWriter writer)
             {
                 _groups.Read(series.Stored, series.Measurement.ByNumber, group, _old);
                 Unite(next, behind);
-                writer.Delete(series.Stored, series.Measurement.ByNumber.Length, group.StartNs);
+                writer.Delete(
+                    series.Stored, series.Measurement.ByNumber.Length, group.StartNs, _groups.HasInlineVersions);
                 PutEvenly(series, _united, 0, _united.Count);
             }
 

@@ -26,6 +26,8 @@ internal sealed class FakePointHost : IPointHost, IStoreHost, ISchemaCheck
 
     public bool ReportsRivals => true;
 
+    public bool MayInlineVersions { get; set; } = true;
+
     public bool HasPeers => true;
 
     public bool MayMigrate { get; set; } = true;

@@ -48,6 +48,7 @@ public sealed class RandomStoreTests
         public void Play()
         {
             _world.Host.MayMigrate = random.Chance(0.4);
+            _world.Host.MayInlineVersions = random.Chance(0.4);
             _world.Options = SeriesWorld.Small with
             {
                 KeepsPlacement = true,
@@ -156,6 +157,7 @@ public sealed class RandomStoreTests
         private void Advance()
         {
             _world.Host.MayMigrate |= random.Chance(0.3);
+            _world.Host.MayInlineVersions |= random.Chance(0.3);
             Assert.Null(random.Chance(0.5) ? Store.Place(Placement, Now()) : null);
             Store.Commit();
         }

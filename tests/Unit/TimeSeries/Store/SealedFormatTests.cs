@@ -3,6 +3,7 @@ using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Ordered;
+using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.TimeSeries.Store;
@@ -29,6 +30,51 @@ public class SealedFormatTests
         world.Merge(7 << 16, "m,host=b f=3 30");
         world.Seal();
         Check(world, "ordered-store-cluster");
+    }
+
+    [Fact]
+    public void From_level_6_small_groups_keep_their_versions_with_their_times()
+    {
+        using var world = Fill(new ShardPlacement(new ShardingStrategy.ByTime(100), 4), inlinesVersions: true);
+        world.Merge(7 << 16, "m,host=b f=3 30");
+        world.Seal();
+
+        Check(world, "ordered-store-inline-versions");
+        Assert.Equal(0, world.KeysBetween([BlockKeys.VersionTable], [BlockKeys.VersionTable + 1]));
+    }
+
+    [Fact]
+    public void Groups_of_level_5_keep_their_versions_when_level_6_rewrites_them()
+    {
+        using SeriesWorld plain = Play(raises: false), raised = Play(raises: true);
+
+        Assert.Equal(plain.Digest(0), raised.Digest(0));
+        Assert.Equal(plain.Digest(0, through: 5 << 16), raised.Digest(0, through: 5 << 16));
+        Assert.Equal(plain.Read("m", "f"), raised.Read("m", "f"));
+        Assert.Equal((3, 2), (VersionKeys(plain), VersionKeys(raised))); // Those of the large and the untouched group stay.
+        Assert.Equal(((byte)2, CatalogTables.Format), (FormatOf(plain), FormatOf(raised)));
+
+        static int VersionKeys(SeriesWorld world) => world.KeysBetween([BlockKeys.VersionTable], [BlockKeys.VersionTable + 1]);
+
+        static byte FormatOf(SeriesWorld world) => Pairs(world.Ordered).Single(pair => pair.Key is [(byte)'A']).Value[0];
+
+        static SeriesWorld Play(bool raises)
+        {
+            var world = SeriesWorld.Open(OneNode.Placement);
+            (world.Host.MayMigrate, world.Host.MayInlineVersions) = (false, false);
+            world.Merge(5 << 16, "m,host=small f=1 10", "m,host=untouched f=2 10");
+            world.Seal();
+            world.Host.MayInlineVersions = raises;
+            world.Merge(7 << 16, "m,host=small f=3 20");
+            world.Merge(8 << 16, [.. Enumerable.Range(0, VersionBlock.MaxInlineRows + 1).Select(i => $"m,host=large f={i} {i}")]);
+            world.Seal();
+            world.Restart();
+            world.Merge(6 << 16, "m,host=small f=4 10", "m,host=small f=5 20"); // It beats only the first of the two.
+            world.Seal();
+            world.Restart();
+            Assert.Contains("10=4 20=3", world.Read("m", "f"), StringComparison.Ordinal);
+            return world;
+        }
     }
 
     private static void Check(SeriesWorld world, string golden)
@@ -124,10 +170,11 @@ public class SealedFormatTests
     }
 
     /// <summary>Blocks with and without summaries, with gaps, of every type. They are not in partitions yet.</summary>
-    private static SeriesWorld Fill(ShardPlacement? placement)
+    private static SeriesWorld Fill(ShardPlacement? placement, bool inlinesVersions = false)
     {
         var world = SeriesWorld.Open(placement);
         world.Host.MayMigrate = false;
+        world.Host.MayInlineVersions = inlinesVersions;
         world.Write([.. Enumerable.Range(0, 40).Select(i => $"m,host=a f={i / 4.0},i={i * i}i,u={i}u,b={(i % 3 == 0 ? "true" : "false")},s=text{i % 3} {i * 10}")]);
         world.Write("m,host=b f=1.5 10", "m,host=b f=2.5,g=0.3333333333333333 20", "n s=x -5");
         world.Seal();
