@@ -11,7 +11,7 @@ internal sealed class WriteAdmission(TimeProvider time)
     public const string Overloaded =
         "writes arrive faster than the node completes them: nothing was stored, retry in a second";
 
-    /// <summary>So many writes, or so many bytes, may always be in progress.</summary>
+    /// <summary>So many writes, or so many bytes, may be in progress however slow the node is.</summary>
     internal const int MinWrites = 4, MinBytes = 2 << 20;
 
     internal static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
@@ -28,6 +28,9 @@ internal sealed class WriteAdmission(TimeProvider time)
     private double _completedBytes;
     private long _completedAt = time.GetTimestamp();
 
+    /// <summary>No write begins while so many bytes are in progress. Each takes several times its size.</summary>
+    public long MaxBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 64;
+
     /// <summary>A new write should be refused before its body is read.</summary>
     public bool IsOverloaded
     {
@@ -42,7 +45,9 @@ internal sealed class WriteAdmission(TimeProvider time)
 
     private double RecentBytes => _completedBytes * Math.Exp(-time.GetElapsedTime(_completedAt) / Window);
 
-    private bool HasRoom => _writes < MinWrites || _bytes < Math.Max(MinBytes, RecentBytes);
+    private bool KeepsUp => _writes < MinWrites || _bytes < Math.Max(MinBytes, RecentBytes);
+
+    private bool HasRoom => KeepsUp && _bytes < MaxBytes;
 
     /// <summary>Waits until a write may begin. Dispose the result when it ends; null if it must be refused.</summary>
     /// <param name="bytes">The size of its body.</param>

@@ -10,9 +10,9 @@ public sealed class WriteAdmissionTests
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private readonly FakeClock _clock = new();
-    private readonly WriteAdmission _admission;
+    private WriteAdmission _admission;
 
-    public WriteAdmissionTests() => _admission = new(_clock);
+    public WriteAdmissionTests() => _admission = new(_clock) { MaxBytes = long.MaxValue };
 
     [Fact]
     public void Many_small_writes_and_a_few_large_ones_never_wait()
@@ -22,6 +22,18 @@ public sealed class WriteAdmissionTests
         small.ForEach(End);
 
         Assert.Equal([true, true, true, true, false], Enter(5, 16 * Large).Select(write => write.IsCompleted));
+    }
+
+    [Fact]
+    public async Task Writes_that_a_small_heap_cannot_hold_together_take_turns()
+    {
+        _admission = new(_clock) { MaxBytes = 6 * Large };
+        var writes = Enter(3, 10 * Large);
+        Assert.Equal([true, false, false], writes.Select(write => write.IsCompleted));
+
+        End(writes[0]);
+        Assert.NotNull(await writes[1]);
+        Assert.False(writes[2].IsCompleted);
     }
 
     [Fact]
