@@ -22,6 +22,9 @@ internal sealed class MemberGroup
     /// <summary>The unsent output of all members' clients.</summary>
     public OutputBudget Output { get; } = new();
 
+    /// <summary>The part of the keys' memory that the catalog of time series has taken.</summary>
+    public long LentBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>The bytes of all members' keys.</summary>
     public long KeyBytes
     {

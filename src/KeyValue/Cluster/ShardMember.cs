@@ -52,8 +52,19 @@ internal sealed class ShardMember : IDisposable
     public long SettingsVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>This member's part of <c>maxmemory</c>; 0 for no limit.</summary>
-    public long MaxMemory =>
-        Settings.MaxMemory is var all && _view.MemoryShare is < 1 and var share ? (long)Math.Ceiling(all * share) : all;
+    public long MaxMemory
+    {
+        get
+        {
+            var all = Settings.MaxMemory;
+            if (Group.LentBytes is > 0 and var lent)
+            {
+                all = Math.Min(all, Math.Max(1, (Settings.MemoryRoom / 4 * 3) - lent));
+            }
+
+            return _view.MemoryShare is < 1 and var share ? (long)Math.Ceiling(all * share) : all;
+        }
+    }
 
     /// <summary>This member's part of <c>repl-backlog-size</c>.</summary>
     public long BacklogBytes => Settings.ReplicationBacklogBytes / Math.Max(1, Group.Count);

@@ -40,7 +40,7 @@ internal sealed class KeyHosting(NodeContext node, MemberStart start, Action sto
         var (config, log, control) = (node.Config, node.Log, start.Control);
         if (HeapLimit.Given > 0)
         {
-            node.Stops.Push(Shutdown.Step(HeapLimit.Share(node.Time, log).Dispose));
+            node.Stops.Push(Shutdown.Step(HeapLimit.Share(node.Time, log, Lend).Dispose));
         }
 
         var (own, failure) = KeyMember.Open(node, start, node.Random, stopRequested, node.Stops);
@@ -127,4 +127,8 @@ internal sealed class KeyHosting(NodeContext node, MemberStart start, Action sto
         _unwritable = () =>
             readiness.Problem ?? (own.IsCatchingUp ? "this replica is catching up with its primary" : null);
     }
+
+    /// <summary>Lowers the limit of the keys by what the catalog of time series has taken of their memory.</summary>
+    private void Lend() => node.Probes.Keys?.Member.Group.LentBytes =
+        MemoryBudget.OfProcess.TakenBy(node.Points?.CatalogBytes ?? 0);
 }

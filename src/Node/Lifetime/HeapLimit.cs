@@ -24,11 +24,18 @@ internal sealed class HeapLimit(ILogger log)
         KeyRoom == 0 ? bytes : (int)(bytes * Math.Clamp(KeyRoom / (double)(1 << 30), 1.0 / 16, 1));
 
     /// <summary>Tracks the keys' size until the timer is disposed. Call only if there is a limit.</summary>
-    public static ITimer Share(TimeProvider time, ILogger log)
+    /// <remarks><paramref name="lend"/> is called as often, to take what others use off the keys' limit.</remarks>
+    public static ITimer Share(TimeProvider time, ILogger log, Action lend)
     {
         SlabHeap.Limit = Given / 8 * 7;
         var (limit, period) = (new HeapLimit(log), TimeSpan.FromMilliseconds(500));
-        return time.CreateTimer(_ => limit.Follow(), null, period, period);
+        return time.CreateTimer(_ => Tick(), null, period, period);
+
+        void Tick()
+        {
+            lend();
+            limit.Follow();
+        }
     }
 
     /// <summary>A refresh suspends all threads, so the limit changes in steps.</summary>

@@ -1,4 +1,6 @@
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.Node.Context;
+using Trefoil.Node.Lifetime;
 using Trefoil.Sharding;
 using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
@@ -16,6 +18,8 @@ internal sealed class PointStoreHost(NodeContext node, Reclaimer reclaimer) : IS
     public bool HasPeers => node.Cluster.Topology.Machines.Count > 1;
 
     public bool MayMigrate => node.Level >= FeatureLevel.Oldest && node.Status.Room.Disk.Level == DiskLevel.Ample;
+
+    public long CatalogLimit => MemoryBudget.OfProcess.CatalogLimit(SlabHeap.AllocatedBytes);
 
     public bool IsReclaiming => reclaimer.IsBusy;
 }

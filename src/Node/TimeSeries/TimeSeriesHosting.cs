@@ -54,6 +54,8 @@ internal abstract class TimeSeriesHosting(NodeContext node)
 
     public abstract DeletionProgress? Deletions { get; }
 
+    public long CatalogBytes => Service!.Store.Memory.Used;
+
     TimeSpan IReplicationProbe.OwnLag => _barriers!.Lag;
 
     long IReplicationProbe.HintBytes => _replication!.Coordinator.HintBytes();
@@ -310,6 +312,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
     {
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         Hold = _hold,
+        SealBytes = Math.Min(_config.PointLimits.Store.SealBytes, MemoryBudget.OfProcess.MemtableBytes),
     };
 
     private void ServeBackups(Func<ShardRouter> shards)

@@ -324,6 +324,8 @@ internal sealed class SimulatedPoints
     {
         public bool MayInlineVersions => MayMigrate;
 
+        public long CatalogLimit => long.MaxValue;
+
         public bool HasPeers => true;
 
         public bool ReportsRivals => true;

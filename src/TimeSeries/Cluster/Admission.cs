@@ -4,7 +4,9 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Cluster;
 
-/// <summary>Applies the limits on series, tag values and fields to a write before it is sent. Any thread.</summary>
+/// <summary>
+/// Applies the limits on series, tag values, fields and memory to a write before it is sent. Any thread.
+/// </summary>
 /// <remarks>
 /// One owner of each part decides: this node if it is one. The owners then store whatever they get, so they never differ
 /// in what they have refused. Far from the limits nobody is asked.
@@ -19,11 +21,12 @@ internal sealed class Admission(TimeSeriesService service, PointPeers peers)
 
     /// <summary>The refused points, by their places in the write. Null if this node's write queue is full.</summary>
     public async Task<List<PointRefusal>?> DecideAsync(
-        NodeId self, string database, string policy, IReadOnlyList<BatchPart> parts)
+        NodeId self, string database, string policy, IReadOnlyList<BatchPart> parts, CatalogRoom.Reservation reserved)
     {
         var own = parts.Where(part => part.Owners.Owners.Contains(self)).ToList();
         var asked = Task.WhenAll(parts.Except(own).Select(part => AskAsync(database, policy, part)));
-        var here = own.Count == 0 ? [] : await service.Pump.AdmitAsync(database, policy, own.ConvertAll(part => part.Batch));
+        var here = own.Count == 0 ? []
+            : await service.Pump.AdmitAsync(database, policy, own.ConvertAll(part => part.Batch), reserved);
         var there = await asked;
         return here is null ? null : [.. own.Zip(here, InWrite).Concat(there).SelectMany(refusals => refusals)];
     }

@@ -1,14 +1,18 @@
 using System.Text;
 using Trefoil.Primitives;
 using Trefoil.TimeSeries.Model;
+using Trefoil.TimeSeries.Schema;
 using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Cluster;
 
 /// <summary>Finds the fields of a write whose type the nodes have not agreed on yet. They do so before any of its points is stored: else two of them could take two types, and answer that all is well.</summary>
 /// <remarks>All but the first writes have none. Points are walked over, and names are looked at once for each pair of a measurement and a set of fields.</remarks>
-internal sealed class NewFields(Policy policy, int maxFields = int.MaxValue)
+internal sealed class NewFields(Policy policy, int maxFields = int.MaxValue, long freeBytes = long.MaxValue)
 {
+    /// <summary>Stands in the place of a conflict.</summary>
+    private const string NoMemory = "no memory";
+
     private readonly List<(string Name, Measurement? Known)> _measurements = [];
     private readonly Dictionary<ulong, int> _numbers = []; // by the hash of its name
     private readonly List<int> _series = []; // its measurement
@@ -16,6 +20,16 @@ internal sealed class NewFields(Policy policy, int maxFields = int.MaxValue)
     private readonly Dictionary<(int Measurement, int Shape), string?> _seen = []; // with the conflict, if any
     private readonly List<int> _counts = []; // of each measurement's fields, with the new ones
     private readonly Dictionary<(int Measurement, string Field), FieldType> _found = [];
+    private long _keyBytes;
+
+    /// <summary>The memory that the fields will take which <see cref="Find"/> has returned.</summary>
+    public long FieldBytes { get; private set; }
+
+    /// <summary>The most memory that the batch's series can take.</summary>
+    public long MostSeriesBytes => CatalogCost.MostOfSeries(_series.Count, _keyBytes);
+
+    /// <summary>The points whose new fields do not fit into memory.</summary>
+    public List<int> LackingMemory { get; } = [];
 
     /// <summary>The points in which <see cref="Find"/> has met a field of the wrong type.</summary>
     public List<PointRefusal> Conflicts { get; } = [];
@@ -32,6 +46,7 @@ internal sealed class NewFields(Policy policy, int maxFields = int.MaxValue)
             if (!reader.NewSeries.IsEmpty)
             {
                 _series.Add(MeasurementOf(reader.NewSeries));
+                _keyBytes += reader.NewSeries.Length;
             }
 
             if (!reader.NewShape.IsEmpty)
@@ -55,7 +70,11 @@ internal sealed class NewFields(Policy policy, int maxFields = int.MaxValue)
                 _shapes[reader.Shape] = shape = shape with { Measurement = measurement, Conflict = conflict };
             }
 
-            if (shape.Conflict is not null)
+            if (shape.Conflict == NoMemory)
+            {
+                LackingMemory.Add(point);
+            }
+            else if (shape.Conflict is not null)
             {
                 Conflicts.Add(new(point, RefusalKind.FieldType, shape.Conflict));
             }
@@ -110,7 +129,26 @@ internal sealed class NewFields(Policy policy, int maxFields = int.MaxValue)
             return null;
         }
 
+        var bytes = added is null ? 0 : CostOf(measurement, added);
+        if (FieldBytes + bytes > freeBytes)
+        {
+            added!.ForEach(each => _found.Remove(each));
+            return NoMemory;
+        }
+
+        FieldBytes += bytes;
         _counts[measurement] = count;
         return null;
+    }
+
+    /// <summary>Each field has a record in the agreed schema too.</summary>
+    private long CostOf(int measurement, List<(int, string Name)> fields)
+    {
+        var (name, known) = _measurements[measurement];
+        var prefix = policy.Database.Name.Length + policy.Settings.Name.Length + name.Length;
+        var isNew = known is null && _counts[measurement] == 0;
+        return (isNew ? CatalogCost.OfMeasurement(name.Length) : 0)
+            + fields.Sum(field =>
+                CatalogCost.OfField(field.Name.Length) + SchemaRegisters.CostOf(prefix + field.Name.Length));
     }
 }

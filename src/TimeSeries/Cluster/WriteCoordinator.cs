@@ -138,7 +138,9 @@ internal sealed class WriteCoordinator
             return Refusal(groups.Router, parts, request.Level) ?? Send(request, groups, parts, refusals: []);
         }
 
-        var types = new NewFields(target, _service.Store.MaxFields);
+        // New fields leave half of the room for their series. Those that did not fit get no second turn.
+        var memory = _service.Store.Memory;
+        var types = new NewFields(target, _service.Store.MaxFields, request.HasLackedMemory ? 0 : memory.Free / 2);
         var fields = types.Find(request.Batch);
         var mayMeetOtherTypes = _service.Store.Position is not null && _service.Schema is not { IsOrdered: true };
         request = request with
@@ -147,20 +149,31 @@ internal sealed class WriteCoordinator
             Fence = fence,
             HasAcceptedTypes = mayMeetOtherTypes,
             Conflicts = mayMeetOtherTypes || request.HasConfirmedTypes ? types.Conflicts : [],
+            HasLackedMemory = request.HasLackedMemory || types.LackingMemory.Count > 0,
         };
         if (fields.Count > 0 && (fields.Count < fieldsTried || !isSamePolicy))
         {
-            return Register(request, fields);
+            return Register(request, fields, types.FieldBytes);
         }
 
         // An owner that lacks the field would store such a point. This node refuses it, unless it has missed a drop.
         var hasDoubtfulConflicts = types.Conflicts.Count > request.Conflicts.Count;
-        return hasDoubtfulConflicts && _service.Confirm(isStrict: false) is { } confirming
-            ? PendingWrite.After(confirming, _ => Prepare(request with { HasConfirmedTypes = true }, fieldsTried))
-            : Admit(request, hasNewFields: fields.Count > 0 || types.HasExcess);
+        if (hasDoubtfulConflicts && _service.Confirm(isStrict: false) is { } confirming)
+        {
+            return PendingWrite.After(confirming, _ => Prepare(request with { HasConfirmedTypes = true }, fieldsTried));
+        }
+
+        if (types.LackingMemory.Count > 0)
+        {
+            var reason = memory.Refusal;
+            var lacking = types.LackingMemory.Select(point => new PointRefusal(point, RefusalKind.SeriesLimit, reason));
+            request = request with { Conflicts = [.. request.Conflicts, .. lacking] };
+        }
+
+        return Admit(request, hasNewFields: fields.Count > 0 || types.HasExcess, types.MostSeriesBytes);
     }
 
-    private PendingWrite Register(Request request, IReadOnlyList<NewField> fields)
+    private PendingWrite Register(Request request, IReadOnlyList<NewField> fields, long bytes)
     {
         // A write that a shard's state or full disks refuse must not fix the types of its fields.
         var groups = GroupsOf(_router());
@@ -173,10 +186,17 @@ internal sealed class WriteCoordinator
         }
 
         return PendingWrite.After(
-            _service.ChangeAsync(new StoreChange.KeepFields(request.Database, request.Policy, fields)),
+            KeepAsync(),
             result => result is ChangeResult.Refused(var error)
                 ? PendingWrite.Of(TooFewCopies(new(0, groups.Router.MinCopies), $"the write has new fields, and {error}"))
                 : Prepare(request, fields.Count));
+
+        async Task<ChangeResult> KeepAsync()
+        {
+            using var reserved = _service.Store.Memory.Reserve();
+            reserved.Add(bytes);
+            return await _service.ChangeAsync(new StoreChange.KeepFields(request.Database, request.Policy, fields));
+        }
     }
 
     private OwnerGroups GroupsOf(ShardRouter router) =>
@@ -198,7 +218,7 @@ internal sealed class WriteCoordinator
     }
 
     /// <summary>Sends what exceeds no limit. Fields that the nodes have not agreed on may exceed theirs.</summary>
-    private PendingWrite Admit(Request request, bool hasNewFields)
+    private PendingWrite Admit(Request request, bool hasNewFields, long mostBytes)
     {
         var groups = GroupsOf(_router());
         var (router, splitter) = (groups.Router, new BatchSplitter(groups));
@@ -208,10 +228,14 @@ internal sealed class WriteCoordinator
             return refused;
         }
 
-        var mayExceed = hasNewFields || _admission.IsNeeded(router.Self, request.Database, parts, request.Batch.Count);
-        return !mayExceed ? Send(request, groups, parts, splitter.Refusals) : PendingWrite.After(
-            _admission.DecideAsync(router.Self, request.Database, request.Policy, parts),
+        var reserved = _service.Store.Memory.Reserve();
+        var mayExceed = hasNewFields || _admission.IsNeeded(router.Self, request.Database, parts, request.Batch.Count)
+            || !reserved.TryAddBound(mostBytes);
+        var write = !mayExceed ? Send(request, groups, parts, splitter.Refusals) : PendingWrite.After(
+            _admission.DecideAsync(router.Self, request.Database, request.Policy, parts, reserved),
             excess => excess is null ? PendingWrite.Of(new WriteResult.Full()) : SendAllBut(request, excess));
+        write.StoredHere.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(reserved.Dispose);
+        return write;
     }
 
     /// <summary>The owners may have changed while the limits were decided.</summary>
@@ -434,6 +458,9 @@ internal sealed class WriteCoordinator
 
         /// <summary>Points that are not sent, so that the hints of the others have only accepted types.</summary>
         public List<PointRefusal> Conflicts { get; init; } = [];
+
+        /// <summary>Some of its new fields did not fit into memory.</summary>
+        public bool HasLackedMemory { get; init; }
 
         /// <summary>One for each point of the batch, or none.</summary>
         public ReadOnlyMemory<byte> Groups { get; init; }

@@ -41,6 +41,12 @@ internal sealed class ApiMetrics
             () => Service?.Store.UnsealedBytes);
         metrics.Gauge(
             Prefix + "cold_series", "Series that have been moved to the index on disk.", () => Service?.Store.ColdSeries);
+        metrics.Gauge(
+            Prefix + "catalog_bytes", "Memory used by series, measurements and fields.",
+            () => Service?.Store.Memory.Used);
+        metrics.Gauge(
+            Prefix + "catalog_limit_bytes", "Memory that they may use beside the keys.",
+            () => Service?.Store.Memory.Limit);
         metrics.Gauge(Prefix + "waiting_bytes", "Bytes queued for the WAL.", () => Service?.Pump.WaitingBytes);
         metrics.Counter(Prefix + "commits_total", "Group commits, each one WAL sync.", () => Service?.Pump.Commits);
         metrics.Counter(

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 
@@ -27,7 +28,7 @@ internal sealed class SchemaRegisters
     private readonly SortedSet<(HybridTime At, SchemaKey Key)> _drops = [];
     private readonly SortedSet<SchemaKey> _unsaved = [];
     private readonly ByteWriter _bytes = new();
-    private ILookup<ushort, (ulong Digest, SchemaRecord Record)>? _leaves; // since the last change, if somebody asked
+    private Dictionary<ushort, List<(ulong Digest, SchemaRecord Record)>>? _leaves; // once somebody has asked
     private volatile ImmutableSortedDictionary<SchemaKey, SchemaRecord.KeepQuery> _queries =
         ImmutableSortedDictionary<SchemaKey, SchemaRecord.KeepQuery>.Empty;
     private long _forgottenMs;
@@ -55,9 +56,27 @@ internal sealed class SchemaRegisters
     /// <summary>What has changed since the last <see cref="Saved"/>: registers, and what they hold now.</summary>
     internal IEnumerable<(SchemaKey Key, SchemaRecord? Record)> Unsaved => _unsaved.Select(key => (key, Find(key)));
 
-    /// <summary>The records of a leaf of <see cref="Digests"/>, and as what it lists them. Only nodes that differ ask, so it is put together for them.</summary>
-    internal IEnumerable<(ulong Digest, SchemaRecord Record)> InLeaf(ushort leaf) =>
-        (_leaves ??= Records.Select(record => (Digest: DigestOf(record), Record: record)).ToLookup(item => LeafOf(item.Digest), item => (item.Digest.Short, item.Record)))[leaf];
+    /// <summary>About the memory that the records take. Any thread.</summary>
+    internal long Bytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>What a record whose names have so many characters adds to <see cref="Bytes"/>.</summary>
+    internal static long CostOf(int nameLengths) => 420 + (2L * nameLengths);
+
+    /// <summary>The records of a leaf of <see cref="Digests"/> in order, and as what it lists them.</summary>
+    /// <remarks>Only nodes that differ ask, so the leaves are listed from the first question on.</remarks>
+    internal IEnumerable<(ulong Digest, SchemaRecord Record)> InLeaf(ushort leaf)
+    {
+        if (_leaves is null)
+        {
+            _leaves = [];
+            foreach (var record in Records)
+            {
+                List(DigestOf(record), record);
+            }
+        }
+
+        return (_leaves.GetValueOrDefault(leaf) ?? []).OrderBy(item => SchemaKey.Of(item.Record));
+    }
 
     /// <summary>The records of a database, in order.</summary>
     public IEnumerable<SchemaRecord> Of(string database) => _databases.TryGetValue(database, out var records) ? records.Values : [];
@@ -172,7 +191,6 @@ internal sealed class SchemaRegisters
     private void Put(SchemaKey key, SchemaRecord? before, SchemaRecord? after)
     {
         _unsaved.Add(key);
-        _leaves = null;
         if (key.Kind == SchemaKind.KeepQuery)
         {
             _queries = after is SchemaRecord.KeepQuery query ? _queries.SetItem(key, query) : _queries.Remove(key);
@@ -182,6 +200,8 @@ internal sealed class SchemaRegisters
         {
             var digest = DigestOf(before);
             Digests.Remove(LeafOf(digest), digest);
+            _leaves?[LeafOf(digest)].Remove((digest.Short, before));
+            Bytes -= CostOf(key, before);
             _databases[key.Database].Remove(key);
             _drops.Remove((before.At, key));
         }
@@ -199,9 +219,24 @@ internal sealed class SchemaRegisters
         records.Add(key, after);
         var added = DigestOf(after);
         Digests.Add(LeafOf(added), added);
+        List(added, after);
+        Bytes += CostOf(key, after);
         if (after.IsDrop)
         {
             _drops.Add((after.At, key));
+        }
+    }
+
+    private static long CostOf(SchemaKey key, SchemaRecord record) => CostOf(
+        key.Database.Length + key.Policy.Length + key.Measurement.Length + key.Field.Length
+        + ((record as SchemaRecord.DeletePoints)?.Series ?? (record as SchemaRecord.KeepQuery)?.Text ?? "").Length);
+
+    private void List(SetDigest digest, SchemaRecord record)
+    {
+        if (_leaves is not null)
+        {
+            ref var leaf = ref CollectionsMarshal.GetValueRefOrAddDefault(_leaves, LeafOf(digest), out _);
+            (leaf ??= []).Add((digest.Short, record));
         }
     }
 

@@ -75,6 +75,21 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
 
     public IEnumerable<Policy> Policies => Databases.SelectMany(database => database.Policies);
 
+    /// <summary>Its memory, with that of the agreed schema.</summary>
+    public long Bytes
+    {
+        get
+        {
+            var bytes = Registers.Bytes;
+            foreach (var database in Volatile.Read(ref _databases))
+            {
+                bytes += database.Bytes;
+            }
+
+            return bytes;
+        }
+    }
+
     private ColdReader Cold => _cold ??= new(stored, this, _epoch, ulong.MaxValue);
 
     public Database? Find(string database) => Array.Find(Volatile.Read(ref _databases), other => other.Name == database);

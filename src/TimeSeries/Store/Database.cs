@@ -38,6 +38,9 @@ internal sealed class Database
         }
     }
 
+    /// <inheritdoc cref="Policy.Bytes"/>
+    internal long Bytes => Volatile.Read(ref _policies).Sum(static policy => policy.Bytes);
+
     /// <summary>No tag of any measurement has had more values since the store was opened.</summary>
     internal int MostTagValues { get; set; }
 

@@ -15,6 +15,9 @@ internal interface IStoreHost
     /// <summary>Whether blocks may move into partitions now: the cluster is raised, and the disk has room.</summary>
     bool MayMigrate { get; }
 
+    /// <summary>The memory that series, measurements and fields may take now.</summary>
+    long CatalogLimit { get; }
+
     /// <summary>Whether a compaction is running or due.</summary>
     bool IsReclaiming { get; }
 }

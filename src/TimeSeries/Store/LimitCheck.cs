@@ -6,14 +6,22 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>Which limit a point exceeds, and that in words.</summary>
 internal readonly record struct Excess(RefusalKind Kind, string Error);
 
-/// <summary>The limits on series, tag values and fields. For the store's writer, except <see cref="RoomIn"/>.</summary>
+/// <summary>
+/// The limits on series, tag values, fields and memory. For the store's writer, except <see cref="RoomIn"/>.
+/// </summary>
 /// <remarks>What <see cref="Admit(Policy, PointBatch)"/> has let through counts as stored while this object lives.</remarks>
-internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options)
+internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options, CatalogRoom room)
 {
+    private readonly long _freeBytes = room.Free;
+
     // These are looked up, never walked.
     private readonly HashSet<ulong> _series = [];
     private readonly Dictionary<(string Measurement, string Tag), HashSet<string>> _values = [];
     private readonly Dictionary<string, HashSet<string>> _fields = [];
+    private Excess? _noMemory;
+
+    /// <summary>The memory that the admitted series will take.</summary>
+    public long AdmittedBytes { get; private set; }
 
     /// <summary>So many new series cannot exceed the limits on series and tag values. Any thread.</summary>
     public static int RoomIn(Database database, TimeSeriesOptions options) => Math.Max(0, Math.Min(
@@ -135,6 +143,25 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options)
         return added;
     }
 
+    /// <summary>The memory that a series adds. What other admitted series have in common with it counts once.</summary>
+    private long CostOf(Measurement? measurement, string name, ReadOnlySpan<byte> key)
+    {
+        var bytes = CatalogCost.OfSeries(key.Length);
+        bytes += measurement is null ? CatalogCost.OfMeasurement(name.Length) : 0;
+        foreach (var tag in SeriesKey.TagsOf(key))
+        {
+            var admitted = _values.GetValueOrDefault((name, tag.Key));
+            var hasKey = admitted is not null || measurement?.Index.CountValues(tag.Key) > 0;
+            var hasValue = admitted?.Contains(tag.Value) == true
+                || measurement?.Index.Find(tag.Key, tag.Value) is not null;
+            bytes += CatalogCost.ListEntry;
+            bytes += hasKey ? 0 : CatalogCost.OfTagKey(tag.Key.Length);
+            bytes += hasValue ? 0 : CatalogCost.OfTagValue(tag.Value.Length);
+        }
+
+        return bytes;
+    }
+
     private Excess? Admit(Policy policy, ReadOnlySpan<byte> key, ReadOnlySpan<byte> fields)
     {
         var (name, id) = (Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key)), SeriesKey.IdOf(key));
@@ -151,7 +178,19 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options)
             return excess;
         }
 
-        _fields[name] = admitted;
+        var isInMemory = policy.Series.Find(key, id) is not null || _series.Contains(id);
+        var bytes = isInMemory ? 0 : CostOf(measurement, name, key);
+        if (bytes > 0 && AdmittedBytes + bytes > _freeBytes)
+        {
+            return _noMemory ??= new(RefusalKind.SeriesLimit, room.Refusal);
+        }
+
+        AdmittedBytes += bytes;
+        if (added.Count > 0)
+        {
+            _fields[name] = admitted;
+        }
+
         if (!catalog.HasSeries(policy, key, id) && _series.Add(id))
         {
             foreach (var tag in SeriesKey.TagsOf(key).Where(tag => measurement?.Index.Find(tag.Key, tag.Value) is null))

@@ -9,6 +9,7 @@ internal sealed class Measurement
     private Field[] _byName = [];
     private volatile Field[] _conflicting = [];
     private TagIndex _index = new();
+    private long _fieldBytes;
     private volatile ColdSummary _cold = ColdSummary.Empty;
 
     internal Measurement(Policy policy, string name) => (Policy, Name) = (policy, name);
@@ -27,6 +28,9 @@ internal sealed class Measurement
 
     /// <summary>The fields that have one of the <see cref="ConflictNames"/>, by name.</summary>
     internal Field[] Conflicting => _conflicting;
+
+    /// <summary>Its memory with that of its fields and series; for the writer.</summary>
+    internal long Bytes => CatalogCost.OfMeasurement(Name.Length) + _fieldBytes + _index.Bytes;
 
     internal TagIndex Index => Volatile.Read(ref _index);
 
@@ -53,20 +57,7 @@ internal sealed class Measurement
     internal Field? Find(ReadOnlySpan<char> field)
     {
         var fields = Volatile.Read(ref _byName);
-        var (low, high) = (0, fields.Length - 1);
-        while (low <= high)
-        {
-            var middle = (low + high) / 2;
-            var order = fields[middle].Name.AsSpan().SequenceCompareTo(field);
-            if (order == 0)
-            {
-                return fields[middle];
-            }
-
-            (low, high) = order < 0 ? (middle + 1, high) : (low, middle - 1);
-        }
-
-        return null;
+        return IndexOf(fields, field) is >= 0 and var at ? fields[at] : null;
     }
 
     /// <summary>Whether it is the one that had this name at an LSN already, and none that came after a drop.</summary>
@@ -93,7 +84,9 @@ internal sealed class Measurement
         }
 
         Volatile.Write(ref _byNumber, [.. _byNumber, field]);
-        List(field);
+        _fieldBytes += CatalogCost.OfField(name.Length);
+        Policy.Grow(CatalogCost.OfField(name.Length));
+        List(field, _byName, _conflicting);
         return field;
     }
 
@@ -112,13 +105,15 @@ internal sealed class Measurement
         if (Find(name) is { } loser && loser.Type == type)
         {
             loser.Rename(ConflictNames.First(name, type, candidate => Find(candidate) is null));
-            List(loser);
+            List(loser, [.. _byName.Where(other => other != loser)], [.. _conflicting.Where(other => other != loser)]);
         }
     }
 
     internal void Add(Series series)
     {
+        var before = _index.Bytes;
         _index.Add(series);
+        Policy.Grow(_index.Bytes - before);
         LiveSeries++;
     }
 
@@ -146,22 +141,42 @@ internal sealed class Measurement
                 }
             }
 
+            Policy.Grow(index.Bytes - _index.Bytes);
             Volatile.Write(ref _index, index);
         }
     }
 
-    /// <summary>Makes a field the one that its name stands for.</summary>
-    private void List(Field field)
+    /// <summary>The place of a name among sorted fields, or the complement of where it belongs.</summary>
+    private static int IndexOf(Field[] sorted, ReadOnlySpan<char> name)
     {
-        Volatile.Write(ref _byName, With(_byName));
-        _conflicting = ConflictNames.OriginalOf(field) == field.Name ? _conflicting : With(_conflicting);
+        var (low, high) = (0, sorted.Length - 1);
+        while (low <= high)
+        {
+            var middle = (low + high) / 2;
+            var order = sorted[middle].Name.AsSpan().SequenceCompareTo(name);
+            if (order == 0)
+            {
+                return middle;
+            }
+
+            (low, high) = order < 0 ? (middle + 1, high) : (low, middle - 1);
+        }
+
+        return ~low;
+    }
+
+    /// <summary>Makes a field the one that its name stands for.</summary>
+    private void List(Field field, Field[] byName, Field[] conflicting)
+    {
+        Volatile.Write(ref _byName, With(byName));
+        _conflicting = ConflictNames.OriginalOf(field) == field.Name ? conflicting : With(conflicting);
         IsChanged = true;
 
-        Field[] With(Field[] sorted) =>
-        [
-            .. sorted.Where(other => string.CompareOrdinal(other.Name, field.Name) < 0),
-            field,
-            .. sorted.Where(other => string.CompareOrdinal(other.Name, field.Name) > 0),
-        ];
+        Field[] With(Field[] sorted)
+        {
+            var at = IndexOf(sorted, field.Name);
+            var (before, after) = at >= 0 ? (at, at + 1) : (~at, ~at);
+            return [.. sorted.AsSpan(0, before), field, .. sorted.AsSpan(after)];
+        }
     }
 }

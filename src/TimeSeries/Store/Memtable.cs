@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Trefoil.Primitives;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 
@@ -14,9 +15,12 @@ internal sealed class Memtable(FlushSpace space)
 
     private const int PageBits = 10;
     private const int SlotBytes = 16;
+    private const int ShapeBytes = 200;
     private const int MinSegmentBytes = 24;
     private const int MaxSegmentBytes = 4000;
-    private readonly Dictionary<(Measurement, bool IsGroup), KnownShapes> _known = []; // looked up, never walked
+    private readonly Dictionary<Measurement, int> _owners = []; // their numbers in _known; looked up, never walked
+    private readonly SpanTable _known = new(); // an owner, whether it is a group, and the fields; by shape, from 1
+    private readonly ByteWriter _shapeKey = new();
     private Slot[]?[] _pages = []; // by series number
     private ulong[] _versions = []; // by LSN, from the first that has one
     private ulong _firstVersion;
@@ -143,15 +147,18 @@ internal sealed class Memtable(FlushSpace space)
     /// <summary>The number of a measurement's set of fields, as <see cref="FieldsReader"/> reads it; fields that the measurement does not have yet it gets.</summary>
     public int NumberOf(Measurement measurement, ReadOnlySpan<byte> fields, bool isGroup = false)
     {
-        if (!_known.TryGetValue((measurement, isGroup), out var known))
+        if (!_owners.TryGetValue(measurement, out var owner))
         {
-            known = _known[(measurement, isGroup)] = new KnownShapes(new SpanTable(), []);
+            owner = _owners[measurement] = _shapeCount; // No other has it, since a new shape follows.
         }
 
-        var place = known.Bytes.Find(fields);
-        if (place >= 0)
+        _shapeKey.Clear();
+        _shapeKey.UInt32((uint)owner);
+        _shapeKey.Bool(isGroup);
+        _shapeKey.Raw(fields);
+        if (_known.Find(_shapeKey.Written) is >= 0 and var place)
         {
-            return known.Numbers[place];
+            return place + 1;
         }
 
         if (_shapeCount == _shapes.Length)
@@ -162,18 +169,13 @@ internal sealed class Memtable(FlushSpace space)
         }
 
         _shapes[_shapeCount] = RowShape.Of(measurement, fields, isGroup);
-        known.Bytes.Add(fields);
-        known.Numbers.Add(_shapeCount);
-        _otherBytes += 200 + (2 * fields.Length);
+        _known.Add(_shapeKey.Written);
+        _otherBytes += ShapeBytes + (2 * fields.Length) + (IntPtr.Size * _shapes[_shapeCount]!.Fields.Length);
         return _shapeCount++;
     }
 
     /// <summary>The measurement has other fields by the same names from here on.</summary>
-    public void Forget(Measurement measurement)
-    {
-        _known.Remove((measurement, false));
-        _known.Remove((measurement, true));
-    }
+    public void Forget(Measurement measurement) => _owners.Remove(measurement);
 
     /// <summary>Adds the current group of a batch, in which each row has a value.</summary>
     public void Add(Series series, GroupBatchReader group, ulong lsn)
@@ -316,7 +318,4 @@ internal sealed class Memtable(FlushSpace space)
         public int First;
         public int Last;
     }
-
-    /// <summary>Sets of fields of one measurement, and the numbers of their shapes.</summary>
-    private readonly record struct KnownShapes(SpanTable Bytes, List<int> Numbers);
 }

@@ -47,6 +47,9 @@ internal sealed class Policy
     /// runs, and otherwise to the writer.</summary>
     internal TimeBounds Ends { get; set; } = TimeBounds.None;
 
+    /// <summary>The memory of its measurements, fields and series, see <see cref="CatalogCost"/>.</summary>
+    internal long Bytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <summary>In no order; some may have no series.</summary>
     internal IEnumerable<Measurement> Measurements => _measurements.Select(pair => pair.Value);
 
@@ -54,9 +57,27 @@ internal sealed class Policy
 
     internal Measurement? Find(ReadOnlySpan<byte> measurement) => Utf8Names.Find(_measurements, measurement);
 
-    internal Measurement Take(string measurement) => _measurements.GetOrAdd(measurement, name => new Measurement(this, name));
+    internal Measurement Take(string name)
+    {
+        if (!_measurements.TryGetValue(name, out var measurement))
+        {
+            measurement = _measurements[name] = new Measurement(this, name);
+            Grow(measurement.Bytes);
+        }
 
-    internal void Remove(Measurement measurement) => _measurements.TryRemove(measurement.Name, out _);
+        return measurement;
+    }
+
+    internal void Remove(Measurement measurement)
+    {
+        if (_measurements.TryRemove(measurement.Name, out var removed))
+        {
+            Grow(-removed.Bytes);
+        }
+    }
+
+    /// <summary>For the writer.</summary>
+    internal void Grow(long bytes) => Bytes += bytes;
 
     /// <summary>One that keeps points longer than before takes older ones, too; of those that had expired it has what was not swept yet.</summary>
     internal void Change(RetentionPolicy settings)

@@ -90,8 +90,9 @@ internal sealed class SchemaMutation(Catalog catalog, ChangePlanner planner, int
         .. keep.Fields
             .GroupBy(field => field.Measurement)
             .Where(fields => (catalog.Find(keep.Database)?.Find(keep.Policy)?.Find(fields.Key)?.Fields.Count ?? 0) + fields.Count() <= maxFields)
-            .SelectMany(fields => fields.Select(field => new SchemaRecord.KeepField(
-                keep.Database, keep.Policy, fields.Key, field.Name, field.Type, catalog.Agreed!.SinceOf(keep.Database, keep.Policy, fields.Key), at)))
+            .Select(fields => (Fields: fields, Since: catalog.Agreed!.SinceOf(keep.Database, keep.Policy, fields.Key)))
+            .SelectMany(each => each.Fields.Select(field => new SchemaRecord.KeepField(
+                keep.Database, keep.Policy, field.Measurement, field.Name, field.Type, each.Since, at)))
             .Where(SchemaCodec.IsSound),
     ];
 

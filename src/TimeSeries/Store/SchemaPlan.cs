@@ -19,8 +19,9 @@ internal sealed class SchemaPlan
     {
         foreach (var change in changes)
         {
-            var (result, records) = mutation.Of(WithoutKnownFields(catalog, change), at);
-            var hasRoom = change is StoreChange.KeepFields ? AddFields(records) : AddStatement(change, result, records);
+            var hasRoom = change is StoreChange.KeepFields keep
+                ? AddFields(NewFields(catalog, keep).SelectMany(fields => mutation.Of(fields, at).Records))
+                : AddStatement(change, mutation.Of(change, at));
             if (!hasRoom)
             {
                 break;
@@ -39,20 +40,17 @@ internal sealed class SchemaPlan
 
     public byte[] Encode() => _entry.ToArray();
 
-    private static StoreChange WithoutKnownFields(Catalog catalog, StoreChange change)
+    /// <summary>One change for each measurement, so that only those that fit into the entry get records.</summary>
+    private static IEnumerable<StoreChange> NewFields(Catalog catalog, StoreChange.KeepFields keep)
     {
-        if (change is not StoreChange.KeepFields keep)
-        {
-            return change;
-        }
-
         var policy = catalog.Find(keep.Database)?.Find(keep.Policy);
-        return keep with { Fields = policy is null ? [] : [.. keep.Fields.Where(IsNew)] };
+        return policy is null ? [] : keep.Fields.Where(IsNew).GroupBy(field => field.Measurement)
+            .Select(fields => keep with { Fields = [.. fields] });
 
         bool IsNew(NewField field) => policy.Find(field.Measurement)?.Find(field.Name) is not { IsAgreed: true };
     }
 
-    private bool AddFields(IReadOnlyList<SchemaRecord> records)
+    private bool AddFields(IEnumerable<SchemaRecord> records)
     {
         var fits = records.Where(record => _fields.Add(SchemaKey.Of(record))).All(_entry.TryAdd);
         if (fits || _entry.IsEmpty)
@@ -63,8 +61,9 @@ internal sealed class SchemaPlan
         return fits;
     }
 
-    private bool AddStatement(StoreChange change, ChangeResult result, IReadOnlyList<SchemaRecord> records)
+    private bool AddStatement(StoreChange change, (ChangeResult, IReadOnlyList<SchemaRecord>) planned)
     {
+        var (result, records) = planned;
         if (records.Count == 0)
         {
             _repeatsCreate |= result is ChangeResult.Done && !change.FencesWrites;

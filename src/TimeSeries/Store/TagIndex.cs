@@ -7,7 +7,11 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>Which series of a measurement have a tag: key, value, series. One thread adds, any thread reads.</summary>
 internal sealed class TagIndex
 {
-    private readonly ConcurrentDictionary<string, KeyValues> _keys = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, KeyValues> _keys =
+        new(concurrencyLevel: 1, capacity: 1, StringComparer.Ordinal);
+
+    /// <summary>The memory of the index and its series, see <see cref="CatalogCost"/>; for the writer.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>Every series of the measurement.</summary>
     public SeriesList All { get; } = new();
@@ -38,10 +42,19 @@ internal sealed class TagIndex
         {
             var values = Take(_keys, tags.Key, _ => new KeyValues());
             var list = Take(values.Lists, tags.Value, value => new SeriesList(value));
-            MostValues = list.All.IsEmpty ? Math.Max(MostValues, values.Lists.Count) : MostValues;
+            if (list.All.IsEmpty)
+            {
+                var count = values.Lists.Count;
+                MostValues = Math.Max(MostValues, count);
+                Bytes += CatalogCost.OfTagValue(tags.Value.Length);
+                Bytes += count == 1 ? CatalogCost.OfTagKey(tags.Key.Length) : 0;
+            }
+
             list.Add(series);
+            Bytes += CatalogCost.ListEntry;
         }
 
+        Bytes += CatalogCost.OfSeries(series.Key.Length);
         All.Add(series);
     }
 

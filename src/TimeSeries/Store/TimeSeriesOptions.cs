@@ -14,7 +14,7 @@ internal sealed record TimeSeriesOptions
     /// <summary>Opens with the placement that the store has, and not with <see cref="Placement"/>: of a node that learns later what its cluster goes by, see <see cref="TimeSeriesStore.Place"/>.</summary>
     public bool KeepsPlacement { get; init; }
 
-    /// <summary>Series of one database that are not cold; a point of one more is refused. InfluxDB's default. About 175 bytes of memory each, and its key, until it is cold.</summary>
+    /// <summary>Series of one database that are not cold; a point of one more is refused. InfluxDB's default.</summary>
     public int MaxSeriesPerDatabase { get; init; } = 1_000_000;
 
     /// <summary>One deletion may touch so many cold series, or <see cref="MaxSeriesPerDatabase"/> if that is more.</summary>

@@ -102,12 +102,13 @@ internal sealed class TimeSeriesPump : IDisposable
         : Task.FromResult<WriteResult?>(NoRoom);
 
     /// <summary>See <see cref="TimeSeriesStore.Admit"/>. Null if too much waits, or the server is shutting down.</summary>
-    internal Task<List<PointRefusal>[]?> AdmitAsync(string database, string policy, IReadOnlyList<PointBatch> batches)
+    internal Task<List<PointRefusal>[]?> AdmitAsync(
+        string database, string policy, IReadOnlyList<PointBatch> batches, CatalogRoom.Reservation? reserved = null)
     {
         var post = new Post<List<PointRefusal>[]?>(ChangeBytes, at =>
         {
             CoolSeries(database, policy, batches, at);
-            return _store.Admit(database, policy, batches);
+            return _store.Admit(database, policy, batches, reserved);
         });
         return _writer.PostAsync(post, whenFull: null, whenClosed: null);
     }

@@ -49,6 +49,7 @@ internal sealed class TimeSeriesStore : IDisposable
         (_wal, _ordered, _options, _records, _catalog) = (wal, ordered, options, records, records.Catalog);
         _planner = new ChangePlanner(_catalog, () => Read(_wal.NextLsn, null), options);
         _stored = records.Stored;
+        Memory = new CatalogRoom(_catalog, _stored.Host);
         Rebuild = new SumRebuild(_stored.Sums, () => Read(), () => Volatile.Read(ref _visible));
         _said = new SchemaMutation(_catalog, _planner, _options.MaxFieldsPerMeasurement);
         _agreed = new AgreedSchema(_catalog, _said, _planner, Apply);
@@ -118,6 +119,9 @@ internal sealed class TimeSeriesStore : IDisposable
 
     /// <summary>Maps points to shards; null until the store is placed.</summary>
     public ShardPlacement? Placement => _catalog.Placement;
+
+    /// <summary>The memory of the catalog, and what is left for it.</summary>
+    public CatalogRoom Memory { get; }
 
     /// <summary>Any thread.</summary>
     public bool HasDatabases => _catalog.Databases.Count > 0;
@@ -200,14 +204,20 @@ internal sealed class TimeSeriesStore : IDisposable
         return result;
     }
 
-    /// <inheritdoc cref="LimitCheck.RoomIn"/>
-    internal int RoomIn(string database) => _catalog.Find(database) is { } found ? LimitCheck.RoomIn(found, _options) : 0;
+    /// <summary>So many new series of a usual size can exceed no limit. Any thread.</summary>
+    internal int RoomIn(string database) => _catalog.Find(database) is { } found
+        ? (int)Math.Min(LimitCheck.RoomIn(found, _options), Memory.Free / CatalogCost.LargeSeries)
+        : 0;
 
     /// <summary>The points of each batch that exceed a limit if the batches are stored in this order.</summary>
-    internal List<PointRefusal>[] Admit(string database, string policy, IReadOnlyList<PointBatch> batches)
+    /// <remarks>The memory for the others is added to <paramref name="reserved"/>.</remarks>
+    internal List<PointRefusal>[] Admit(
+        string database, string policy, IReadOnlyList<PointBatch> batches, CatalogRoom.Reservation? reserved = null)
     {
-        var (check, target) = (new LimitCheck(_catalog, _options), Find(database, policy, out _));
-        return [.. batches.Select(batch => target is null ? [] : check.Admit(target, batch))];
+        var (check, target) = (new LimitCheck(_catalog, _options, Memory), Find(database, policy, out _));
+        List<PointRefusal>[] refusals = [.. batches.Select(batch => target is null ? [] : check.Admit(target, batch))];
+        reserved?.Add(check.AdmittedBytes);
+        return refusals;
     }
 
     /// <summary>Whether the batches exceed a limit on series or tag values that flushes may make room under.</summary>

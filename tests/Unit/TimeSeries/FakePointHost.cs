@@ -28,6 +28,8 @@ internal sealed class FakePointHost : IPointHost, IStoreHost, ISchemaCheck
 
     public bool MayInlineVersions { get; set; } = true;
 
+    public long CatalogLimit { get; set; } = long.MaxValue;
+
     public bool HasPeers => true;
 
     public bool MayMigrate { get; set; } = true;

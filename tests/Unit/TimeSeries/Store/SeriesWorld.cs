@@ -185,6 +185,9 @@ internal sealed class SeriesWorld : IDisposable
         return Enumerable.InfiniteSequence(0, 1).First(_ => !cursor.MoveNext());
     }
 
+    /// <summary>Lets go of a store that was disposed, so that its memory is freed.</summary>
+    public void Forget() => Store = null!;
+
     public void Dispose() => Store?.Dispose();
 
     public ChangeResult Change(StoreChange change)

@@ -1,0 +1,30 @@
+namespace Trefoil.Node.Lifetime;
+
+/// <summary>How keys and the catalog of time series share a node's memory. Whichever grows first gets it.</summary>
+/// <param name="Total">The heap limit, or the machine's memory if there is none.</param>
+/// <param name="KeyBytes">The most that keys may take, if the catalog is small.</param>
+internal sealed record MemoryBudget(long Total, long KeyBytes)
+{
+    /// <summary>A catalog is in the collected heap, which needs room for garbage beside it.</summary>
+    private const double CatalogWeight = 1.5;
+
+    public static MemoryBudget OfProcess { get; } = HeapLimit.Given > 0
+        ? new(HeapLimit.Given, HeapLimit.KeyRoom / 4 * 3)
+        : new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4 * 3);
+
+    /// <summary>The usual size of a flush of points. One memtable is flushed while the next one fills.</summary>
+    public long MemtableBytes => Total / 32;
+
+    /// <summary>The catalog always has so much, because a cache of keys is always full.</summary>
+    private long CatalogFloor => Total / 16;
+
+    /// <summary>The keys always have so much, so that a flood of series leaves them some room.</summary>
+    private long KeyFloor => Total / 16;
+
+    public long CatalogLimit(long keyBytes) =>
+        CatalogFloor + (long)(Math.Max(0, KeyBytes - Math.Max(keyBytes, KeyFloor)) / CatalogWeight);
+
+    /// <summary>What a catalog takes from <see cref="KeyBytes"/>.</summary>
+    public long TakenBy(long catalogBytes) =>
+        Math.Clamp((long)((catalogBytes - CatalogFloor) * CatalogWeight), 0, KeyBytes - KeyFloor);
+}

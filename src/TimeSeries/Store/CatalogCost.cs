@@ -1,0 +1,31 @@
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>The heap bytes that each part of a catalog takes, with its share of the tables that hold it.</summary>
+/// <remarks>A test compares them with the real heap. Lengths are those of names or keys.</remarks>
+internal static class CatalogCost
+{
+    /// <summary>A series' place in one list. Lists double, so they are between half full and full.</summary>
+    public const int ListEntry = 12;
+
+    /// <summary>More than a usual series takes, even if all of its tag values are new.</summary>
+    public const int LargeSeries = 4096;
+
+    /// <summary>The fewest bytes that a tag takes in a series' key.</summary>
+    private const int ShortestTag = 4;
+
+    /// <summary>Without its tags' lists.</summary>
+    public static long OfSeries(int keyLength) => 200 + keyLength;
+
+    public static long OfTagKey(int length) => 290 + (2L * length);
+
+    public static long OfTagValue(int length) => 160 + (2L * length);
+
+    public static long OfMeasurement(int length) => 520 + (2L * length);
+
+    /// <summary>Its name is kept as text and as UTF-8.</summary>
+    public static long OfField(int length) => 110 + (3L * length);
+
+    /// <summary>An upper bound for some series, if all of them and all of their tags are new.</summary>
+    public static long MostOfSeries(int count, long keyBytes) =>
+        (count * OfSeries(0)) + (keyBytes * (3 + ((OfTagKey(0) + OfTagValue(0) + ListEntry) / ShortestTag)));
+}

@@ -1,0 +1,50 @@
+namespace Trefoil.TimeSeries.Store;
+
+/// <summary>The memory that is left for new series, measurements and fields. Any thread.</summary>
+/// <remarks>A write reserves what it may add from its admission until it is stored, so that concurrent ones cannot all
+/// take the same room. Copies from other nodes are never refused: their coordinators have admitted them.</remarks>
+internal sealed class CatalogRoom(Catalog catalog, IStoreHost host)
+{
+    private long _reserved;
+
+    public long Used => catalog.Bytes;
+
+    public long Limit => host.CatalogLimit;
+
+    public long Free => Math.Max(0, Limit - Used - Interlocked.Read(ref _reserved));
+
+    /// <summary>Why a point is refused that does not fit.</summary>
+    public string Refusal =>
+        $"no memory for new series, measurements or fields: those of this node take {Used >> 20} of {Limit >> 20} MiB, "
+        + "and this write would add too many. Drop series, delete keys, or give the nodes more memory";
+
+    public Reservation Reserve() => new(this);
+
+    /// <summary>What one write has reserved. Disposing gives it back.</summary>
+    internal sealed class Reservation(CatalogRoom room) : IDisposable
+    {
+        private long _bytes;
+
+        public void Add(long bytes)
+        {
+            Interlocked.Add(ref _bytes, bytes);
+            Interlocked.Add(ref room._reserved, bytes);
+        }
+
+        /// <summary>Reserves an upper bound, if all reservations then take at most a third of the room.</summary>
+        /// <remarks>The rest is for writes that are counted exactly, and for those of other coordinators.</remarks>
+        public bool TryAddBound(long bytes)
+        {
+            Add(bytes);
+            if (3 * Interlocked.Read(ref room._reserved) <= room.Limit - room.Used)
+            {
+                return true;
+            }
+
+            Add(-bytes);
+            return false;
+        }
+
+        public void Dispose() => Interlocked.Add(ref room._reserved, -Interlocked.Exchange(ref _bytes, 0));
+    }
+}
