@@ -56,6 +56,7 @@ internal static class AskedGroups
             Function = read.Function,
             End = read.End,
             MaxRows = read.MaxRows,
+            MaxWindows = read.MaxWindows,
         };
     }
 

@@ -60,5 +60,6 @@ internal static class QueryMessages
         Function = read.Function,
         End = read.End,
         MaxRows = read.MaxRows,
+        MaxWindows = read.MaxWindows,
     };
 }

@@ -26,25 +26,29 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     /// <param name="kept">Counts the result; what it was computed from is given back.</param>
     public RowTable Run(int call, Group group, Lease kept)
     {
-        var rows = Run(plan.Calls[call], Reads[call], group, windows).Cut(plan.Paging.Offset, plan.Paging.Limit);
+        var rows = Run(plan.Calls[call], Reads[call], group, windows, new(FirstRows.Of(plan.Paging), OnlyValues: false))
+            .Cut(plan.Paging.Offset, plan.Paging.Limit);
         rows.MoveTo(kept);
         _scratch.Clear();
         kept.Take(rows.Measure());
         return rows;
     }
 
-    private RowTable Run(Expression.Call call, PointRead read, Group group, Windows over)
+    private RowTable Run(Expression.Call call, PointRead read, Group group, Windows over, WantedRows wanted)
     {
+        var ofInput = new WantedRows(FirstRows.InputOf(call, wanted.Count), OnlyValues: true);
         if (Functions.IsStream(call.Name))
         {
             over = call.Name == "cumulative_sum" ? over : Widen(over);
-            var input = call.Arguments[0] is Expression.Call nested ? Run(nested, read, group, over) : Rows(read, group);
+            var input = call.Arguments[0] is Expression.Call nested
+                ? Run(nested, read, group, over, ofInput)
+                : Rows(read, group);
             return StreamFunctions.Compute(call, input, over.Interval, plan.Descending);
         }
 
         if (HoltWinters.Has(call.Name))
         {
-            var values = Run((Expression.Call)call.Arguments[0], read, group, over).Sorted(descending: false);
+            var values = Run((Expression.Call)call.Arguments[0], read, group, over, ofInput).Sorted(descending: false);
             return HoltWinters.Compute(call, values, over, budget).Sorted(plan.Descending);
         }
 
@@ -53,7 +57,9 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
             return Integral.Compute(call, Rows(read, group), over, plan.Descending);
         }
 
-        var rows = call.Arguments[0] is Expression.Call distinct ? ByWindow(call, Run(distinct, read, group, over), over) : Partials(read, group) ?? ByWindow(call, Rows(read, group), over);
+        var rows = call.Arguments[0] is Expression.Call distinct
+            ? ByWindow(call, Run(distinct, read, group, over, ofInput), over)
+            : Partials(read, group) ?? ByWindow(call, Rows(read, group), over);
         if (call.Name is "top" or "bottom" or "sample")
         {
             return rows;
@@ -65,7 +71,9 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
         }
 
         var fill = plan.Fill.Kind == FillKind.Null && call.Name == "count" ? new Fill(FillKind.Number, new Expression.Integer(0)) : plan.Fill;
-        return over.HasInterval && call.Name != "distinct" ? Filling.Apply(rows, over, fill, Typing.Of(call), plan.Descending, budget) : rows;
+        return over.HasInterval && call.Name != "distinct"
+            ? new Filling(fill, Typing.Of(call), plan.Descending, budget).Apply(rows, over, wanted)
+            : rows;
     }
 
     /// <summary>A difference needs a neighbour: the first interval's is the one before it.</summary>
@@ -88,9 +96,11 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     private PointRead ReadOf(Expression.Call call, int index)
     {
         var over = Functions.IsStream(call.Name) && call.Name != "cumulative_sum" ? Widen(windows) : windows;
+        var needed = FirstRows.InputOf(call, FirstRows.Of(plan.Paging));
         while (call.Arguments[0] is Expression.Call inner)
         {
             call = inner;
+            needed = FirstRows.InputOf(call, needed);
             over = Functions.IsStream(call.Name) && call.Name != "cumulative_sum" ? Widen(over) : over;
         }
 
@@ -98,8 +108,13 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
         var field = (Expression.Reference)call.Arguments[0];
         var addsUp = PartialWindows.Has(call.Name) && plan.References.Count == 0 && !plan.HasSubqueries && (call.Name == "count" || field.Type != DataType.String);
         var request = new ReadRequest([field, .. plan.References], hasDriver: true, plan.Condition, budget);
+        var isOfPoints = Functions.IsStream(call.Name);
+        var hasMoreWindows = over.HasInterval && (over.Count == 0 || over.Count > needed);
         return new PointRead(index, request, over)
         {
+            // Unlike the points of a series, several rows of a subquery may have one time.
+            MaxRows = isOfPoints && !plan.HasSubqueries ? needed : 0,
+            MaxWindows = !isOfPoints && hasMoreWindows ? needed : 0,
             Function = addsUp ? call.Name : "",
             End = call.Name is "first" or "last" && !over.HasInterval ? call.Name : "",
         };

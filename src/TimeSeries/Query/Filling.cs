@@ -3,30 +3,30 @@ using Trefoil.TimeSeries.InfluxQl;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>fill(): gives a row to each interval without points, from the first that is asked for to the last.</summary>
-internal static class Filling
+/// <param name="fill">With what.</param>
+/// <param name="type">Of the values.</param>
+/// <param name="descending">The latest comes first.</param>
+/// <param name="budget">Limits how many there may be.</param>
+internal readonly struct Filling(Fill fill, DataType type, bool descending, Budget budget)
 {
     /// <param name="rows">One series' windows in the direction of the query; none at all stay none.</param>
     /// <param name="windows">All that are asked for.</param>
-    /// <param name="fill">With what.</param>
-    /// <param name="type">Of the values.</param>
-    /// <param name="descending">The latest comes first.</param>
-    /// <param name="budget">Limits how many there may be.</param>
-    public static RowTable Apply(RowTable rows, Windows windows, Fill fill, DataType type, bool descending, Budget budget)
+    /// <param name="wanted">Other rows may be left out.</param>
+    public RowTable Apply(RowTable rows, Windows windows, WantedRows wanted)
     {
-        if (rows.Count == 0 || fill.Kind == FillKind.None)
+        if (rows.Count == 0 || fill.Kind == FillKind.None || (wanted.OnlyValues && fill.Kind == FillKind.Null))
         {
             return rows;
         }
 
         var filled = rows.Like();
         var number = fill.Value is null ? default : Number(fill.Value, type);
-        var time = windows.At(descending ? windows.To : windows.From).Start;
-        time = time == TimeRange.Earliest ? windows.At(rows.Times[0]).Start : time;
-        var last = windows.At(descending ? windows.From : windows.To).Start;
-        var (next, before) = (0, -1);
-        while (next < rows.Count || (descending ? time >= last && last != TimeRange.Earliest : time <= last))
+        var (time, last) = Bounds(rows, windows, wanted.OnlyValues);
+        var (next, before, intervals) = (0, -1, 0);
+        var most = wanted.Count > 0 ? wanted.Count : long.MaxValue;
+        while (filled.Count < most && (next < rows.Count || !IsPast(time, last)))
         {
-            budget.CheckBuckets(filled.Count);
+            budget.CheckBuckets(intervals++);
             if (next < rows.Count && (descending ? rows.Times[next] >= time : rows.Times[next] <= time))
             {
                 before = next;
@@ -35,13 +35,18 @@ internal static class Filling
             }
             else
             {
-                filled.Add(time, fill.Kind switch
+                var value = fill.Kind switch
                 {
                     FillKind.Number => number,
                     FillKind.Previous when before >= 0 => rows[before][0],
-                    FillKind.Linear when before >= 0 && next < rows.Count => Between(rows, before, next, time, windows.Interval),
+                    FillKind.Linear when before >= 0 && next < rows.Count =>
+                        Between(rows, before, next, time, windows.Interval),
                     _ => default,
-                });
+                };
+                if (!value.IsNull || !wanted.OnlyValues)
+                {
+                    filled.Add(time, value);
+                }
             }
 
             time = windows.Next(time, descending);
@@ -49,6 +54,18 @@ internal static class Filling
 
         return filled;
     }
+
+    /// <summary>The starts of the first and the last interval to fill, in the direction of the query.</summary>
+    private (long First, long Last) Bounds(RowTable rows, Windows windows, bool onlyValues)
+    {
+        var first = windows.At(descending ? windows.To : windows.From).Start;
+        var last = windows.At(descending ? windows.From : windows.To).Start;
+        var beginsAtPoints = first == TimeRange.Earliest || (onlyValues && fill.Kind != FillKind.Number);
+        var endsAtPoints = onlyValues && fill.Kind == FillKind.Linear;
+        return (beginsAtPoints ? windows.At(rows.Times[0]).Start : first, endsAtPoints ? rows.Times[^1] : last);
+    }
+
+    private bool IsPast(long time, long last) => descending ? time < last || last == TimeRange.Earliest : time > last;
 
     /// <summary>The number as a value of a type; of texts and booleans the empty one, for they are no numbers.</summary>
     private static Cell Number(Expression value, DataType type) => type switch

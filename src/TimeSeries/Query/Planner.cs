@@ -75,6 +75,7 @@ internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, 
         };
         select = around is not null && dimensions.IntervalNs > 0 && select.Fill.Kind == FillKind.Null ? select with { Fill = new Fill(FillKind.None) } : select;
         new SelectChecks(select, windows.HasInterval, isInherited).Run();
+        select = around is null ? select : select with { Paging = Within(select.Paging, around) };
         var descending = select.Ascending == false;
         if (around is not null && select.Ascending is not null && descending != around.Descending)
         {
@@ -83,6 +84,20 @@ internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, 
 
         var outer = new Checked(select, dimensions, condition, windows, own, around?.Descending ?? descending, time?.Alias ?? "time", []);
         return outer with { Subqueries = [.. select.Sources.Select(source => source is Source.Subquery inner ? Check(inner.Select, outer) : null)] };
+    }
+
+    /// <summary>A query that passes on its subquery's rows needs no more of each series than its own LIMIT.</summary>
+    private static Paging Within(Paging paging, Checked around)
+    {
+        var needed = FirstRows.Of(around.Select.Paging);
+        if (needed == 0 || around.Condition is not null || (paging.Limit > 0 && paging.Limit <= needed))
+        {
+            return paging;
+        }
+
+        var hasFunctions = around.Select.Fields.SelectMany(field => field.Expression.All())
+            .Any(part => part is Expression.Call call && !MathFunctions.Has(call.Name));
+        return hasFunctions ? paging : paging with { Limit = needed };
     }
 
     private SelectPlan Resolve(Checked statement, bool isNested)

@@ -61,7 +61,8 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
 
         if (read.Request.SeriesFilter is null)
         {
-            using var column = access.Reader.Open(series, field, read.Windows.From, read.Windows.To);
+            var windows = FirstWindows(read, field);
+            using var column = access.Reader.Open(series, field, windows.From, windows.To);
             partials.Add(column, Budget);
             return true;
         }
@@ -70,14 +71,34 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
         return true;
     }
 
+    /// <summary>The times of the intervals that are wanted.</summary>
+    /// <remarks>They include one more point. Blocks are then summed as without a limit, to the same digits.</remarks>
+    private Windows FirstWindows(PointRead read, Field field)
+    {
+        var all = read.Windows;
+        if (WindowQuota.Of(read) is not { } quota)
+        {
+            return all;
+        }
+
+        using var column = access.Reader.Open(series, field, all.From, all.To, Descending);
+        if (quota.FirstBeyond(column, Descending, Budget.Stop) is not { } beyond)
+        {
+            return all;
+        }
+
+        return Descending ? all.Over(beyond, all.To) : all.Over(all.From, beyond);
+    }
+
     /// <summary>No cursor stays open between pages: each page goes on from the time at which the last ended.</summary>
     public override IEnumerable<RowTable> Pages(PointRead read, RowTable page)
     {
         var left = read.End.Length > 0 ? 1 : read.MaxRows == 0 ? long.MaxValue : read.MaxRows;
+        var quota = WindowQuota.Of(read);
         while (left > 0)
         {
             page.Clear();
-            Read(read, page);
+            Read(read, quota, page);
             left = page.IsFull ? left - page.Count : 0;
             if (page.Count == 0)
             {
@@ -94,21 +115,23 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
         }
     }
 
-    public override void Read(PointRead read, RowTable rows)
+    public override void Read(PointRead read, RowTable rows) => Read(read, WindowQuota.Of(read), rows);
+
+    private void Read(PointRead read, WindowQuota? quota, RowTable rows)
     {
         if (read.End.Length == 0)
         {
-            Read(read.Request, read.Windows, read.MaxRows, rows);
+            Read(read.Request, read.Windows, read.MaxRows, quota, rows);
             return;
         }
 
         var source = read.End == "last" == Descending
             ? this
             : new SeriesSource(series, access with { Descending = !Descending });
-        source.Read(read.Request, read.Windows, maxRows: 1, rows);
+        source.Read(read.Request, read.Windows, maxRows: 1, quota: null, rows);
     }
 
-    private void Read(ReadRequest request, Windows windows, long maxRows, RowTable rows)
+    private void Read(ReadRequest request, Windows windows, long maxRows, WindowQuota? quota, RowTable rows)
     {
         var cells = new Cell[request.References.Count];
         var columns = new FieldColumn?[cells.Length];
@@ -126,7 +149,7 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
 
         if (!request.HasDriver || columns[0] is not null)
         {
-            Read(request, cells, columns, maxRows, rows);
+            Read(request, cells, columns, maxRows, quota, rows);
         }
 
         foreach (var column in columns)
@@ -162,7 +185,8 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
         }
     }
 
-    private void Read(ReadRequest request, Cell[] cells, FieldColumn?[] columns, long maxRows, RowTable rows)
+    private void Read(
+        ReadRequest request, Cell[] cells, FieldColumn?[] columns, long maxRows, WindowQuota? quota, RowTable rows)
     {
         var drivers = columns.AsSpan(0, request.HasDriver ? 1 : request.Width);
         for (var i = 0; i < drivers.Length; i++)
@@ -185,6 +209,11 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
 
             if (request.SeriesFilter is null || request.SeriesFilter(cells) is { Kind: CellKind.Boolean, Boolean: true })
             {
+                if (quota?.Admits(time) == false)
+                {
+                    return;
+                }
+
                 rows.Add(time, cells.AsSpan(0, request.Width));
                 rows.CountText();
                 Budget.TakeRows(1);

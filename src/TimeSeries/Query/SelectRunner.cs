@@ -97,7 +97,7 @@ internal sealed class SelectRunner(SelectPlan plan, IPoints points, Budget budge
     private PointRead ReadOfRows(Windows windows) =>
         new(0, new ReadRequest(plan.References, hasDriver: false, plan.Condition, budget), windows)
         {
-            MaxRows = plan.Paging.Limit == 0 ? 0 : plan.Paging.Limit + Math.Min(plan.Paging.Offset, long.MaxValue / 2),
+            MaxRows = FirstRows.Of(plan.Paging),
         };
 
     /// <summary>Points as they are, those of all series in the order of time.</summary>

@@ -19,7 +19,7 @@ internal static class StreamFunctions
                 Sum(rows, result);
                 break;
             case "moving_average":
-                Average(rows, (int)((Expression.Integer)call.Arguments[1]).Value, result);
+                Average(rows, ((Expression.Integer)call.Arguments[1]).Value, result);
                 break;
             case var name when Indicators.Has(name):
                 Indicators.Compute(call, rows, result);
@@ -86,7 +86,7 @@ internal static class StreamFunctions
         }
     }
 
-    private static void Average(RowTable rows, int count, RowTable result)
+    private static void Average(RowTable rows, long count, RowTable result)
     {
         var last = new Queue<double>();
         var sum = 0.0;
