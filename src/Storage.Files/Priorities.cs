@@ -19,15 +19,15 @@ internal enum WorkPriority
 
 /// <summary>Gives threads their <see cref="WorkPriority"/> on Linux. Thread-safe.</summary>
 /// <remarks>
-/// A thread inherits the nice value of the thread that starts it, and needs privileges to get a better one. So each
-/// priority has one thread that starts the others.
+/// A thread inherits the nice value of the thread that starts it, and needs privileges to get a better one. So one
+/// thread of the best priority starts threads for those that have a worse one.
 /// </remarks>
 internal static partial class Priorities
 {
     private const int OfProcess = 0; // PRIO_PROCESS, which on Linux means one thread
     private const int ThisThread = 0;
 
-    private static volatile Dictionary<WorkPriority, BlockingCollection<Task>>? s_starters;
+    private static volatile BlockingCollection<Task>? s_starter;
     private static int s_processNice;
 
     [ThreadStatic]
@@ -39,30 +39,63 @@ internal static partial class Priorities
         if (OperatingSystem.IsLinux())
         {
             s_processNice = GetNice(OfProcess, ThisThread);
-            s_starters = Enum.GetValues<WorkPriority>().ToDictionary(priority => priority, CreateStarter);
+            s_starter = CreateStarter();
         }
     }
 
     public static void StartAs(this Thread thread, WorkPriority priority) => Run(priority, thread.Start);
 
+    /// <summary>Starts a thread that lowers itself to its priority. That is quicker than <c>StartAs</c>.</summary>
+    public static void Start(string name, WorkPriority priority, Action body)
+    {
+        var thread = new Thread(RunLowered) { IsBackground = true, Name = name };
+        var isLowerNow = s_starter is not null && GetNice(OfProcess, ThisThread) > NiceOf(priority);
+        if (isLowerNow)
+        {
+            Run(WorkPriority.Critical, thread.UnsafeStart);
+        }
+        else
+        {
+            thread.UnsafeStart();
+        }
+
+        void RunLowered()
+        {
+            if (s_starter is not null)
+            {
+                LowerTo(priority);
+            }
+
+            body();
+        }
+    }
+
     /// <summary>Runs a short action at a priority, and waits for it. The threads that it starts inherit that.</summary>
     public static void Run(WorkPriority priority, Action action)
     {
-        if (s_starters is not { } starters || GetNice(OfProcess, ThisThread) == NiceOf(priority))
+        if (s_starter is not { } starter || GetNice(OfProcess, ThisThread) == NiceOf(priority))
         {
             action();
             return;
         }
 
         var task = new Task(action);
-        starters[priority].Add(task);
+        if (priority == WorkPriority.Critical)
+        {
+            starter.Add(task);
+        }
+        else
+        {
+            Start("starter", priority, () => task.RunSynchronously(TaskScheduler.Default));
+        }
+
         task.GetAwaiter().GetResult();
     }
 
     /// <summary>Call it when a request begins: the runtime starts the threads of its pool without asking us.</summary>
     public static void LowerPoolThread()
     {
-        if (!t_isLowered && s_starters is not null && Thread.CurrentThread.IsThreadPoolThread)
+        if (!t_isLowered && s_starter is not null && Thread.CurrentThread.IsThreadPoolThread)
         {
             t_isLowered = true;
             LowerTo(WorkPriority.Request);
@@ -74,7 +107,7 @@ internal static partial class Priorities
     /// <summary>If the system refuses, the thread keeps its priority.</summary>
     private static void LowerTo(WorkPriority priority) => _ = SetNice(OfProcess, ThisThread, NiceOf(priority));
 
-    private static BlockingCollection<Task> CreateStarter(WorkPriority priority)
+    private static BlockingCollection<Task> CreateStarter()
     {
         BlockingCollection<Task> tasks = [];
         new Thread(Serve) { IsBackground = true, Name = "starter" }.Start();
@@ -82,7 +115,6 @@ internal static partial class Priorities
 
         void Serve()
         {
-            LowerTo(priority);
             foreach (var task in tasks.GetConsumingEnumerable())
             {
                 task.RunSynchronously(TaskScheduler.Default);
