@@ -16,7 +16,8 @@ internal sealed class GroupCommitWriter<TWrite>(
     private readonly Lock _gate = new();
     private readonly Queue<TWrite> _queue = [];
     private readonly AutoResetEvent _wake = new(false);
-    private Thread? _thread;
+    private OnDemandThread? _thread;
+    private bool _endsWhenIdle;
     private WriteSize _queued;
     private long _refused;
     private long _commits;
@@ -53,8 +54,16 @@ internal sealed class GroupCommitWriter<TWrite>(
 
     public void Start(string threadName)
     {
-        _thread = new Thread(Run) { IsBackground = true, Name = threadName };
-        _thread.StartAs(WorkPriority.Request);
+        _thread = new(threadName, WorkPriority.Request);
+        _thread.Post(Run);
+    }
+
+    /// <summary>For rare writes: the writer has a thread only while they come.</summary>
+    /// <remarks>Set none of <see cref="Starting"/>, <see cref="Stopping"/> and <see cref="IdleTimeout"/>.</remarks>
+    public void StartOnDemand(string threadName)
+    {
+        _thread = new(threadName, WorkPriority.Request);
+        _endsWhenIdle = true;
     }
 
     /// <summary>Queues a write and completes when it is durable. A write of zero bytes never finds the queue full.</summary>
@@ -74,6 +83,11 @@ internal sealed class GroupCommitWriter<TWrite>(
                 return Task.FromResult(whenFull);
             }
 
+            if (_endsWhenIdle)
+            {
+                _thread!.PostOnce(Run);
+            }
+
             _queue.Enqueue((TWrite)(IPendingWrite)write);
             _queued += write.Size;
             if (_queue.Count == 1)
@@ -87,7 +101,7 @@ internal sealed class GroupCommitWriter<TWrite>(
 
     public void Wake() => _wake.Set();
 
-    /// <summary>Refuses new writes, commits the queued ones and ends the thread.</summary>
+    /// <summary>Refuses new writes, and waits until the queued ones are committed.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -96,7 +110,7 @@ internal sealed class GroupCommitWriter<TWrite>(
         }
 
         Wake();
-        _thread?.Join();
+        _thread?.Drain();
         _wake.Dispose();
     }
 
@@ -131,7 +145,7 @@ internal sealed class GroupCommitWriter<TWrite>(
         }
     }
 
-    /// <summary>Waits for the next group. Returns false once the writer is closed and the queue is empty.</summary>
+    /// <summary>Waits for the next group. Returns false if the queue is empty and the writer is to end.</summary>
     private bool Take(List<TWrite> group, out bool isIdle)
     {
         isIdle = false;
@@ -147,9 +161,10 @@ internal sealed class GroupCommitWriter<TWrite>(
                 }
 
                 _queued -= size;
-                if (group.Count > 0 || mayBeEmpty || _isClosed)
+                var endsIfEmpty = _isClosed || _endsWhenIdle;
+                if (group.Count > 0 || mayBeEmpty || endsIfEmpty)
                 {
-                    return group.Count > 0 || !_isClosed;
+                    return group.Count > 0 || !endsIfEmpty;
                 }
             }
 

@@ -37,7 +37,7 @@ internal sealed class HintKeeper : IAsyncDisposable
         (_store, _deliver, _time, _diskFailed) = (store, deliver, time, diskFailed);
         _round = new HintRound(store, routes, () => NowMs, lost);
         _writer = new(MaxQueued, MaxQueued, Commit, diskFailed);
-        _writer.Start("hints");
+        _writer.StartOnDemand("hints");
         _running = Task.Run(RunAsync);
     }
 

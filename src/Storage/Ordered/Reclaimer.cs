@@ -21,13 +21,12 @@ internal sealed class Reclaimer : IDisposable
 
     private readonly Lock _gate = new();
     private readonly Lock _marking = new();
-    private readonly SemaphoreSlim _requested = new(0);
     private readonly CancellationTokenSource _stopped = new();
     private readonly Func<CancellationToken, bool>? _purge;
     private readonly RocksStore _store;
     private readonly DiskRoom _room;
     private readonly Action<long, TimeSpan> _freed;
-    private readonly Thread _thread;
+    private readonly OnDemandThread _thread = new("reclaim", WorkPriority.Background);
     private readonly GarbageRanges _garbage;
     private bool _isWholeWanted;
     private volatile bool _isWanted;
@@ -47,8 +46,6 @@ internal sealed class Reclaimer : IDisposable
         _garbage = new(store);
         room.CompactionNeeds += Need;
         room.Measured += FollowRoom;
-        _thread = new Thread(Run) { IsBackground = true, Name = "reclaim" };
-        _thread.StartAs(WorkPriority.Background);
         if (store.ReclaimMark.IsSet)
         {
             Request();
@@ -94,10 +91,10 @@ internal sealed class Reclaimer : IDisposable
     {
         lock (_gate)
         {
-            if (!_isWanted && !_isDisposed)
+            if (!_isDisposed)
             {
                 _isWanted = true;
-                _requested.Release();
+                _thread.PostOnce(Run);
             }
         }
     }
@@ -116,9 +113,7 @@ internal sealed class Reclaimer : IDisposable
         }
 
         _stopped.Cancel();
-        _requested.Release();
-        _thread.Join();
-        _requested.Dispose();
+        _thread.Drain();
         _stopped.Dispose();
     }
 
@@ -171,22 +166,25 @@ internal sealed class Reclaimer : IDisposable
 
     private void Run()
     {
-        for (_requested.Wait(); Pause(); _requested.Wait())
+        // The last run has served the requests that came before its compaction.
+        if (!_isWanted || !Pause())
         {
-            var (began, before) = (Stopwatch.GetTimestamp(), _store.LiveBytes);
-            (_isRunning, _isWanted, _isHurried) = (true, false, false);
-            var isDone = !_room.StopsRewrites && Work();
-            var took = Stopwatch.GetElapsedTime(began);
-            _freed(before - _store.LiveBytes, took);
-            if (!isDone || _room.StopsRewrites)
-            {
-                Request();
-            }
-
-            Unmark();
-            _isRunning = false;
-            Rest(took);
+            return;
         }
+
+        var (began, before) = (Stopwatch.GetTimestamp(), _store.LiveBytes);
+        (_isRunning, _isWanted, _isHurried) = (true, false, false);
+        var isDone = !_room.StopsRewrites && Work();
+        var took = Stopwatch.GetElapsedTime(began);
+        _freed(before - _store.LiveBytes, took);
+        if (!isDone || _room.StopsRewrites)
+        {
+            Request();
+        }
+
+        Unmark();
+        _isRunning = false;
+        Rest(took);
     }
 
     /// <summary>A stop ends a compaction early, so it leaves the mark.</summary>

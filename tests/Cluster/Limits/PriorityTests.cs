@@ -58,7 +58,9 @@ public sealed class PriorityTests
         await node.InfluxAsync("CREATE DATABASE d");
         await node.InfluxAsync("INSERT m v=1");
         await node.InfluxAsync("SELECT count(v) FROM m");
-        await node.ClaimAsync("a");
+        var erased = $"a{TimeProvider.System.GetTimestamp()}"; // Only a deletion starts the thread "reclaim".
+        await node.ClaimAsync(erased);
+        await SeededNode.StatusAsync($"{node.Api}/v1/admin/erase?subject={erased}", "-X", "POST");
         await SeededNode.StatusAsync($"{node.Api}/v1/backup/points/map", "-X", "POST");
     }
 

@@ -4,6 +4,7 @@ using Trefoil.Hosting.Threads;
 using Trefoil.Node.Drivers.Peers;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
+using Trefoil.Storage.Files;
 using Trefoil.Wire.Peer;
 
 namespace Trefoil.Node.Drivers.Control;
@@ -51,7 +52,7 @@ internal sealed class ControlDriver : IControlPort, IDisposable
     private readonly List<ControlEffect> _effects = [];
     private readonly Lock _lock = new();
     private readonly Dictionary<ulong, TaskCompletionSource<CommandResult>> _waiting = [];
-    private readonly AnswerThread _answers = new();
+    private readonly OnDemandThread _answers = new("answers", WorkPriority.Critical);
     private readonly TaskCompletionSource _firstRound = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ulong _nextToken;
 
@@ -92,7 +93,6 @@ internal sealed class ControlDriver : IControlPort, IDisposable
     public void Start()
     {
         _round.Start();
-        _answers.Start();
         _thread.Start();
     }
 
@@ -100,7 +100,11 @@ internal sealed class ControlDriver : IControlPort, IDisposable
     public bool Post(ControlInput input) => _thread.Post(input);
 
     /// <summary>Hands over an input that is answered, and returns the answer: when it is OK, this node shows the change.</summary>
-    /// <remarks>Who awaits it goes on at the thread of answers, as <see cref="AnswerThread"/> says.</remarks>
+    /// <remarks>
+    /// Who awaits it goes on at the thread of answers. That may take a slot's lock, which the control thread must not,
+    /// and the thread pool would add some ten context switches. Whatever follows an answer must be short, and must not
+    /// wait for another answer without yielding.
+    /// </remarks>
     public Task<CommandResult> Ask(Func<ulong, ControlInput> build, CancellationToken cancellation)
     {
         ulong token;
@@ -135,8 +139,6 @@ internal sealed class ControlDriver : IControlPort, IDisposable
         {
             Answer(token, new CommandResult.Refused("ERR The node is shutting down"));
         }
-
-        _answers.Dispose();
     }
 
     void IControlPort.Send(PeerIdentity from, HostPort to, ControlMessage message)
@@ -188,7 +190,7 @@ internal sealed class ControlDriver : IControlPort, IDisposable
 
         if (waiting is not null)
         {
-            _answers.Answer(waiting, result);
+            _answers.Post(() => waiting.TrySetResult(result));
         }
     }
 }

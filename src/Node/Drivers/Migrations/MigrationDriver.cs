@@ -10,7 +10,7 @@ using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Drivers.Migrations;
 
-/// <summary>The thread that owns a <see cref="MigrationNode"/>. It sleeps while no migration concerns this node.</summary>
+/// <summary>The thread that owns a <see cref="MigrationNode"/>. It ends while no migration concerns this node.</summary>
 /// <remarks>A thread of its own and not replication's: copying slots is bulk work, and acknowledgements may not wait for it.</remarks>
 internal sealed class MigrationDriver : IDisposable, IMigrationPort
 {
@@ -26,11 +26,11 @@ internal sealed class MigrationDriver : IDisposable, IMigrationPort
     private readonly MigrationCallbacks _callbacks;
     private readonly TimeProvider _time;
     private readonly long _start;
-    private readonly Thread _thread;
+    private readonly OnDemandThread _thread = new("migration", WorkPriority.Critical);
     private readonly Inbox<MigrationInput> _inbox = new(MaxInbox);
     private readonly MigrationRound _round;
 
-    /// <summary>Builds the driver; <see cref="Start"/> lets it run.</summary>
+    /// <summary>Builds the driver, which runs from <see cref="Start"/> or its first input on.</summary>
     /// <param name="create">Makes the core for this node's id; again when a hard reset gives it another.</param>
     /// <param name="transport">Sends; its <see cref="PeerTransport.MigrationReceived"/> must call <see cref="Take"/>.</param>
     /// <param name="clusterName">For the envelope.</param>
@@ -50,7 +50,6 @@ internal sealed class MigrationDriver : IDisposable, IMigrationPort
         _time = time;
         _start = time.GetTimestamp();
         _round = new MigrationRound(create, topology, selfId, this);
-        _thread = new Thread(Run) { IsBackground = true, Name = "migration" };
     }
 
     /// <summary>The driver's clock: what the times in a status are counted by.</summary>
@@ -58,8 +57,8 @@ internal sealed class MigrationDriver : IDisposable, IMigrationPort
 
     long IMigrationPort.WallMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Starts the loop.</summary>
-    public void Start() => _thread.StartAs(WorkPriority.Critical);
+    /// <summary>Runs the first round.</summary>
+    public void Start() => RingIf(true);
 
     /// <summary>
     /// This is the topology now, and this node's id in it. From any thread, and only once commands find it, too (<see cref="MigrationInput.TopologyChanged"/>).
@@ -84,7 +83,7 @@ internal sealed class MigrationDriver : IDisposable, IMigrationPort
     {
         if (_round.IsMember(from.Cluster, from.Node))
         {
-            _inbox.Post(new MigrationInput.Peer(from.Node, message), mayDrop: true);
+            Post(new MigrationInput.Peer(from.Node, message), mayDrop: true);
         }
     }
 
@@ -92,10 +91,7 @@ internal sealed class MigrationDriver : IDisposable, IMigrationPort
     public void Dispose()
     {
         _inbox.Stop();
-        if (_thread.IsAlive)
-        {
-            _thread.Join(TimeSpan.FromSeconds(5));
-        }
+        _thread.Drain(TimeSpan.FromSeconds(5));
     }
 
     void IMigrationPort.Send(Topology topology, NodeId from, NodeId to, MigrationMessage message)
@@ -107,26 +103,39 @@ internal sealed class MigrationDriver : IDisposable, IMigrationPort
     }
 
     void IMigrationPort.Propose(Func<RequestId, TopologyCommand> build, Func<CommandResult, MigrationInput?> translate) =>
-        ProposalResults.Post(_callbacks.Propose(build), translate, _inbox);
+        ProposalResults.Post(_callbacks.Propose(build), translate, input => Post(input, mayDrop: false));
 
     void IMigrationPort.Note(MigrationEvent what, string detail) => _callbacks.Note(what, detail);
 
     void IMigrationPort.Reported(MigrationStatus status, TimeSpan now) => _callbacks.Reported(status, now);
 
+    /// <summary>Runs rounds for as long as the core has a deadline.</summary>
     private void Run()
     {
         var batch = new List<MigrationInput>();
         try
         {
-            do
+            for (var patience = TimeSpan.Zero; _inbox.Take(batch, patience); patience = _round.WakesAt - Now)
             {
                 _round.Run(batch);
+                if (_round.WakesAt == TimeSpan.MaxValue)
+                {
+                    return;
+                }
             }
-            while (_inbox.Take(batch, _round.WakesAt == TimeSpan.MaxValue ? null : _round.WakesAt - Now));
         }
         catch (IOException failure)
         {
+            _inbox.Stop();
             _callbacks.Fatal(failure.Message);
+        }
+    }
+
+    private void Post(MigrationInput input, bool mayDrop)
+    {
+        if (_inbox.Post(input, mayDrop))
+        {
+            _thread.PostOnce(Run);
         }
     }
 
@@ -135,6 +144,7 @@ internal sealed class MigrationDriver : IDisposable, IMigrationPort
         if (isRoundDue)
         {
             _inbox.Ring();
+            _thread.PostOnce(Run);
         }
     }
 }

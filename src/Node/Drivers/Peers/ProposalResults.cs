@@ -1,4 +1,3 @@
-using Trefoil.Hosting.Threads;
 using Trefoil.Sharding;
 
 namespace Trefoil.Node.Drivers.Peers;
@@ -7,13 +6,13 @@ namespace Trefoil.Node.Drivers.Peers;
 internal static class ProposalResults
 {
     /// <summary>When the proposal has a result, posts the input that it translates to, if there is one.</summary>
-    public static void Post<T>(Task<CommandResult> proposal, Func<CommandResult, T?> translate, Inbox<T> inbox)
+    public static void Post<T>(Task<CommandResult> proposal, Func<CommandResult, T?> translate, Action<T> post)
         where T : class => proposal.ContinueWith(
             outcome =>
             {
                 if (outcome.IsCompletedSuccessfully && translate(outcome.Result) is { } input)
                 {
-                    inbox.Post(input);
+                    post(input);
                 }
             },
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);

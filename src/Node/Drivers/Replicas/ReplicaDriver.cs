@@ -185,7 +185,7 @@ internal sealed class ReplicaDriver : IDisposable, IReplicaPort
     void IReplicaPort.Control(ControlInput input) => _callbacks.Control(input);
 
     void IReplicaPort.Propose(Func<RequestId, TopologyCommand> build, Func<CommandResult, ReplicaInput?> translate) =>
-        ProposalResults.Post(_callbacks.Propose(build), translate, _inbox);
+        ProposalResults.Post(_callbacks.Propose(build), translate, input => _inbox.Post(input));
 
     void IReplicaPort.HandedOver(ulong token, string? error) => Answer(token, error);
 
