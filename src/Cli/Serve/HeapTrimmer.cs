@@ -21,14 +21,15 @@ internal sealed class HeapTrimmer : IDisposable
     private static readonly GCKind[] FullCollections = [GCKind.Background, GCKind.FullBlocking];
 
     private readonly long _minGrowth;
+    private readonly IdleRule? _idle;
     private readonly ITimer _timer;
     private long _allocated;
     private long _trimmedSize;
     private long _trimmedResident;
 
-    private HeapTrimmer(TimeProvider time, TimeSpan interval, long minGrowth)
+    private HeapTrimmer(TimeProvider time, TimeSpan interval, long minGrowth, IdleRule? idle)
     {
-        _minGrowth = minGrowth;
+        (_minGrowth, _idle) = (minGrowth, idle);
         _timer = time.CreateTimer(_ => Tick(), null, interval, interval);
     }
 
@@ -38,10 +39,10 @@ internal sealed class HeapTrimmer : IDisposable
         GC.GetGCMemoryInfo().GenerationInfo[..Generations].ToArray().Sum(each => each.SizeAfterBytes);
 
     /// <summary>For a node or a gateway, whose clients wait for each collection.</summary>
-    public static HeapTrimmer ForServer(TimeProvider time) => new(time, ServerInterval, ServerGrowth);
+    public static HeapTrimmer ForServer(TimeProvider time) => new(time, ServerInterval, ServerGrowth, new());
 
     /// <summary>For a command that runs until it is stopped. Its heap is small, and no client waits for it.</summary>
-    public static HeapTrimmer ForTool(TimeProvider time) => new(time, ToolInterval, ToolGrowth);
+    public static HeapTrimmer ForTool(TimeProvider time) => new(time, ToolInterval, ToolGrowth, idle: null);
 
     public void Dispose() => _timer.Dispose();
 
@@ -50,6 +51,21 @@ internal sealed class HeapTrimmer : IDisposable
         CollectUnderLoad();
         TrimManaged();
         TrimNative();
+        CollectWhenIdle();
+    }
+
+    private void CollectWhenIdle()
+    {
+        switch (_idle?.Next(Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes(), Size, SmallObjects))
+        {
+            case IdleCollection.Young:
+                Priorities.Run(WorkPriority.Critical, static () => GC.Collect(0));
+                break;
+            case IdleCollection.Full:
+                Priorities.Run(WorkPriority.Critical, Compact);
+                Priorities.Run(WorkPriority.Critical, NativeHeap.Trim);
+                break;
+        }
     }
 
     /// <summary>Left alone, the collector lets old garbage grow to several times the live data.</summary>
@@ -103,7 +119,10 @@ internal sealed class HeapTrimmer : IDisposable
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true, compacting: false);
         if (GC.GetTotalMemory(false) < MaxCompacted)
         {
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            Compact();
         }
     }
+
+    private static void Compact() =>
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 }
