@@ -26,8 +26,14 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     /// <param name="kept">Counts the result; what it was computed from is given back.</param>
     public RowTable Run(int call, Group group, Lease kept)
     {
-        var rows = Run(plan.Calls[call], Reads[call], group, windows, new(FirstRows.Of(plan.Paging), OnlyValues: false))
-            .Cut(plan.Paging.Offset, plan.Paging.Limit);
+        var isFilled = windows.HasInterval && plan.Fill.Kind != FillKind.None
+            && Functions.IsFilled(plan.Calls[call].Name);
+        var wanted = new WantedRows(FirstRows.Of(plan.Paging), OnlyValues: false)
+        {
+            Skipped = isFilled && windows.Zone is null ? Math.Min(plan.Paging.Offset, int.MaxValue) : 0,
+        };
+        var rows = Run(plan.Calls[call], Reads[call], group, windows, wanted)
+            .Cut(plan.Paging.Offset - wanted.Skipped, plan.Paging.Limit);
         rows.MoveTo(kept);
         _scratch.Clear();
         kept.Take(rows.Measure());
@@ -49,7 +55,8 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
         if (HoltWinters.Has(call.Name))
         {
             var values = Run((Expression.Call)call.Arguments[0], read, group, over, ofInput).Sorted(descending: false);
-            return HoltWinters.Compute(call, values, over, budget).Sorted(plan.Descending);
+            var earliest = plan.Descending ? 0 : wanted.Count;
+            return HoltWinters.Compute(call, values, over, earliest, budget).Sorted(plan.Descending);
         }
 
         if (call.Name == "integral")
@@ -189,8 +196,9 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     /// <summary>top(value, host, 3): of each host its best point, of which the best are taken then.</summary>
     private RowTable BestOfTags(Expression.Call call, RowTable rows, int from, int to)
     {
-        int[] tags = [.. call.Arguments.OfType<Expression.Reference>().Skip(1).Where(tag => tag.Type == DataType.Tag)
-            .Select(tag => 1 + plan.References.Index().First(reference => reference.Item == tag).Index)];
+        var named = call.Arguments.OfType<Expression.Reference>().Skip(1).Where(tag => tag.Type == DataType.Tag)
+            .ToHashSet();
+        int[] tags = [.. plan.References.Index().Where(tag => named.Contains(tag.Item)).Select(tag => 1 + tag.Index)];
         var best = new RowTable(rows.Width);
         foreach (var host in Enumerable.Range(from, to - from).GroupBy(row => string.Join('\0', tags.Select(tag => rows[row][tag].Text))))
         {

@@ -22,19 +22,28 @@ internal readonly struct Filling(Fill fill, DataType type, bool descending, Budg
         var filled = rows.Like();
         var number = fill.Value is null ? default : Number(fill.Value, type);
         var (time, last) = Bounds(rows, windows, wanted.OnlyValues);
-        var (next, before, intervals) = (0, -1, 0);
-        var most = wanted.Count > 0 ? wanted.Count : long.MaxValue;
+        var (next, intervals) = (0, 0);
+        if (wanted.Skipped > 0)
+        {
+            time = long.CreateSaturating(time + ((Int128)wanted.Skipped * (descending ? -1 : 1) * windows.Interval));
+            while (next < rows.Count && (descending ? rows.Times[next] > time : rows.Times[next] < time))
+            {
+                next++;
+            }
+        }
+
+        var most = wanted.Count > 0 ? wanted.Count - wanted.Skipped : long.MaxValue;
         while (filled.Count < most && (next < rows.Count || !IsPast(time, last)))
         {
             budget.CheckBuckets(intervals++);
             if (next < rows.Count && (descending ? rows.Times[next] >= time : rows.Times[next] <= time))
             {
-                before = next;
                 filled.Add(rows.Times[next], rows[next]);
                 next++;
             }
             else
             {
+                var before = next - 1;
                 var value = fill.Kind switch
                 {
                     FillKind.Number => number,
@@ -58,8 +67,9 @@ internal readonly struct Filling(Fill fill, DataType type, bool descending, Budg
     /// <summary>The starts of the first and the last interval to fill, in the direction of the query.</summary>
     private (long First, long Last) Bounds(RowTable rows, Windows windows, bool onlyValues)
     {
-        var first = windows.At(descending ? windows.To : windows.From).Start;
-        var last = windows.At(descending ? windows.From : windows.To).Start;
+        var earliest = windows.From <= TimeRange.Earliest ? TimeRange.Earliest : windows.At(windows.From).Start;
+        var latest = windows.At(windows.To).Start;
+        var (first, last) = descending ? (latest, earliest) : (earliest, latest);
         var beginsAtPoints = first == TimeRange.Earliest || (onlyValues && fill.Kind != FillKind.Number);
         var endsAtPoints = onlyValues && fill.Kind == FillKind.Linear;
         return (beginsAtPoints ? windows.At(rows.Times[0]).Start : first, endsAtPoints ? rows.Times[^1] : last);

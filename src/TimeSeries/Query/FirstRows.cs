@@ -12,7 +12,7 @@ internal static class FirstRows
     public static long Of(Paging paging) =>
         paging.Limit == 0 ? 0 : Math.Min(paging.Limit, Most) + Math.Min(paging.Offset, Most);
 
-    /// <summary>The values that a function of neighbours needs, or the intervals with points that another needs.</summary>
+    /// <summary>A function of neighbours needs so many values, and another so many intervals with points.</summary>
     public static long InputOf(Expression.Call call, long rows) => rows == 0 ? 0 : call.Name switch
     {
         "cumulative_sum" => rows,

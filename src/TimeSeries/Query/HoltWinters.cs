@@ -47,8 +47,9 @@ internal sealed class HoltWinters
     /// <param name="call">The function with its arguments.</param>
     /// <param name="rows">The aggregate's rows, earliest first.</param>
     /// <param name="windows">Their intervals.</param>
+    /// <param name="wanted">It ends after so many rows; 0 is all.</param>
     /// <param name="budget">Of the statement.</param>
-    public static RowTable Compute(Expression.Call call, RowTable rows, Windows windows, Budget budget)
+    public static RowTable Compute(Expression.Call call, RowTable rows, Windows windows, long wanted, Budget budget)
     {
         var ahead = ((Expression.Integer)call.Arguments[1]).Value;
         var period = Math.Max(1, ((Expression.Integer)call.Arguments[2]).Value);
@@ -73,7 +74,8 @@ internal sealed class HoltWinters
                 result.Add(time, Cell.Of(forecast));
             }
 
-            if (++index - values.Length == ahead || time > TimeRange.Latest - windows.Interval)
+            var hasEnough = wanted > 0 && result.Count == wanted;
+            if (hasEnough || ++index - values.Length == ahead || time > TimeRange.Latest - windows.Interval)
             {
                 break;
             }

@@ -16,6 +16,6 @@ internal sealed record PointRead(int Index, ReadRequest Request, Windows Windows
     public long MaxRows { get; init; }
 
     /// <summary>Intervals with points of each series, in the direction of the query; 0 is all.</summary>
-    /// <remarks>A source may give more. So an interval after that many of the group may have only some of its points.</remarks>
+    /// <remarks>A source may give more. So a group's later intervals may have only some of their points.</remarks>
     public long MaxWindows { get; init; }
 }

@@ -2,7 +2,7 @@ using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Query;
 
-/// <summary>Counts the intervals in which one series has points, so that reading it can stop after the first ones.</summary>
+/// <summary>Counts the intervals in which one series has points, so that a read can stop after the first.</summary>
 internal sealed class WindowQuota(Windows windows, long most)
 {
     private (long Start, long End) _window;

@@ -17,7 +17,7 @@ public sealed class LimitCostTests
 
     private static readonly string[] Calls =
     [
-        "mean(v)", "count(v)", "median(v), max(w)", "percentile(v, 10)", "percentile(v, 50)", "top(v, 2)", "last(s)",
+        "mean(v)", "count(v)", "median(v)", "percentile(v, 10)", "percentile(v, 50)", "top(v, 2)", "last(s)",
         "max(v), h", "distinct(w)", "count(distinct(w))", "integral(v)", "derivative(sum(v))", "elapsed(first(s))",
         "difference(count(w))", "non_negative_difference(min(v))", "moving_average(max(w), 3)",
         "cumulative_sum(mean(w))", "difference(derivative(max(v)))", "exponential_moving_average(max(v), 2)",
@@ -30,7 +30,9 @@ public sealed class LimitCostTests
     [InlineData($"SELECT moving_average(max(v), 3) FROM m WHERE {Range} GROUP BY time(1ns), * fill(linear) LIMIT 2")]
     [InlineData($"SELECT median(v) FROM m WHERE {Range} GROUP BY time(1ns), * fill(previous) LIMIT 2")]
     [InlineData($"SELECT sum(v) FROM m WHERE {Range} AND v > 0 GROUP BY time(1ns), * fill(none) LIMIT 2")]
-    [InlineData($"SELECT x FROM (SELECT sum(v) AS x FROM m WHERE {Range} GROUP BY time(1ns) fill(0)) GROUP BY h LIMIT 2")]
+    [InlineData($"SELECT sum FROM (SELECT sum(v) FROM m WHERE {Range} GROUP BY time(1ns) fill(0)) GROUP BY h LIMIT 2")]
+    [InlineData("SELECT max(v) FROM m WHERE time >= -400000 AND time < 9 GROUP BY time(1ns), * LIMIT 2 OFFSET 400000")]
+    [InlineData("SELECT holt_winters(max(v), 900000, 0) FROM m WHERE time < 9 GROUP BY time(1ns), * LIMIT 2")]
     [InlineData("SELECT difference(v) FROM m GROUP BY * LIMIT 2")]
     public void The_first_rows_need_neither_all_intervals_nor_all_points(string query)
     {
@@ -64,9 +66,9 @@ public sealed class LimitCostTests
             var query = Pick(inner, inner, $"SELECT * FROM ({inner})") + Pick("", " ORDER BY time DESC");
             var (limit, offset) = (2 + random.Below(4), random.Below(2) * random.Below(30));
             var limited = $"{query} LIMIT {limit} OFFSET {offset}";
-            if (query.Contains("), max(w)", StringComparison.Ordinal) || query.Contains("top(", StringComparison.Ordinal))
+            if (query.Contains("top(", StringComparison.Ordinal))
             {
-                // Each function has an offset of its own, and top() does not order an interval's rows as the query.
+                // top() does not order the rows of an interval as the query does.
                 (limited, offset, query) = ($"{inner} LIMIT {limit}", 0, inner);
             }
 
@@ -74,6 +76,17 @@ public sealed class LimitCostTests
             Assert.Equal(expected, Rows(cluster[round % 3], limited, 0, int.MaxValue).Prepend(limited));
             Assert.Equal(expected, Rows(cluster.Whole, limited, 0, int.MaxValue).Prepend(limited));
         }
+    }
+
+    [Fact]
+    public void Intervals_with_an_offset_begin_at_the_first_point_if_no_time_is_the_first()
+    {
+        using var store = new AskedStore();
+        store.Write(["m v=1 30", "m v=2 80"]);
+
+        Assert.Equal(
+            ["m{} time sum", "29 1", "54 null", "79 2"],
+            store.Ask("SELECT sum(v) FROM m WHERE time < 90 GROUP BY time(25ns, 4ns)"));
     }
 
     [Fact]

@@ -67,7 +67,7 @@ public sealed class QueryMemoryTests
             "SELECT median(v) FROM m",
             "SELECT mode(s) FROM t",
             "SELECT count(v) FROM (SELECT v FROM m)",
-            "SELECT max(v) FROM m GROUP BY time(1ns) fill(none) LIMIT 1",
+            "SELECT max(v) FROM m GROUP BY time(1ns) fill(none) LIMIT 1 OFFSET 59999",
             $"SELECT * FROM {columns}",
         ];
 
