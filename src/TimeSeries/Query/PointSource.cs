@@ -10,6 +10,9 @@ internal abstract class PointSource
     /// <summary>About how many bytes it keeps alive that nobody else counts.</summary>
     public virtual long Bytes => 0;
 
+    /// <summary>The <see cref="PointRead.Index"/> of the one read that it serves; null if it serves all.</summary>
+    public virtual int? OnlyRead => null;
+
     /// <summary>Adds the rows that are wanted, in the direction of the query.</summary>
     public abstract void Read(PointRead read, RowTable rows);
 
@@ -207,7 +210,7 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
                 cells[request.TimeSlot] = Cell.Of(time);
             }
 
-            if (request.SeriesFilter is null || request.SeriesFilter(cells) is { Kind: CellKind.Boolean, Boolean: true })
+            if (request.SeriesFilter is null || request.SeriesFilter(cells))
             {
                 if (quota?.Admits(time) == false)
                 {
@@ -284,7 +287,7 @@ internal sealed class RowSource(
                 cells[request.TimeSlot] = Cell.Of(rows.Times[row]);
             }
 
-            if ((!request.HasDriver || !cells[0].IsNull) && (request.Filter is null || request.Filter(cells) is { Kind: CellKind.Boolean, Boolean: true }))
+            if ((!request.HasDriver || !cells[0].IsNull) && (request.Filter is null || request.Filter(cells)))
             {
                 to.Add(rows.Times[row], cells.AsSpan(0, request.Width));
                 added++;

@@ -21,13 +21,12 @@ internal sealed class ReadRequest
         if (condition is not null)
         {
             var slots = asked.Index().ToDictionary(pair => pair.Item, pair => Width + pair.Index);
-            int SlotOf(Expression part) => part is Expression.Reference reference ? slots[reference] : -1;
-            Formula Compile(Expression part) => Formulas.Compile(part, SlotOf, floatDivision: false, budget.Stop);
+            var filters = new PointFilters(slots, budget.Stop);
 
             // Terms of time alone were passed down to the subquery: its rows may be stamped with an earlier time.
             var ofRows = TimeSlot < 0 ? condition : TimeConditions.Divide(condition).Others;
-            Filter = ofRows is null ? null : Compile(ofRows);
-            SeriesFilter = TagConditions.Rest(condition) is { } rest ? Compile(rest) : null;
+            Filter = ofRows is null ? null : filters.Compile(ofRows);
+            SeriesFilter = TagConditions.Rest(condition) is { } rest ? filters.Compile(rest) : null;
         }
     }
 
@@ -46,8 +45,8 @@ internal sealed class ReadRequest
     public int TimeSlot { get; }
 
     /// <summary>For a subquery's rows, over the cells of all references; null if every point is wanted.</summary>
-    public Formula? Filter { get; }
+    public PointFilter? Filter { get; }
 
     /// <summary>The same for points of series, which were chosen by their tags.</summary>
-    public Formula? SeriesFilter { get; }
+    public PointFilter? SeriesFilter { get; }
 }
