@@ -24,6 +24,8 @@ internal sealed class GatheredSource : PointSource, IComparable<GatheredSource>
     /// <summary>All of it has been taken by <see cref="Take"/>.</summary>
     public bool IsUsedUp { get; private set; }
 
+    public override int? OnlyRead => _read;
+
     public override long Bytes => _bytes ??= 128 + _rows.Measure() + BytesOf(_tags)
         + ((_sums?.Starts.Length ?? 0) * (PartWriter.PartialWidth + 1L) * sizeof(long));
 

@@ -14,6 +14,23 @@ internal sealed record Group(string Name, IReadOnlyList<Tag> Tags) : IComparable
         ? Sources
         : Sources.OrderBy(source => (source as SeriesSource)?.Series.Number ?? 0);
 
+    /// <summary>Gives the group with only the sources of one read, so that no read passes all sources.</summary>
+    public Func<PointRead, Group> ByRead()
+    {
+        if (Sources.Exists(source => source.OnlyRead is null))
+        {
+            return _ => this;
+        }
+
+        var sources = Sources.ToLookup(source => source.OnlyRead);
+        return read =>
+        {
+            var own = new Group(Name, Tags);
+            own.Sources.AddRange(sources[read.Index]);
+            return own;
+        };
+    }
+
     /// <summary>By name, then by the tags' values.</summary>
     public int CompareTo(Group? other)
     {

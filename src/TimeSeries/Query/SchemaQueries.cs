@@ -89,8 +89,13 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
     }
 
     /// <summary>Whether a measurement is among those a statement names; it names all if it names none.</summary>
-    public static Predicate<string>? Names(IReadOnlyList<Source> sources) => sources.Count == 0 ? null : name => sources.OfType<Source.Measurement>()
-        .Any(source => source.Has(name));
+    public static Predicate<string>? Names(IReadOnlyList<Source> sources)
+    {
+        var named = sources.OfType<Source.Measurement>().ToList();
+        var names = named.Where(source => source.Pattern is null).Select(source => source.Name).ToHashSet();
+        var patterns = named.FindAll(source => source.Pattern is not null);
+        return sources.Count == 0 ? null : name => names.Contains(name) || patterns.Exists(source => source.Has(name));
+    }
 
     /// <summary>Where a statement looks: policies of one database, each time with the sources to find there.</summary>
     private IEnumerable<(IReadOnlyList<Policy> Policies, IReadOnlyList<Source> Sources)> ScopesOf(

@@ -38,8 +38,9 @@ internal sealed class SelectRunner(SelectPlan plan, IPoints points, Budget budge
                 CheckFilledRows(tags, windows, reads);
             }
 
+            var own = reads.Count > 1 ? group.ByRead() : null;
             RowTable Call(Expression.Call call, int i) =>
-                calls.Run(i, Seen(group, tags, calls.Reach(call), reads), memory);
+                calls.Run(i, Seen(own?.Invoke(reads[i]) ?? group, tags, calls.Reach(call), reads), memory);
             (last, slots) = (group, ReferenceEquals(group, last) ? slots : columns.NewSlots());
             var pages = plan.Calls.Count == 0
                 ? Points(group, reads[0], memory).Select(page => new[] { page })

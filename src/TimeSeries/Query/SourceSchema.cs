@@ -10,7 +10,7 @@ internal sealed class SourceSchema
 
     public SourceSchema(IReadOnlyList<PlannedSource> sources, IPoints points)
     {
-        foreach (var source in sources)
+        foreach (var source in sources.Distinct())
         {
             switch (source)
             {

@@ -47,6 +47,7 @@ internal sealed class StoredPoints(StoreReader reader, Budget budget) : IPoints
             only?.Sources.EnsureCapacity(selected.Count);
             foreach (var series in selected)
             {
+                budget.Stop.ThrowIfCancellationRequested();
                 (only ?? found.Take(measurement.Name, TagsOf(series, request.Tags)))
                     .Sources.Add(new SeriesSource(series, access));
             }
