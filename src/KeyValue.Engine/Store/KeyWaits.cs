@@ -47,7 +47,9 @@ internal sealed class KeyWaits(SlotTable table)
 
     public void Remove(IKeyWaiter blocked)
     {
-        foreach (var key in blocked.Keys)
+        // A command's keys may be spread over all slots, each of which has few of them.
+        IEnumerable<byte[]> keys = blocked.Keys.Count <= _waiting.Count ? blocked.Keys : _waiting.Keys;
+        foreach (var key in keys)
         {
             if (_waiting.TryGetValue(key, out var line) && line.Remove(blocked) && line.Count == 0)
             {

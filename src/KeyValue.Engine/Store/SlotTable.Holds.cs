@@ -37,7 +37,11 @@ internal sealed partial class SlotTable
     /// <summary>Breaks all watches and invalidates client caches, since the slot's values may change unseen.</summary>
     internal void AbortWatches()
     {
-        _watches?.ForEach(static watch => watch.IsBroken = true);
+        foreach (var watch in _watches ?? [])
+        {
+            watch.IsBroken = true;
+        }
+
         Tracking?.Flush();
     }
 

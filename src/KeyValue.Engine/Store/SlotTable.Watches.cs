@@ -6,7 +6,7 @@ namespace Trefoil.KeyValue.Engine.Store;
 /// only a null check.</summary>
 internal sealed partial class SlotTable
 {
-    private List<KeyWatch>? _watches;
+    private HashSet<KeyWatch>? _watches;
 
     internal void Watch(KeyWatch watch) => (_watches ??= []).Add(watch);
 
@@ -21,9 +21,9 @@ internal sealed partial class SlotTable
     /// <summary>Removes and returns the watches of absent keys. An expired key still counts as present.</summary>
     internal List<KeyWatch> TakeWatchesOfAbsentKeys()
     {
-        var taken = _watches?.FindAll(IsOfAbsentKey) ?? [];
-        _watches?.RemoveAll(IsOfAbsentKey);
-        _watches = _watches is [] ? null : _watches;
+        var taken = _watches?.Where(IsOfAbsentKey).ToList() ?? [];
+        _watches?.ExceptWith(taken);
+        _watches = _watches is { Count: 0 } ? null : _watches;
         return taken;
 
         bool IsOfAbsentKey(KeyWatch watch) => !watch.CoversTable && !_index.Find(watch.Key).Found;

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.KeyValue.Engine.Store;
 
 namespace Trefoil.KeyValue.Commands;
@@ -6,6 +8,7 @@ namespace Trefoil.KeyValue.Commands;
 internal sealed partial class Connection
 {
     private List<KeyWatch>? _watches;
+    private Dictionary<byte[], List<KeyWatch>>? _watchesByName; // a name may be watched in several databases
 
     internal IReadOnlyList<KeyWatch> Watches => _watches ?? [];
 
@@ -20,16 +23,15 @@ internal sealed partial class Connection
     /// <summary>The caller must hold the key's slot lock.</summary>
     internal void AddWatch(KeyWatch watch)
     {
-        _watches ??= [];
-        foreach (var known in _watches)
+        _watchesByName ??= new(ByteComparer.Instance);
+        var named = CollectionsMarshal.GetValueRefOrAddDefault(_watchesByName, watch.Key.ToArray(), out _) ??= [];
+        if (named.Exists(known => known.Slot == watch.Slot))
         {
-            if (known.Slot == watch.Slot && known.Key.SequenceEqual(watch.Key))
-            {
-                return;
-            }
+            return;
         }
 
-        _watches.Add(watch);
+        named.Add(watch);
+        (_watches ??= []).Add(watch);
         Context.Store.Table(watch.Slot).Watch(watch);
     }
 
@@ -48,7 +50,7 @@ internal sealed partial class Connection
         if (_watches is not null)
         {
             Unwatch(_watches);
-            _watches = null;
+            (_watches, _watchesByName) = (null, null);
         }
     }
 

@@ -3,10 +3,15 @@ using Trefoil.KeyValue.Engine.Values;
 namespace Trefoil.KeyValue.Handlers.Data;
 
 /// <summary>An input of ZUNION and similar commands: a sorted set, a set (all scores 1), or an absent key.</summary>
-internal sealed class ScoreSource(KeyEntry entry)
+internal sealed class ScoreSource(SortedSetValue? sorted, SetValue? set)
 {
-    private readonly SortedSetValue? _sorted = entry.SortedSet;
-    private readonly SetValue? _set = entry.Set;
+    private readonly SortedSetValue? _sorted = sorted;
+    private readonly SetValue? _set = set;
+
+    public ScoreSource(KeyEntry entry)
+        : this(entry.SortedSet, entry.Set)
+    {
+    }
 
     public double Weight { get; set; } = 1;
 

@@ -126,9 +126,11 @@ internal static class SetAlgebra
     private static SetValue Difference(SetValue?[] sets)
     {
         var result = Garbage.Temporary(SetValue.Create([]));
+        var sources = Array.ConvertAll(sets, set => new ScoreSource(sorted: null, set));
+        var others = new Subtrahends(sources[0], sources[1..]);
         foreach (var member in sets[0] ?? result)
         {
-            if (!IsInAny(sets.AsSpan(1), member))
+            if (!others.Contain(member))
             {
                 SlabHeap.RequireRoom();
                 result.Add(member);
@@ -136,19 +138,6 @@ internal static class SetAlgebra
         }
 
         return result;
-    }
-
-    private static bool IsInAny(ReadOnlySpan<SetValue?> sets, ReadOnlySpan<byte> member)
-    {
-        foreach (var set in sets)
-        {
-            if (set?.Contains(member) == true)
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     /// <summary>Counts common members up to <c>limit</c> by scanning the smallest set and probing the rest.</summary>

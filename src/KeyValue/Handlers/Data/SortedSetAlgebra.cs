@@ -115,9 +115,10 @@ internal static class SortedSetAlgebra
                 });
                 break;
             default:
+                var others = new Subtrahends(sources[0], sources[1..]);
                 sources[0].Visit((member, score) =>
                 {
-                    if (!IsInAny(sources.AsSpan(1), member))
+                    if (!others.Contain(member))
                     {
                         SlabHeap.RequireRoom();
                         result.Set(member, score);
@@ -164,19 +165,6 @@ internal static class SortedSetAlgebra
 
             return found(member, score);
         });
-    }
-
-    private static bool IsInAny(ReadOnlySpan<ScoreSource> sources, ReadOnlySpan<byte> member)
-    {
-        foreach (var source in sources)
-        {
-            if (source.TryGet(member, out _))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private static ScoreSource[] BySize(ScoreSource[] sources) => [.. sources.OrderBy(source => source.Count)];
