@@ -32,4 +32,7 @@ internal enum CommandTraits
 
     /// <summary>It inspects or ends a running script, so it waits until that ends or counts as busy.</summary>
     ControlsScripts = 1 << 8,
+
+    /// <summary>It is no read, but its reply can repeat data many times. See <see cref="ReplyLimit"/>.</summary>
+    Amplifies = 1 << 9,
 }

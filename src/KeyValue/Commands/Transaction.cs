@@ -62,10 +62,19 @@ internal sealed class TransactionRun(Transaction transaction, int slot)
 
     public int Slot => slot;
 
+    /// <summary>The size of its queued commands.</summary>
+    public long Bytes => transaction.Bytes;
+
+    /// <summary>The size of all keys when it began.</summary>
+    public long StoreBytesBefore { get; init; }
+
     /// <summary>It runs under <see cref="Engine.Store.SlotLocks"/>: in standalone mode, or because it has scripts.</summary>
     public bool IsSpanning { get; init; }
 
     public int Next { get; set; }
+
+    /// <summary>One of its replies was beyond the <see cref="ReplyLimit"/>.</summary>
+    public bool HasRefusedReply { get; set; }
 
     /// <summary>What it has published, unless it is spanning: no lock is held until its last write.</summary>
     public List<(Action Deliver, int Length)> Messages { get; } = [];

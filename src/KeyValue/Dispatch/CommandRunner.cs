@@ -30,7 +30,7 @@ internal sealed class CommandRunner(
 
         if (!spec.Has(CommandFlags.Write | CommandFlags.ReadOnly))
         {
-            spec.Handler!(context);
+            ReplyLimit.Run(context, spec);
             return true;
         }
 
@@ -237,7 +237,7 @@ internal sealed class CommandRunner(
         {
             if (context.Store is { Tracking: null, KeepsExpired: false })
             {
-                spec.Handler!(context);
+                ReplyLimit.Run(context, spec);
             }
             else if (DoubtedClock.Refuses(context, spec))
             {
@@ -263,7 +263,7 @@ internal sealed class CommandRunner(
             client.IsImportSource ? ExpiredKeys.Visible : writes ? ExpiredKeys.Removed : ExpiredKeys.Hidden;
         try
         {
-            spec.Handler!(context);
+            ReplyLimit.Run(context, spec);
         }
         finally
         {

@@ -193,7 +193,7 @@ internal sealed class Dispatcher(
     public void RunQueued(CommandContext context, CommandSpec spec)
     {
         var mark = context.Reply.Length;
-        if (guard.Refuse(context, spec))
+        if (guard.Refuse(context, spec) || TransactionLimits.Refuse(context, spec))
         {
             statistics.Rejected(context, spec, mark);
             return;

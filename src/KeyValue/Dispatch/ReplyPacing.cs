@@ -35,6 +35,6 @@ internal static class ReplyPacing
     private static bool IsRepeatable(CommandSpec spec) =>
         spec.Has(CommandFlags.ReadOnly) && !spec.IsReplicated && spec.Reach != CommandReach.Script;
 
-    private static bool ReturnsData(CommandSpec spec) =>
+    public static bool ReturnsData(CommandSpec spec) =>
         spec.Has(CommandFlags.ReadOnly) || spec.Reach == CommandReach.Script || WritesThatReturnData.Contains(spec.Name);
 }

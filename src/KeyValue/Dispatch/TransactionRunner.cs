@@ -54,6 +54,7 @@ internal sealed class TransactionRunner(
             Start(context, new TransactionRun(transaction, slot)
             {
                 IsSpanning = transaction.IsStandalone || transaction.HasScripts || member.View.IsStandalone,
+                StoreBytesBefore = member.Store.Bytes,
             });
         }
 

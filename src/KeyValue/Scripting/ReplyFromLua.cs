@@ -1,4 +1,5 @@
 using System.Text;
+using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Scripting.Lua;
 using Trefoil.Wire.Resp;
 
@@ -24,9 +25,14 @@ internal sealed class ReplyFromLua(ScriptRun run)
     public void Write(LuaStack stack, long limit)
     {
         var mark = Reply.Length;
-        (_end, _tables, _isTooDeep, _isKilled) = (mark + limit, 0, false, false);
+        _end = Math.Min(mark + limit, ReplyLimit.EndOf(run.Caller));
+        (_tables, _isTooDeep, _isKilled) = (0, false, false);
         Value(stack, stack.TypeOf(-1), depth: 0);
-        if (IsOver)
+        if (IsOver && !_isKilled && _end < mark + limit)
+        {
+            ReplyLimit.Refuse(Reply, mark, run.Caller.Member, isWrite: true);
+        }
+        else if (IsOver)
         {
             Reply.Truncate(mark);
             Reply.Error(_isKilled ? ScriptErrors.Killed(run.IsFunction) : ScriptErrors.OutOfMemory(limit));

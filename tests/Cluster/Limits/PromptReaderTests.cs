@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Trefoil.Cluster.Differential;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -54,19 +55,18 @@ public sealed class PromptReaderTests
     }
 
     [Fact]
-    public async Task A_reply_beyond_the_heap_costs_only_its_connection_and_the_log_has_the_remedy()
+    public async Task A_reply_beyond_the_heap_is_an_error_with_the_remedy_and_its_client_goes_on()
     {
         using var node = new LimitedProcess();
         Assert.Null(await node.StartNodeAsync(SmallHeap, LimitedProcess.KeysOnly));
         await FillAsync(node);
-        using var client = new TcpClient("127.0.0.1", node.RespPort);
+        using var client = new RawConnection(node.RespPort);
 
-        client.GetStream().Write(Encoding.ASCII.GetBytes($"MGET{string.Concat(Enumerable.Repeat(" a", 300))}\r\n"));
+        var reply = Encoding.ASCII.GetString(client.Call(["MGET", .. Enumerable.Repeat("a", 300)]));
 
-        Assert.Equal(-1, client.GetStream().ReadByte());
-        await node.LogsAsync("its connection was closed");
-        Assert.Contains("raise the memory limit", node.Log);
-        Assert.Equal("OK", await node.CallAsync("SET", "a", "1"));
+        Assert.Matches("^-ERR reply too long: .* Ask for less", reply);
+        Assert.Equal("+OK\r\n", Encoding.ASCII.GetString(client.Call("SET", "a", "1")));
+        Assert.DoesNotContain("OutOfMemory", node.Log);
     }
 
     [Fact]

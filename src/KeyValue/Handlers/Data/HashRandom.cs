@@ -48,31 +48,26 @@ internal static class HashRandom
             return;
         }
 
-        var (random, nowMs, mark) = (context.Store.ForkRandom(), context.ExpiredByMs(), context.Reply.Length);
+        var (random, nowMs) = (context.Store.ForkRandom(), context.ExpiredByMs());
+        var width = withValues && context.Reply.Protocol == 2 ? 2 : 1; // RESP3 nests each pair
         var live = hash.CountAt(nowMs);
         if (count < 0)
         {
             // A draw is slow among many expired fields. One pass over the hash bounds the cost of all draws.
-            var repeated = (int)Math.Min(-count, int.MaxValue / 2);
-            var all = live < hash.Count && repeated >= live ? Selected(hash, live, random, nowMs) : null;
-            for (var i = 0; i < repeated; i++)
-            {
-                Field(context, all?[random.Below(live)] ?? hash.Random(random, nowMs), withValues);
-            }
-
-            Head(context, mark, repeated, withValues);
+            var all = live < hash.Count && -count >= live ? Selected(hash, live, random, nowMs) : null;
+            RepeatedDraws.Write(context.Reply, -count, live, width, () =>
+                Field(context, all?[random.Below(live)] ?? hash.Random(random, nowMs), withValues));
             return;
         }
 
         var fields = hash.IsPacked || count > live / DrawShare
             ? Selected(hash, (int)Math.Min(count, live), random, nowMs)
             : Drawn(hash, (int)count, random, nowMs);
+        context.Reply.Array(fields.Count * width);
         foreach (var field in fields)
         {
             Field(context, field, withValues);
         }
-
-        Head(context, mark, fields.Count, withValues);
     }
 
     private static List<HashField> Drawn(HashValue hash, int count, Prng random, long nowMs)
@@ -116,8 +111,4 @@ internal static class HashRandom
             context.Reply.Bulk(field.Value);
         }
     }
-
-    /// <summary>RESP3 nests each pair, RESP2 writes them flat.</summary>
-    private static void Head(CommandContext context, int mark, int fields, bool withValues) =>
-        context.Reply.ArrayAt(mark, withValues && context.Reply.Protocol == 2 ? fields * 2 : fields);
 }

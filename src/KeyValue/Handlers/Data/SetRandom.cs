@@ -47,12 +47,8 @@ internal static class SetRandom
             return;
         }
 
-        var repeated = (int)Math.Min(-count, int.MaxValue / 2);
-        context.Reply.Array(repeated);
-        for (var i = 0; i < repeated; i++)
-        {
-            context.Reply.Bulk(set.Value.Random(random));
-        }
+        RepeatedDraws.Write(
+            context.Reply, -count, set.Value.Count, width: 1, () => context.Reply.Bulk(set.Value.Random(random)));
     }
 
     public static void SPop(CommandContext context)

@@ -9,6 +9,12 @@ namespace Trefoil.KeyValue.Handlers.Data;
 /// <summary>SORT and SORT_RO: sorts a list, set or sorted set by number or bytes, into a reply or a list.</summary>
 internal sealed class SortCommands(Guard guard)
 {
+    /// <summary>A value for STORE is held here, in the list, and in the command's effects.</summary>
+    private const int CopiesOfValue = 3;
+
+    /// <summary>Its array, and its <see cref="Element"/> in a list that doubles.</summary>
+    private const int BytesPerValue = 160;
+
     public IEnumerable<CommandBinding> Bindings =>
     [
         new("sort", context => Sort(context, mayStore: true)),
@@ -48,23 +54,42 @@ internal sealed class SortCommands(Guard guard)
         }
 
         var chosen = elements.AsSpan(options.KeepsOrder ? 0 : from, count);
-        var result = options.Gets is { } patterns ? Get(context, chosen, patterns) : chosen;
         if (options.Store > 0)
         {
-            Store(context, options.Store, result);
-            return;
+            Store(context, options.Store, options.Gets is { } patterns ? Get(context, chosen, patterns) : chosen);
         }
-
-        context.Reply.Array(result.Length);
-        foreach (var element in result)
+        else if (options.Gets is { } patterns)
         {
-            if (element.IsMissing)
-            {
-                context.Reply.Null();
-            }
-            else
+            Answer(context, chosen, patterns);
+        }
+        else
+        {
+            context.Reply.Array(chosen.Length);
+            foreach (var element in chosen)
             {
                 context.Reply.Bulk(element.Bytes.Span);
+            }
+        }
+    }
+
+    /// <summary>Writes each value as it is found, because elements times patterns may be too many to hold.</summary>
+    private static void Answer(CommandContext context, ReadOnlySpan<Element> elements, List<int> patterns)
+    {
+        var count = (long)elements.Length * patterns.Count;
+        ReplyLimit.Require(context.Reply, count * "_\r\n"u8.Length);
+        context.Reply.Array((int)count);
+        foreach (var element in elements)
+        {
+            foreach (var pattern in patterns)
+            {
+                if (SortPattern.Look(context, context[pattern], element.Bytes.Span) is { } value)
+                {
+                    context.Reply.Bulk(value);
+                }
+                else
+                {
+                    context.Reply.Null();
+                }
             }
         }
     }
@@ -77,8 +102,8 @@ internal sealed class SortCommands(Guard guard)
             foreach (var pattern in patterns)
             {
                 var value = SortPattern.Look(context, context[pattern], element.Bytes.Span);
-                found.Add(new Element { Bytes = value, IsMissing = value is null });
-                Engine.Memory.SlabHeap.RequireRoom(bytes += (value?.Length ?? 0) + 64);
+                found.Add(new Element { Bytes = value });
+                Engine.Memory.SlabHeap.RequireRoom(bytes += (CopiesOfValue * (value?.Length ?? 0L)) + BytesPerValue);
             }
         }
 
@@ -174,7 +199,6 @@ internal sealed class SortCommands(Guard guard)
         public ReadOnlyMemory<byte> Bytes;
         public double Weight;
         public byte[]? By;
-        public bool IsMissing;
     }
 
     /// <summary>Copies of the elements, packed in one array, because the result may replace their source.</summary>

@@ -139,21 +139,23 @@ internal static class SortedSetPops
 
         var withScores = context.Count == 4;
         var nested = context.Reply.Protocol == 3;
-        var ranks = count < 0 ? Repeated(set.Value.Count, -count, random) : Distinct(set.Value.Count, count, random);
-        var total = count < 0 ? (int)Math.Min(-count, int.MaxValue / 2) : (int)Math.Min(count, set.Value.Count);
-        context.Reply.Array(withScores && !nested ? 2 * total : total);
-        foreach (var rank in ranks)
+        var (size, width) = (set.Value.Count, withScores && !nested ? 2 : 1);
+        if (count < 0)
+        {
+            RepeatedDraws.Write(context.Reply, -count, size, width, () => Write(random.Below(size)));
+            return;
+        }
+
+        context.Reply.Array((int)Math.Min(count, size) * width);
+        foreach (var rank in Distinct(size, count, random))
+        {
+            Write(rank);
+        }
+
+        void Write(int rank)
         {
             var member = set.Value.At(rank);
             context.Reply.Member(member.Member, member.Score, withScores, nested);
-        }
-    }
-
-    private static IEnumerable<int> Repeated(int size, long count, Prng random)
-    {
-        for (; count > 0; count--)
-        {
-            yield return random.Below(size);
         }
     }
 

@@ -52,9 +52,18 @@ internal sealed class BlockedRead(Connection client, BlockedCommands all, Stream
             }
         }
 
-        if (!read.TryAnswer(tables, reply, nowMs))
+        // A key may be named many times, and this runs within another client's command.
+        reply.MaxBytes = ReplyLimit.Of(Member);
+        try
         {
-            reply.NullArray();
+            if (!read.TryAnswer(tables, reply, nowMs))
+            {
+                reply.NullArray();
+            }
+        }
+        catch (ReplyTooLongException)
+        {
+            ReplyLimit.Refuse(reply, mark: 0, Member, Writes);
         }
     }
 
