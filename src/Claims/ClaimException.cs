@@ -46,7 +46,10 @@ public sealed class ClaimException : Exception
             // A proxy's error page.
         }
 
-        var what = code is null ? $"status {status}; is it the api_port of a Trefoil node?"
+        var hint = status == 414
+            ? "the URL is too long: name fewer agents in trust, or raise the limit of a proxy on the way"
+            : "is it the api_port of a Trefoil node?";
+        var what = code is null ? $"status {status}; {hint}"
             : field is null ? $"{code}: {detail}" : $"{code} ({field}): {detail}";
         return new(status, code ?? "", $"{where}: {what}") { Body = body };
     }

@@ -15,6 +15,9 @@ internal sealed record HttpLimits
     /// <summary>A body that arrives more slowly on average is refused, so that it cannot hold memory for long.</summary>
     public const int SlowestBytesPerSecond = 16 << 10;
 
+    /// <summary>Queries come percent-encoded in the URL. The 1024 agents of <c>trust</c> take 78 KiB of it.</summary>
+    private const int RequestLineBytes = 128 << 10;
+
     /// <summary>Per connection. With the default of 1 MiB, uploads exhaust the buffer pool and make garbage.</summary>
     private const int ReadAheadBytes = 64 << 10;
 
@@ -55,7 +58,7 @@ internal sealed record HttpLimits
     public void Apply(KestrelServerLimits limits)
     {
         limits.MinRequestBodyDataRate = new(SlowestBytesPerSecond, TimeSpan.FromMilliseconds(UploadGraceMs));
-        limits.MaxRequestLineSize = 64 << 10; // queries come percent-encoded in the URL
+        limits.MaxRequestLineSize = RequestLineBytes;
     }
 
     /// <summary>The transport that enforces <see cref="MaxConnections"/>.</summary>

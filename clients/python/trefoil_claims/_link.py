@@ -31,7 +31,10 @@ def problem(status: int, body: bytes, where: str) -> ClaimError:
         field = f" ({found['field']})" if "field" in found else ""
         return ClaimError(status, found["code"], f"{where}: {found['code']}{field}: {found['detail']}")
     except (ValueError, KeyError, TypeError):
-        return ClaimError(status, "", f"{where}: status {status}; is it the api_port of a Trefoil node?")
+        hint = "is it the api_port of a Trefoil node?"
+        if status == 414:
+            hint = "the URL is too long: name fewer agents in trust, or raise the limit of a proxy on the way"
+        return ClaimError(status, "", f"{where}: status {status}; {hint}")
 
 
 def parse_token(token: str | None) -> tuple[int, int, str]:

@@ -16,7 +16,10 @@ export function problem(status: number, body: string, where: string): ClaimError
   } catch {
     // A proxy's error page.
   }
-  return new ClaimError(status, "", `${where}: status ${status}; is it the api_port of a Trefoil node?`);
+  const hint = status === 414
+    ? "the URL is too long: name fewer agents in trust, or raise the limit of a proxy on the way"
+    : "is it the api_port of a Trefoil node?";
+  return new ClaimError(status, "", `${where}: status ${status}; ${hint}`);
 }
 
 /** A session token is milliseconds-counter-node. */

@@ -42,6 +42,7 @@ internal sealed class RequestTarget
             return null;
         }
 
+        var names = new HashSet<string>();
         foreach (var part in raw[(question + 1)..].Split('&'))
         {
             var equals = part.IndexOf('=', StringComparison.Ordinal);
@@ -52,7 +53,7 @@ internal sealed class RequestTarget
             }
 
             Decode(equals < 0 ? "" : part[(equals + 1)..], form: true, out value);
-            if (target._parameters.Exists(known => known.Name == name.ToString()))
+            if (!names.Add(name.ToString()))
             {
                 return new Invalid(RefusalCodes.DuplicateParameter, "?" + name, $"the parameter {name} is given twice");
             }

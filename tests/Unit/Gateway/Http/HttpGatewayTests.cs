@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Trefoil.Assertions.Lenses;
 using Trefoil.Gateway.Http;
 using Trefoil.Unit.Testing;
 using Xunit;
@@ -29,6 +30,18 @@ public sealed class HttpGatewayTests
         Assert.Contains($"\r\nX-Request-Id: {answer.Headers.GetValues("X-Request-Id").Single()}\r\n", heard, StringComparison.OrdinalIgnoreCase);
         Assert.Matches("\r\ntraceparent: 00-[0-9a-f]{32}-[0-9a-f]{16}-00\r\n", heard);
         Assert.Matches(@"\r\nX-Request-Timeout: 5\.000\r\n", heard);
+    }
+
+    [Fact]
+    public async Task A_query_may_name_as_many_agents_as_trust_allows()
+    {
+        await using var node = new ScriptedApi(_ => ScriptedApi.Answer("200 OK"));
+        await using var gateway = await ServedGateway.StartAsync([node.Port]);
+        var trust = string.Join(',', Enumerable.Range(0, AgentTrust.MaxAgents).Select(i => $"{i:x64}:0.500000"));
+
+        using var answer = await gateway.GetAsync($"/v1/query?subject=a&trust={Uri.EscapeDataString(trust)}");
+
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
     }
 
     [Fact]

@@ -110,7 +110,7 @@ internal sealed partial class ScriptedApi : IAsyncDisposable
 
     private static bool IsWhole(StringBuilder request)
     {
-        var beginning = request.ToString(0, Math.Min(request.Length, 4096));
+        var beginning = request.ToString(0, Math.Min(request.Length, 128 << 10));
         var head = beginning.IndexOf("\r\n\r\n", StringComparison.Ordinal);
         if (head >= 0 && beginning.Contains("Transfer-Encoding: chunked", StringComparison.OrdinalIgnoreCase))
         {
