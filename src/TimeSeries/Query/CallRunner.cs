@@ -9,10 +9,12 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     private readonly bool _isSelector = plan.Calls.Count == 1 && Functions.IsSelector(plan.Calls[0].Name);
 
     private readonly Lease _scratch = new(budget);
+    private readonly Dictionary<ReadKey, PointRead> _known = [];
     private IReadOnlyList<PointRead>? _reads;
     private PartialWindows? _partials;
 
     /// <summary>What each call reads, in the order of the plan's calls.</summary>
+    /// <remarks>Calls that need the same share one read, so that other nodes send its points once.</remarks>
     public IReadOnlyList<PointRead> Reads => _reads ??= [.. plan.Calls.Select(ReadOf)];
 
     public void Dispose() => _scratch.Dispose();
@@ -100,7 +102,7 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
     }
 
     /// <summary>What the innermost function of a call reads: over the times that those around it make wider.</summary>
-    private PointRead ReadOf(Expression.Call call, int index)
+    private PointRead ReadOf(Expression.Call call)
     {
         var over = Functions.IsStream(call.Name) && call.Name != "cumulative_sum" ? Widen(windows) : windows;
         var needed = FirstRows.InputOf(call, FirstRows.Of(plan.Paging));
@@ -114,16 +116,26 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
         // Partial answers have no texts, and no other columns of the point that they choose.
         var field = (Expression.Reference)call.Arguments[0];
         var addsUp = PartialWindows.Has(call.Name) && plan.References.Count == 0 && !plan.HasSubqueries && (call.Name == "count" || field.Type != DataType.String);
-        var request = new ReadRequest([field, .. plan.References], hasDriver: true, plan.Condition, budget);
         var isOfPoints = Functions.IsStream(call.Name);
         var hasMoreWindows = over.HasInterval && (over.Count == 0 || over.Count > needed);
-        return new PointRead(index, request, over)
+        var key = new ReadKey(
+            field, over.From, over.To,
+            Function: addsUp ? call.Name : "",
+            End: call.Name is "first" or "last" && !over.HasInterval ? call.Name : "",
+            MaxRows: isOfPoints && !plan.HasSubqueries ? needed : 0, // several rows of a subquery may have one time
+            MaxWindows: !isOfPoints && hasMoreWindows ? needed : 0);
+        if (_known.TryGetValue(key, out var known))
         {
-            // Unlike the points of a series, several rows of a subquery may have one time.
-            MaxRows = isOfPoints && !plan.HasSubqueries ? needed : 0,
-            MaxWindows = !isOfPoints && hasMoreWindows ? needed : 0,
-            Function = addsUp ? call.Name : "",
-            End = call.Name is "first" or "last" && !over.HasInterval ? call.Name : "",
+            return known;
+        }
+
+        var request = new ReadRequest([field, .. plan.References], hasDriver: true, plan.Condition, budget);
+        return _known[key] = new PointRead(_known.Count, request, over)
+        {
+            Function = key.Function,
+            End = key.End,
+            MaxRows = key.MaxRows,
+            MaxWindows = key.MaxWindows,
         };
     }
 
@@ -225,4 +237,8 @@ internal sealed class CallRunner(SelectPlan plan, Windows windows, Budget budget
 
         return moved;
     }
+
+    /// <summary>All in which the reads of one plan can differ.</summary>
+    private sealed record ReadKey(
+        Expression.Reference Field, long From, long To, string Function, string End, long MaxRows, long MaxWindows);
 }

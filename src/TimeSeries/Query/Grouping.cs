@@ -10,6 +10,7 @@ internal sealed class Grouping(IPoints points, Budget budget)
     /// <param name="reads">All that will be read of each group.</param>
     public IEnumerable<Group> Groups(SelectPlan plan, IReadOnlyList<string> tags, Windows windows, IReadOnlyList<PointRead> reads)
     {
+        reads = [.. reads.DistinctBy(read => read.Index)];
         GroupRequest Request(IReadOnlyList<PlannedSource> sources) =>
             new([.. sources.Select(source => ((PlannedSource.Points)source).Measurement)], plan.Condition, tags, reads) { Paging = plan.Paging, Descending = plan.Descending };
         if (!plan.HasSubqueries)

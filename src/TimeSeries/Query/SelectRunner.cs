@@ -90,7 +90,8 @@ internal sealed class SelectRunner(SelectPlan plan, IPoints points, Budget budge
     /// <summary>The groups in which any of the reads finds a point in the range. It reads one point of each series.</summary>
     private IEnumerable<Group> GroupsWithPoints(IReadOnlyList<string> tags, Windows windows, IEnumerable<PointRead> reads)
     {
-        var probes = reads.Select((read, i) => new PointRead(i, read.Request, windows) { End = "first" }).ToList();
+        var probes = reads.DistinctBy(read => read.Index)
+            .Select((read, i) => new PointRead(i, read.Request, windows) { End = "first" }).ToList();
         return _grouping.Groups(plan, tags, windows, probes).Where(group => probes.Exists(probe =>
             group.Sources.Exists(source => source.Pages(probe, new RowTable(probe.Request.Width)).Any())));
     }

@@ -1,5 +1,9 @@
+using System.Collections.Concurrent;
+using Trefoil.Sharding;
+using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Query;
+using Trefoil.Unit.TimeSeries.Gather;
 using Xunit;
 
 namespace Trefoil.Unit.TimeSeries.Query;
@@ -17,5 +21,22 @@ public sealed class GroupTests
         var own = group.ByRead()(new PointRead(1, request, new(0, 0, null, 0, 9)));
 
         Assert.Equal([group.Sources[1], group.Sources[4]], own.Sources);
+    }
+
+    [Fact]
+    public void Functions_of_the_same_points_ask_the_nodes_for_them_once()
+    {
+        const string Query = "SELECT percentile(v, 50), median(w), percentile(v, 90), sum(v), stddev(v) FROM m";
+        using var cluster = new AskedCluster(new ShardPlacement(new ShardingStrategy.BySeries(), 3), shard => [shard]);
+        cluster.Write(Enumerable.Range(0, 10).Select(i => $"m,h={i} v={i},w={-i} {i}"));
+        var reads = new ConcurrentBag<int>();
+        cluster.Said = (_, question, parts) =>
+        {
+            reads.Add(question.Groups?.Reads.Count ?? 0);
+            return parts;
+        };
+
+        Assert.Equal(cluster.Whole.Ask(Query), cluster[0].Ask(Query));
+        Assert.Equal(3, reads.Max());
     }
 }
