@@ -18,7 +18,7 @@ internal sealed class IdleRule
     private const long MaxIdleAllocation = 4 << 20;
     private const int SamplesUntilIdle = 3;
 
-    /// <summary>Ten minutes, so that work which comes in bursts does not have to get its memory back for each.</summary>
+    /// <summary>Ten minutes, so that work in bursts does not have to get its memory back for each.</summary>
     private const int SamplesBetweenFull = 60;
 
     /// <summary>A request that arrives during a full collection waits for all live objects to be moved.</summary>

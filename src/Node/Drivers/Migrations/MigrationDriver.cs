@@ -10,7 +10,7 @@ using Trefoil.Storage.Files;
 
 namespace Trefoil.Node.Drivers.Migrations;
 
-/// <summary>The thread that owns a <see cref="MigrationNode"/>. It ends while no migration concerns this node.</summary>
+/// <summary>The thread that owns a <see cref="MigrationNode"/>. It exists only while it has work.</summary>
 /// <remarks>A thread of its own and not replication's: copying slots is bulk work, and acknowledgements may not wait for it.</remarks>
 internal sealed class MigrationDriver : IDisposable, IMigrationPort
 {
