@@ -21,6 +21,7 @@ from ts_nodes import requests_per_second
 
 NATIVE, READY_TO_RUN = "native", "R2R"
 LEAST_RATIO, MOST_IDLE_CPU_SECONDS, MOST_IDLE_MIB = 0.95, 2, 90
+MOST_IDLE_PRIVATE_MIB, MOST_IDLE_THREADS = 45, 40
 WARM_ROUNDS, KEYS = 3, 100_000
 
 Workload = Callable[[list[Node], int], float]  # The rate of a cluster in a numbered round.
@@ -87,16 +88,25 @@ def compare(what: str, workload: Workload, clusters: dict[str, list[Node]], roun
     return Row(f"{what}, per second", rates, ratio, f">= {LEAST_RATIO}", ratio >= LEAST_RATIO)
 
 
+def status(node: Node, name: str) -> int:
+    """A figure of the process, in the kernel's unit: KiB for memory."""
+    lines = Path(f"/proc/{node.process.pid}/status").read_text().splitlines()
+    return next(int(line.split()[1]) for line in lines if line.startswith(f"{name}:"))
+
+
 def idle(programs: dict[str, str]) -> list[Row]:
     """The highest figures among three nodes, a minute after their start."""
-    cpu, resident = {}, {}
+    cpu, resident, private, threads = {}, {}, {}, {}
     for name, program in programs.items():
         until = time.monotonic() + 60
         with cluster(program) as nodes:
             time.sleep(max(0, until - time.monotonic()))
             cpu[name] = max(node.cpu_seconds() for node in nodes)
             resident[name] = max(node.rss() for node in nodes) / MIB
-    targets = [("CPU of the first minute, s", cpu, MOST_IDLE_CPU_SECONDS), ("resident, MiB", resident, MOST_IDLE_MIB)]
+            private[name] = max(status(node, "RssAnon") for node in nodes) / 1024
+            threads[name] = float(max(status(node, "Threads") for node in nodes))
+    targets = [("CPU of the first minute, s", cpu, MOST_IDLE_CPU_SECONDS), ("resident, MiB", resident, MOST_IDLE_MIB),
+               ("private, MiB", private, MOST_IDLE_PRIVATE_MIB), ("threads", threads, MOST_IDLE_THREADS)]
     return [Row(what, figures, figures[NATIVE] / figures[READY_TO_RUN], f"native <= {most}", figures[NATIVE] <= most)
             for what, figures, most in targets]
 
