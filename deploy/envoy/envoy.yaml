@@ -24,7 +24,7 @@ static_resources:
                 stat_prefix: api
                 use_remote_address: true # appends the client to X-Forwarded-For
                 preserve_external_request_id: true
-                max_request_headers_kb: 80 # holds the nodes' longest request line, 64 KiB
+                max_request_headers_kb: 144 # holds the nodes' longest request line, 128 KiB
                 request_headers_timeout: 10s
                 stream_idle_timeout: 310s # more than query_timeout; both ports serve /query
                 http_filters: &router
@@ -79,7 +79,7 @@ static_resources:
                 stat_prefix: influx
                 use_remote_address: true
                 preserve_external_request_id: true
-                max_request_headers_kb: 80
+                max_request_headers_kb: 144
                 request_headers_timeout: 10s
                 stream_idle_timeout: 310s
                 http_filters: *router
