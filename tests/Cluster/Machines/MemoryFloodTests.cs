@@ -15,8 +15,10 @@ public sealed class MemoryFloodTests
     private static readonly string Value = new('x', 200_000);
     private readonly ConcurrentDictionary<string, bool> _seen = [];
 
-    [Fact]
-    public async Task No_node_ends_and_all_start_again()
+    [Theory]
+    [InlineData(1, 5000)]
+    [InlineData(3, 20_000)]
+    public async Task No_node_ends_and_all_start_again(int textWriters, int textsPerWrite)
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3);
         nodes.All.ForEach(node => node.Variables["DOTNET_GCHeapHardLimit"] = "0x30000000");
@@ -33,9 +35,8 @@ public sealed class MemoryFloodTests
             SetAsync,
             (node, turn) => WriteAsync(node, Range(50_000).Select(n => $"pods{turn},pod={turn}-{n} v=1 1")),
             (node, turn) => WriteAsync(node, Range(20_000).Select(n => $"m{turn}x{n} v=1 1")),
-            WriteTextsAsync,
-            WriteTextsAsync,
-            WriteTextsAsync,
+            .. Enumerable.Repeat<Func<SeededNode, int, Task>>(
+                (node, turn) => WriteTextsAsync(node, turn, textsPerWrite), textWriters),
             ClaimAsync,
             (node, turn) => NodeCalls.GetAsync($"{node.Influx}/query?db=d&q=SELECT+count(v)+FROM+/pods/+GROUP+BY+*"),
         ];
@@ -80,8 +81,8 @@ public sealed class MemoryFloodTests
         See("keys are refused", reply.StartsWith("OOM", StringComparison.Ordinal));
     }
 
-    private Task<int> WriteTextsAsync(SeededNode node, int turn) =>
-        WriteAsync(node, Range(20_000).Select(n => $"texts,n={n % 10} s=\"{n}{Value[..1000]}\" {turn}{n:00000}"));
+    private Task<int> WriteTextsAsync(SeededNode node, int turn, int count) =>
+        WriteAsync(node, Range(count).Select(n => $"texts,n={n % 10} s=\"{n}{Value[..1000]}\" {turn}{n:00000}"));
 
     private async Task ClaimAsync(SeededNode node, int turn)
     {
