@@ -66,6 +66,9 @@ internal static class FeatureLevel
     /// <summary>A small group of points stores its versions in the block of its times.</summary>
     public const int InlineVersions = 6;
 
+    /// <summary>A query with LIMIT asks other nodes only for the first intervals of each series.</summary>
+    public const int LimitedWindows = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

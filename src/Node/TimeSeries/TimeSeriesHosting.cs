@@ -10,6 +10,7 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Rpc.Barriers;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
@@ -299,6 +300,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
             PrefersSelf = true,
             Barriers = _barriers,
             Running = _parts.Running,
+            MayLimitWindows = () => node.Level >= FeatureLevel.LimitedWindows,
         };
         Peers = new SchemaPeers(_calls, shards, clock.Observe, node.Time) { Barriers = _barriers };
         return new(_barriers, gatherer, Peers);

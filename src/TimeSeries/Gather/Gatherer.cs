@@ -38,6 +38,9 @@ internal sealed class Gatherer
 
     internal required BarrierDriver Barriers { get; init; }
 
+    /// <summary>Whether the feature level allows sending <see cref="PointRead.MaxWindows"/>.</summary>
+    internal required Func<bool> MayLimitWindows { get; init; }
+
     /// <summary>The queries that this node coordinates.</summary>
     internal required RunningQueries Running { get; init; }
 
@@ -95,6 +98,13 @@ internal sealed class Gatherer
         return new GatheredPoints(reader, budget, map.Placement, owners, (question, shards, isOptional) =>
         {
             question.Placement = PlacementCodec.Describe(map.Placement);
+            if (question.Groups is { } groups && !MayLimitWindows())
+            {
+                foreach (var read in groups.Reads)
+                {
+                    read.MaxWindows = 0;
+                }
+            }
 
             if (question.CalculateSize() > GrpcFrame.MaxMessageBytes - (64 << 10)) // room for the shards
             {

@@ -35,6 +35,7 @@ internal static class OneNode
         {
             Barriers = Barriers,
             Running = Gatherer.NewRunning(() => Lone, time),
+            MayLimitWindows = () => true,
         };
         return new(Barriers, gatherer, new(Unused, () => Lone, _ => { }, time) { Barriers = Barriers });
     }

@@ -40,6 +40,7 @@ internal sealed class AskedCluster : IDisposable
                 PrefersSelf = prefersSelf,
                 Barriers = OneNode.Barriers,
                 Running = Gatherer.NewRunning(() => router, TimeProvider.System),
+                MayLimitWindows = () => Level >= FeatureLevel.LimitedWindows,
             };
             _stores[node] = new AskedStore(limits, placement: placement, cluster: _ => Gather());
         }
@@ -48,6 +49,8 @@ internal sealed class AskedCluster : IDisposable
     }
 
     public IReadOnlyList<NodeId> Nodes { get; }
+
+    public int Level { get; init; } = FeatureLevel.Newest;
 
     /// <summary>Has all points.</summary>
     public AskedStore Whole { get; }

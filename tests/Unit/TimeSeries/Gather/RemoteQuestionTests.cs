@@ -93,6 +93,7 @@ public sealed class RemoteQuestionTests
         {
             Barriers = OneNode.Barriers,
             Running = parts.Running,
+            MayLimitWindows = () => true,
         };
 
         ShardRouter Map() => Router(Nodes[0], world.Peer);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
@@ -76,6 +77,25 @@ public sealed class LimitCostTests
             Assert.Equal(expected, Rows(cluster[round % 3], limited, 0, int.MaxValue).Prepend(limited));
             Assert.Equal(expected, Rows(cluster.Whole, limited, 0, int.MaxValue).Prepend(limited));
         }
+    }
+
+    [Theory]
+    [InlineData(5, 0)]
+    [InlineData(6, 2)]
+    public void Other_nodes_are_told_of_the_limit_from_level_6(int level, long expected)
+    {
+        const string Query = "SELECT sum(v) FROM m WHERE time >= 0 AND time < 280 GROUP BY time(10ns) LIMIT 2";
+        using var cluster = new AskedCluster(Placement, shard => [shard % 3]) { Level = level };
+        cluster.Write(Points(new Prng(7)));
+        var sent = new ConcurrentBag<long>();
+        cluster.Said = (_, question, parts) =>
+        {
+            question.Groups?.Reads.ToList().ForEach(read => sent.Add(read.MaxWindows));
+            return parts;
+        };
+
+        Assert.Equal(cluster.Whole.Ask(Query), cluster[0].Ask(Query));
+        Assert.Equal([expected], sent.Distinct());
     }
 
     [Fact]
