@@ -185,6 +185,12 @@ internal sealed class WriteCoordinator
             return refused;
         }
 
+        var reserved = _service.Store.Memory.Reserve();
+        if (!reserved.TryAdd(bytes))
+        {
+            return Prepare(request); // Concurrent writes have taken the room, so fewer fields fit.
+        }
+
         return PendingWrite.After(
             KeepAsync(),
             result => result is ChangeResult.Refused(var error)
@@ -193,8 +199,7 @@ internal sealed class WriteCoordinator
 
         async Task<ChangeResult> KeepAsync()
         {
-            using var reserved = _service.Store.Memory.Reserve();
-            reserved.Add(bytes);
+            using var held = reserved;
             return await _service.ChangeAsync(new StoreChange.KeepFields(request.Database, request.Policy, fields));
         }
     }

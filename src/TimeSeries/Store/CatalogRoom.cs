@@ -11,7 +11,8 @@ internal sealed class CatalogRoom(Catalog catalog, IStoreHost host)
 
     public long Limit => host.CatalogLimit;
 
-    public long Free => Math.Max(0, Limit - Used - Interlocked.Read(ref _reserved));
+    /// <remarks>Reservations are read first, because a write gives its own back after it has become used.</remarks>
+    public long Free => Math.Max(0, -Interlocked.Read(ref _reserved) + Limit - Used);
 
     /// <summary>Why a point is refused that does not fit.</summary>
     public string Refusal =>
@@ -25,26 +26,25 @@ internal sealed class CatalogRoom(Catalog catalog, IStoreHost host)
     {
         private long _bytes;
 
-        public void Add(long bytes)
-        {
-            Interlocked.Add(ref _bytes, bytes);
-            Interlocked.Add(ref room._reserved, bytes);
-        }
+        /// <summary>False, and nothing is reserved, if other writes have taken the room meanwhile.</summary>
+        public bool TryAdd(long bytes) => bytes == 0 || TryAdd(bytes, weight: 1);
 
         /// <summary>Reserves an upper bound, if all reservations then take at most a third of the room.</summary>
         /// <remarks>The rest is for writes that are counted exactly, and for those of other coordinators.</remarks>
-        public bool TryAddBound(long bytes)
-        {
-            Add(bytes);
-            if (3 * Interlocked.Read(ref room._reserved) <= room.Limit - room.Used)
-            {
-                return true;
-            }
-
-            Add(-bytes);
-            return false;
-        }
+        public bool TryAddBound(long bytes) => TryAdd(bytes, weight: 3);
 
         public void Dispose() => Interlocked.Add(ref room._reserved, -Interlocked.Exchange(ref _bytes, 0));
+
+        private bool TryAdd(long bytes, int weight)
+        {
+            if (weight * Interlocked.Add(ref room._reserved, bytes) > room.Limit - room.Used)
+            {
+                Interlocked.Add(ref room._reserved, -bytes);
+                return false;
+            }
+
+            Interlocked.Add(ref _bytes, bytes);
+            return true;
+        }
     }
 }

@@ -216,8 +216,8 @@ internal sealed class TimeSeriesStore : IDisposable
     {
         var (check, target) = (new LimitCheck(_catalog, _options, Memory), Find(database, policy, out _));
         List<PointRefusal>[] refusals = [.. batches.Select(batch => target is null ? [] : check.Admit(target, batch))];
-        reserved?.Add(check.AdmittedBytes);
-        return refusals;
+        var hasLostRoom = reserved?.TryAdd(check.AdmittedBytes) == false;
+        return hasLostRoom ? Admit(database, policy, batches, reserved) : refusals;
     }
 
     /// <summary>Whether the batches exceed a limit on series or tag values that flushes may make room under.</summary>
