@@ -83,6 +83,7 @@ internal sealed class BatchStage(Catalog catalog)
     {
         if (!reader.MoveNext())
         {
+            _series.AsSpan(0, _seriesCount).Clear(); // They would keep a compacted table alive.
             (_seriesCount, _shapeCount) = (0, 0);
             return false;
         }
@@ -95,7 +96,8 @@ internal sealed class BatchStage(Catalog catalog)
             }
 
             var id = SeriesKey.IdOf(reader.NewSeries);
-            var series = policy.Series.Find(reader.NewSeries, id, catalog.ShardOf(reader.NewSeries, id, reader.Time));
+            var shard = catalog.ShardOf(reader.NewSeries, id, reader.Time);
+            var series = catalog.Series.Find(policy, reader.NewSeries, id, shard);
             _series[_seriesCount++] = new NamedSeries(series, id, reader.NewSeriesAt, reader.NewSeries.Length);
         }
 
@@ -121,12 +123,12 @@ internal sealed class BatchStage(Catalog catalog)
             Follow(ref reader, ref named, intake.Policy);
         }
 
-        if ((named.Series is null || named.Series.Measurement != shape.Of) && !Resolve(ref reader, ref named, ref shape, intake))
+        if ((shape.Of is null || named.Series?.Measurement != shape.Of) && !Resolve(ref reader, ref named, ref shape, intake))
         {
             return false;
         }
 
-        var series = named.Series!;
+        var series = named.Series!.Value;
         _times = _times.Union(new(reader.Time, reader.Time));
         var mayLose = catalog.KeepsVersions && !catalog.FrontOf(series).Take(intake.Version, intake.Lsn, reader.Time);
         if (mayLose && intake.Late is { } late)
@@ -146,7 +148,7 @@ internal sealed class BatchStage(Catalog catalog)
         var shard = catalog.ShardOf(key, named.Id, reader.Time);
         if (named.Series?.Shard != shard)
         {
-            named = named with { Series = policy.Series.Find(key, named.Id, shard) };
+            named = named with { Series = catalog.Series.Find(policy, key, named.Id, shard) };
         }
     }
 
@@ -168,7 +170,7 @@ internal sealed class BatchStage(Catalog catalog)
         }
 
         named = named with { Series = named.Series ?? catalog.Create(policy, key, named.Id, shard, intake.Lsn) };
-        measurement = named.Series.Measurement;
+        measurement = named.Series.Value.Measurement;
         shape = shape with { Of = measurement, Number = intake.Memtable.NumberOf(measurement, fields) };
         return true;
     }

@@ -15,13 +15,12 @@ namespace Trefoil.TimeSeries.Store;
 internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartitioned)
 {
     private readonly Dictionary<uint, Policy> _policies = []; // looked up, never walked
-    private readonly SeriesNumbers _series = new();
     private readonly Queue<int> _unmeasured = new();
     private readonly List<Series> _created = [];
     private readonly List<Series> _dropped = [];
     private readonly List<Measurement> _removed = [];
-    private readonly KeyChunks _keys = new();
     private Database[] _databases = [];
+    private volatile SeriesTable _series = new();
     private ulong _loadedVersion;
     private volatile IndexEpoch _epoch = new(firstSeries: 1);
     private ColdReader? _cold;
@@ -53,13 +52,13 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     public uint NextPolicy { get; private set; } = 1;
 
     /// <summary>Series made, or written to after they were cold, since the last <see cref="Saved"/>, and still there.</summary>
-    public IEnumerable<Series> Created => _created.Where(series => series.Until == ulong.MaxValue);
+    public IEnumerable<Series> Created => _created.Where(series => series.IsLive);
 
     /// <summary>How many were made since, dropped or not.</summary>
     public int NewSeries => _created.Count;
 
-    /// <summary>Called on the writer's thread for each series that comes into memory.</summary>
-    public Action? SeriesAdded { get; set; }
+    /// <summary>Those in memory.</summary>
+    public SeriesTable Series => _series;
 
     /// <summary>Series dropped since.</summary>
     public IReadOnlyList<Series> Dropped => _dropped;
@@ -80,7 +79,7 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     {
         get
         {
-            var bytes = Registers.Bytes;
+            var bytes = Registers.Bytes + _series.Bytes;
             foreach (var database in Volatile.Read(ref _databases))
             {
                 bytes += database.Bytes;
@@ -98,12 +97,12 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
 
     /// <summary>The series that a record writes to. A cold one returns to memory.</summary>
     public Series? FindSeries(Policy policy, ReadOnlySpan<byte> key, ulong id, int shard, ulong lsn) =>
-        policy.Series.Find(key, id, shard)
+        _series.Find(policy, key, id, shard)
         ?? (policy.MayHaveCold && Cold.Find(policy, key, shard) is { } cold ? InMemory(cold, lsn) : null);
 
     /// <summary>Whether the series exists in any shard.</summary>
     public bool HasSeries(Policy policy, ReadOnlySpan<byte> key, ulong id) =>
-        policy.Series.Find(key, id) is not null || (policy.MayHaveCold && Cold.HasInAnyShard(policy, key));
+        _series.Find(policy, key, id) is not null || (policy.MayHaveCold && Cold.HasInAnyShard(policy, key));
 
     /// <summary>The shard of a point of the series with this key and id.</summary>
     public int ShardOf(ReadOnlySpan<byte> key, ulong id, long timeNs) => Placement?.ShardOf(Hash64.Of(SeriesKey.MeasurementOf(key)), id, timeNs) ?? 0;
@@ -111,11 +110,15 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     /// <summary>Makes a series of a measurement whose fields are known already.</summary>
     public Series Create(Policy policy, ReadOnlySpan<byte> key, ulong id, int shard, ulong lsn)
     {
-        policy.Series.Count += HasOtherPart(policy, key, id) ? 0 : 1;
-        var series = Add(policy, NextSeries++, key, id, shard, lsn);
-        series.Know(TimeBounds.None);
-        series.LastGroup = default(GroupExtent);
-        series.Front = KeepsVersions ? new SeriesFront(0, knowsLast: true) : null;
+        policy.SeriesCount += HasOtherPart(policy, key, id) ? 0 : 1;
+        var state = SeriesState.Of(NextSeries++, shard, lsn) with { KnowsBounds = true, LastGroupRows = 0 };
+        if (KeepsVersions)
+        {
+            state.Front.Begin(version: 0);
+            state.Front.Know(long.MinValue);
+        }
+
+        var series = Add(policy, key, id, state);
         _created.Add(series);
         return series;
     }
@@ -124,7 +127,16 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     public void Reach(ulong version) => HighestVersion = Math.Max(HighestVersion, version);
 
     /// <summary>How far a series has come: of one that was loaded from disk no more is known than of the store.</summary>
-    public SeriesFront FrontOf(Series series) => series.Front ??= new SeriesFront(_loadedVersion, knowsLast: false);
+    public ref SeriesFront FrontOf(Series series)
+    {
+        ref var front = ref series.Front;
+        if (!front.HasBegun)
+        {
+            front.Begin(_loadedVersion);
+        }
+
+        return ref front;
+    }
 
     /// <summary>Takes in a series that was saved; they come in the order of their numbers.</summary>
     /// <param name="policy">Where it is.</param>
@@ -134,8 +146,8 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     public void Load(Policy policy, int number, ReadOnlySpan<byte> key, int? shard)
     {
         var id = SeriesKey.IdOf(key);
-        policy.Series.Count += SplitsSeries && policy.Series.Find(key, id) is not null ? 0 : 1;
-        Add(policy, number, key, id, shard ?? ShardOf(key, id, 0), lsn: 0).WasLoaded = true;
+        policy.SeriesCount += SplitsSeries && _series.Find(policy, key, id) is not null ? 0 : 1;
+        Add(policy, key, id, SeriesState.Of(number, shard ?? ShardOf(key, id, 0), since: 0) with { WasLoaded = true });
         _unmeasured.Enqueue(number);
     }
 
@@ -184,9 +196,12 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
         _loadedVersion = evicted.Length > 0 ? HighestVersion : _loadedVersion;
         foreach (var group in evicted.GroupBy(series => series.Measurement))
         {
-            group.Key.Forget(group.Count(series => Unlink(series, lsn)));
+            Forget(group.Key, group.Count(series => Unlink(series, lsn)));
         }
     }
+
+    /// <summary>Frees the memory of removed series. The memtable must be empty, and no flush may have started.</summary>
+    public void Compact() => _series = _series.Compacted();
 
     /// <summary>The ordered store has all that was <see cref="Saved"/>.</summary>
     public void Flushed() => (_epoch, _cold) = (_epoch.Last, null);
@@ -280,7 +295,7 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     {
         if (_series.Find(found.Number) is not { } series)
         {
-            series = Add(found.Measurement.Policy, found.Number, found.Key, found.Id, found.Shard, lsn);
+            series = Add(found.Measurement.Policy, found.Key, found.Id, SeriesState.Of(found.Number, found.Shard, lsn));
             series.Know(found.Bounds);
             series.IsInColdIndex = true;
             _created.Add(series);
@@ -289,32 +304,38 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
         return series;
     }
 
-    /// <summary>Ends a series object. False if it was read from the cold index, and so was in no table.</summary>
+    /// <summary>Ends a series. False if it was read from the cold index, and so was in no table.</summary>
     private bool Unlink(Series series, ulong lsn)
     {
+        var isInMemory = _series.Find(series.Number) == series;
         series.Drop(lsn);
-        if (_series.Find(series.Number) != series)
+        if (isInMemory)
         {
-            return false;
+            _series.Remove(series);
         }
 
-        series.Measurement.Policy.Series.Remove(series);
-        _series.Remove(series);
-        return true;
+        return isInMemory;
     }
 
-    private Series Add(Policy policy, int number, ReadOnlySpan<byte> key, ulong id, int shard, ulong lsn)
+    /// <summary>So many series have left memory. The index forgets them once they are more than those that stay.</summary>
+    private void Forget(Measurement measurement, int count)
+    {
+        measurement.LiveSeries -= count;
+        measurement.Policy.LiveSeries -= count;
+        if (_series.IndexOf(measurement).All.Count > 2L * measurement.LiveSeries)
+        {
+            _series.Reindex(measurement);
+        }
+    }
+
+    private Series Add(Policy policy, ReadOnlySpan<byte> key, ulong id, in SeriesState state)
     {
         var name = SeriesKey.MeasurementOf(key);
         var measurement = policy.Find(name) ?? policy.Take(Encoding.UTF8.GetString(name));
-        var series = new Series(number, measurement, _keys.Add(key), id, shard, lsn);
-        IdleShards.Remove(shard);
-        policy.Series.Add(series);
-        measurement.Add(series);
-        policy.Database.MostTagValues = Math.Max(policy.Database.MostTagValues, measurement.Index.MostValues);
-        _series.Add(series);
-        SeriesAdded?.Invoke();
-        return series;
+        IdleShards.Remove(state.Shard);
+        measurement.LiveSeries++;
+        policy.LiveSeries++;
+        return _series.Add(measurement, key, id, state);
     }
 
     private void Keep(Database database, CatalogRecord.KeepPolicy record)
@@ -342,7 +363,7 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
             Forget(measurement);
         }
 
-        Drop([.. policy.Series.All()], lsn);
+        Drop([.. _series.In(policy)], lsn);
         if (isPartitioned())
         {
             _removed.AddRange(policy.Measurements); // They stay in the policy, for readers that have begun.
@@ -360,7 +381,7 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     {
         foreach (var group in dropped.GroupBy(series => series.Measurement))
         {
-            group.Key.Forget(group.Count(series => Drop(series, lsn)));
+            Forget(group.Key, group.Count(series => Drop(series, lsn)));
             group.Key.Cold = group.Key.Cold.Without(group);
             if (group.Key is { IsEmpty: true, IsAgreed: false })
             {
@@ -380,7 +401,7 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
             _epoch.Last.Drop(series);
         }
 
-        policy.Series.Count -= HasOtherPart(policy, series.Key, series.Id) ? 0 : 1;
+        policy.SeriesCount -= HasOtherPart(policy, series.Key, series.Id) ? 0 : 1;
         return wasInMemory;
     }
 

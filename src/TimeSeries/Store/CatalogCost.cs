@@ -4,8 +4,14 @@ namespace Trefoil.TimeSeries.Store;
 /// <remarks>A test compares them with the real heap. Lengths are those of names or keys.</remarks>
 internal static class CatalogCost
 {
-    /// <summary>A series' place in one list. Lists double, so they are between half full and full.</summary>
-    public const int ListEntry = 12;
+    /// <summary>A series' place in one list, which has up to half as many free ones.</summary>
+    public const int ListEntry = 6;
+
+    /// <summary>A tag key or value of a measurement. Its name is part of a series' key.</summary>
+    public const int TagName = 64;
+
+    /// <summary>The index of a measurement that has series in memory.</summary>
+    public const int Index = 128;
 
     /// <summary>More than a usual series takes, even if all of its tag values are new.</summary>
     public const int LargeSeries = 4096;
@@ -14,18 +20,14 @@ internal static class CatalogCost
     private const int ShortestTag = 4;
 
     /// <summary>Without its tags' lists.</summary>
-    public static long OfSeries(int keyLength) => 200 + keyLength;
+    public static long OfSeries(int keyLength) => 130 + keyLength;
 
-    public static long OfTagKey(int length) => 290 + (2L * length);
-
-    public static long OfTagValue(int length) => 160 + (2L * length);
-
-    public static long OfMeasurement(int length) => 520 + (2L * length);
+    public static long OfMeasurement(int length) => 240 + (2L * length);
 
     /// <summary>Its name is kept as text and as UTF-8.</summary>
     public static long OfField(int length) => 110 + (3L * length);
 
     /// <summary>An upper bound for some series, if all of them and all of their tags are new.</summary>
     public static long MostOfSeries(int count, long keyBytes) =>
-        (count * OfSeries(0)) + (keyBytes * (3 + ((OfTagKey(0) + OfTagValue(0) + ListEntry) / ShortestTag)));
+        (count * (OfSeries(0) + Index + ListEntry)) + (keyBytes * (2 + (((2 * TagName) + ListEntry) / ShortestTag)));
 }

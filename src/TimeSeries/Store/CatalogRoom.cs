@@ -14,6 +14,10 @@ internal sealed class CatalogRoom(Catalog catalog, IStoreHost host)
     /// <remarks>Reservations are read first, because a write gives its own back after it has become used.</remarks>
     public long Free => Math.Max(0, -Interlocked.Read(ref _reserved) + Limit - Used);
 
+    /// <summary>Whether removed series take a third of the memory of all, or less when room is short. For the writer.</summary>
+    public bool IsWorthCompacting => catalog.Series is { DeadBytes: var dead, Bytes: var all }
+        && dead > all / (Free < dead ? 16 : 3);
+
     /// <summary>Why a point is refused that does not fit.</summary>
     public string Refusal =>
         $"no memory for new series, measurements or fields: those of this node take {Used >> 20} of {Limit >> 20} MiB, "

@@ -60,7 +60,8 @@ internal static class CatalogTables
                 value.Clear();
                 WriteFields(value, measurement);
                 batch.Put(KeyOf(key, Fields, measurement), value.Written);
-                if (measurement.IsOlderThan(before))
+                var isKnownToStore = catalog.Series.IndexOf(measurement).All.Any(series => series.IsStoredAt(before));
+                if (isKnownToStore)
                 {
                     ahead.Put(key.Written, value.Written);
                 }
@@ -144,7 +145,7 @@ internal static class CatalogTables
             }
         }
 
-        counts.ForEach(each => (catalog.Find(each.Policy) ?? throw Damaged("databases")).Series.Count = each.Series);
+        counts.ForEach(each => (catalog.Find(each.Policy) ?? throw Damaged("databases")).SeriesCount = each.Series);
         catalog.Continue(nextPolicy, nextSeries);
         AgreedTable.Load(catalog.Registers, stored);
         catalog.MarkAgreed();
@@ -194,7 +195,7 @@ internal static class CatalogTables
         foreach (var policy in policies)
         {
             writer.UInt32(policy.Number);
-            writer.Varint((ulong)policy.Series.Count);
+            writer.Varint((ulong)policy.SeriesCount);
         }
     }
 

@@ -225,7 +225,7 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read, Tim
         }
 
         Records.Add(new CatalogRecord.DropPolicy(policy.Number));
-        return new ChangeResult.Done(policy.Series.Count);
+        return new ChangeResult.Done(policy.SeriesCount);
     }
 
     private ChangeResult Drop(string name, SeriesSelector series)

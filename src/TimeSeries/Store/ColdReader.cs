@@ -7,7 +7,7 @@ using Trefoil.TimeSeries.Model;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>Reads the cold index, without the series that were dropped up to an LSN. One thread.</summary>
-/// <remarks>Each series that it gives is a new object. One that got points again is in memory too, and only there are
+/// <remarks>Each series that it gives is detached. One that got points again is in memory too, and only there are
 /// its bounds current.</remarks>
 /// <param name="stored">The ordered store, or a snapshot of it.</param>
 /// <param name="catalog">Gives policies and shards.</param>
@@ -219,7 +219,8 @@ internal sealed class ColdReader(
         }
 
         measurement = dropped?.Measurement ?? measurement ?? throw CatalogTables.Damaged("cold series");
-        var series = new Series(row.Number, measurement, row.Key.ToArray(), id, shard, since: 0) { IsInColdIndex = true };
+        var state = SeriesState.Of(row.Number, shard, since: 0) with { IsInColdIndex = true };
+        var series = new Series(measurement, row.Key.ToArray(), state);
         series.Know(row.Bounds);
         return series;
     }

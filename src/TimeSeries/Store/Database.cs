@@ -21,9 +21,9 @@ internal sealed class Database
     public Policy? Default => Volatile.Read(ref _default);
 
     /// <summary>Series of all its policies; for the writer.</summary>
-    internal int SeriesCount => Policies.Sum(policy => policy.Series.Count);
+    internal int SeriesCount => Policies.Sum(policy => policy.SeriesCount);
 
-    /// <inheritdoc cref="SeriesTable.Active"/>
+    /// <inheritdoc cref="Policy.ActiveSeries"/>
     internal int ActiveSeries
     {
         get
@@ -31,7 +31,7 @@ internal sealed class Database
             var count = 0;
             foreach (var policy in Volatile.Read(ref _policies))
             {
-                count += policy.Series.Active;
+                count += policy.ActiveSeries;
             }
 
             return count;

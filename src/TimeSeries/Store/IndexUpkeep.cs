@@ -100,7 +100,7 @@ internal sealed class IndexUpkeep
     }
 
     private static bool IsUntouched(Series series, Memtable memtable) =>
-        series.Until == ulong.MaxValue && memtable.Find(series) is null;
+        series.IsLive && memtable.Find(series) is null;
 
     private void FindIdle(Policy policy, long horizonNs)
     {
@@ -110,7 +110,7 @@ internal sealed class IndexUpkeep
         }
 
         var earliestNs = long.MaxValue;
-        foreach (var series in policy.Series.All().Where(series => series.HasBounds))
+        foreach (var series in _catalog.Series.In(policy).Where(series => series.HasBounds))
         {
             if (IsFull)
             {

@@ -1,22 +1,35 @@
+using Trefoil.TimeSeries.Model;
+
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Packs series keys into shared arrays: one each would cost 28 bytes more. For the writer only.</summary>
-/// <remarks>The chunks are small, since one series keeps its whole chunk alive.</remarks>
+/// <summary>Packs series keys into shared arrays. One thread adds, any thread reads.</summary>
 internal sealed class KeyChunks
 {
-    private const int ChunkBytes = 1024;
-    private byte[] _chunk = [];
+    private const int ChunkBytes = SeriesKey.MaxBytes;
+
+    private readonly PagedList<byte[]> _chunks = new(pageBits: 7);
+    private byte[] _last = [];
     private int _used;
 
-    public ArraySegment<byte> Add(ReadOnlySpan<byte> key)
+    public ReadOnlySpan<byte> this[KeyPlace place] => _chunks[place.Chunk].AsSpan(place.Start, place.Length);
+
+    public KeyPlace Add(ReadOnlySpan<byte> key)
     {
-        if (key.Length > _chunk.Length - _used)
+        if (key.Length > _last.Length - _used)
         {
-            (_chunk, _used) = (new byte[Math.Max(1, ChunkBytes / key.Length) * key.Length], 0);
+            // Keys of equal length fill a chunk, however long they are.
+            (_last, _used) = (new byte[ChunkBytes / key.Length * key.Length], 0);
+            _chunks.Add(_last);
         }
 
-        key.CopyTo(_chunk.AsSpan(_used));
+        key.CopyTo(_last.AsSpan(_used));
         _used += key.Length;
-        return new(_chunk, _used - key.Length, key.Length);
+        return new(_chunks.Count - 1, (ushort)(_used - key.Length), (ushort)key.Length);
     }
+}
+
+/// <summary>Where a key, or a part of it, is in the <see cref="KeyChunks"/>.</summary>
+internal readonly record struct KeyPlace(int Chunk, ushort Start, ushort Length)
+{
+    public KeyPlace Slice(int start, int length) => new(Chunk, (ushort)(Start + start), (ushort)length);
 }

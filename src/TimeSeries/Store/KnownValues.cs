@@ -9,15 +9,16 @@ namespace Trefoil.TimeSeries.Store;
 /// </remarks>
 internal sealed class KnownValues(Catalog catalog)
 {
-    private Series? _series; // of the last group
+    private (int Number, ulong Since) _series; // of the last group
     private (long FromNs, long ToNs)? _gap;
 
     /// <summary>What is left of the rows is added to the series next.</summary>
     public void RemoveFrom(RowGroup rows, Series series, Lazy<SeriesRows> stored)
     {
-        var (front, first, last) = (catalog.FrontOf(series), rows.Times[0], rows.Times[^1]);
-        var (isContinued, gap) = (series == _series, _gap);
-        (_series, _gap) = (series, null);
+        ref var front = ref catalog.FrontOf(series);
+        var (first, last) = (rows.Times[0], rows.Times[^1]);
+        var (isContinued, gap) = ((series.Number, series.Since) == _series, _gap);
+        (_series, _gap) = ((series.Number, series.Since), null);
         if (!front.KnowsLast)
         {
             front.Know(stored.Value.LastFlushedNs(series));

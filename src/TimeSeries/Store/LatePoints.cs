@@ -90,6 +90,8 @@ internal sealed class LatePoints
                 Settle(_points[i], row, intake, batch);
             }
         }
+
+        _points.Clear();
     }
 
     /// <summary>Fills <see cref="_known"/> for points of one series, in order.</summary>
@@ -107,7 +109,7 @@ internal sealed class LatePoints
 
         _known.Trim(count);
         var series = points[0].Series;
-        if (!series.Front!.KnowsLast)
+        if (!series.Front.KnowsLast)
         {
             var last = groups.Value.LastUpTo(series.Stored, long.MaxValue);
             series.Front.Know(last.Rows > 0 ? last.LastNs : long.MinValue);

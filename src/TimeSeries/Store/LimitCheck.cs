@@ -16,6 +16,7 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options, Cat
 
     // These are looked up, never walked.
     private readonly HashSet<ulong> _series = [];
+    private readonly HashSet<string> _measurements = [];
     private readonly Dictionary<(string Measurement, string Tag), HashSet<string>> _values = [];
     private readonly Dictionary<string, HashSet<string>> _fields = [];
     private Excess? _noMemory;
@@ -54,17 +55,25 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options, Cat
             return null;
         }
 
-        measurement?.CompactIndex(); // Values of dropped and cold series do not count.
+        if (measurement is not null)
+        {
+            catalog.Series.Reindex(measurement); // Values of dropped and cold series do not count.
+        }
+
         return OfTags(measurement, name, key);
     }
 
+    private TagIndex IndexOf(Measurement? measurement) =>
+        measurement is null ? default : catalog.Series.IndexOf(measurement);
+
     private Excess? OfTags(Measurement? measurement, string name, ReadOnlySpan<byte> key)
     {
+        var index = IndexOf(measurement);
         foreach (var tag in SeriesKey.TagsOf(key))
         {
             var admitted = _values.GetValueOrDefault((name, tag.Key));
-            var isKnown = measurement?.Index.Find(tag.Key, tag.Value) is not null || admitted?.Contains(tag.Value) == true;
-            var count = (measurement?.Index.CountValues(tag.Key) ?? 0) + (admitted?.Count ?? 0);
+            var isKnown = index.Find(tag.Key, tag.Value).Count > 0 || admitted?.Contains(tag.Value) == true;
+            var count = index.CountValues(tag.Key) + (admitted?.Count ?? 0);
             if (!isKnown && count >= options.MaxValuesPerTag)
             {
                 return new(
@@ -90,7 +99,7 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options, Cat
             Remember(keys, reader.NewSeriesAt, reader.NewSeries.Length);
             Remember(shapes, reader.NewShapeAt, reader.NewShape.Length);
             var key = reader.At(keys[reader.Series].At, keys[reader.Series].Length);
-            var measurement = policy.Series.Find(key, SeriesKey.IdOf(key))?.Measurement;
+            var measurement = catalog.Series.Find(policy, key, SeriesKey.IdOf(key))?.Measurement;
             if (reader.Time < policy.CutoffNs || (measurement is not null && knownShapes.Contains((measurement, reader.Shape))))
             {
                 continue;
@@ -146,17 +155,17 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options, Cat
     /// <summary>The memory that a series adds. What other admitted series have in common with it counts once.</summary>
     private long CostOf(Measurement? measurement, string name, ReadOnlySpan<byte> key)
     {
-        var bytes = CatalogCost.OfSeries(key.Length);
+        var (bytes, index) = (CatalogCost.OfSeries(key.Length) + CatalogCost.ListEntry, IndexOf(measurement));
         bytes += measurement is null ? CatalogCost.OfMeasurement(name.Length) : 0;
+        bytes += index.All.Count == 0 && !_measurements.Contains(name) ? CatalogCost.Index : 0;
         foreach (var tag in SeriesKey.TagsOf(key))
         {
             var admitted = _values.GetValueOrDefault((name, tag.Key));
-            var hasKey = admitted is not null || measurement?.Index.CountValues(tag.Key) > 0;
-            var hasValue = admitted?.Contains(tag.Value) == true
-                || measurement?.Index.Find(tag.Key, tag.Value) is not null;
+            var hasKey = admitted is not null || index.CountValues(tag.Key) > 0;
+            var hasValue = admitted?.Contains(tag.Value) == true || index.Find(tag.Key, tag.Value).Count > 0;
             bytes += CatalogCost.ListEntry;
-            bytes += hasKey ? 0 : CatalogCost.OfTagKey(tag.Key.Length);
-            bytes += hasValue ? 0 : CatalogCost.OfTagValue(tag.Value.Length);
+            bytes += hasKey ? 0 : CatalogCost.TagName;
+            bytes += hasValue ? 0 : CatalogCost.TagName;
         }
 
         return bytes;
@@ -178,7 +187,7 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options, Cat
             return excess;
         }
 
-        var isInMemory = policy.Series.Find(key, id) is not null || _series.Contains(id);
+        var isInMemory = catalog.Series.Find(policy, key, id) is not null || _series.Contains(id);
         var bytes = isInMemory ? 0 : CostOf(measurement, name, key);
         if (bytes > 0 && AdmittedBytes + bytes > _freeBytes)
         {
@@ -193,7 +202,9 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options, Cat
 
         if (!catalog.HasSeries(policy, key, id) && _series.Add(id))
         {
-            foreach (var tag in SeriesKey.TagsOf(key).Where(tag => measurement?.Index.Find(tag.Key, tag.Value) is null))
+            var index = IndexOf(measurement);
+            _measurements.Add(name);
+            foreach (var tag in SeriesKey.TagsOf(key).Where(tag => index.Find(tag.Key, tag.Value).Count == 0))
             {
                 _values.TryAdd((name, tag.Key), []);
                 _values[(name, tag.Key)].Add(tag.Value);

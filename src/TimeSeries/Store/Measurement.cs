@@ -8,7 +8,6 @@ internal sealed class Measurement
     private Field[] _byNumber = [];
     private Field[] _byName = [];
     private volatile Field[] _conflicting = [];
-    private TagIndex _index = new();
     private long _fieldBytes;
     private volatile ColdSummary _cold = ColdSummary.Empty;
 
@@ -29,13 +28,11 @@ internal sealed class Measurement
     /// <summary>The fields that have one of the <see cref="ConflictNames"/>, by name.</summary>
     internal Field[] Conflicting => _conflicting;
 
-    /// <summary>Its memory with that of its fields and series; for the writer.</summary>
-    internal long Bytes => CatalogCost.OfMeasurement(Name.Length) + _fieldBytes + _index.Bytes;
-
-    internal TagIndex Index => Volatile.Read(ref _index);
+    /// <summary>Its memory with that of its fields; for the writer.</summary>
+    internal long Bytes => CatalogCost.OfMeasurement(Name.Length) + _fieldBytes;
 
     /// <summary>Series in memory that are not dropped; for the writer.</summary>
-    internal int LiveSeries { get; private set; }
+    internal int LiveSeries { get; set; }
 
     internal ColdSummary Cold { get => _cold; set => _cold = value; }
 
@@ -58,20 +55,6 @@ internal sealed class Measurement
     {
         var fields = Volatile.Read(ref _byName);
         return IndexOf(fields, field) is >= 0 and var at ? fields[at] : null;
-    }
-
-    /// <summary>Whether it is the one that had this name at an LSN already, and none that came after a drop.</summary>
-    internal bool IsOlderThan(ulong lsn)
-    {
-        foreach (var series in _index.All.All)
-        {
-            if (series.IsStoredAt(lsn))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     /// <summary>Of two fields with one name the later one counts. The other keeps its number, and its values are in nobody's way.</summary>
@@ -106,43 +89,6 @@ internal sealed class Measurement
         {
             loser.Rename(ConflictNames.First(name, type, candidate => Find(candidate) is null));
             List(loser, [.. _byName.Where(other => other != loser)], [.. _conflicting.Where(other => other != loser)]);
-        }
-    }
-
-    internal void Add(Series series)
-    {
-        var before = _index.Bytes;
-        _index.Add(series);
-        Policy.Grow(_index.Bytes - before);
-        LiveSeries++;
-    }
-
-    /// <summary>The series are dropped or evicted already. The index forgets them when they are more than those that stay: readers skip them until then.</summary>
-    internal void Forget(int count)
-    {
-        LiveSeries -= count;
-        if (_index.All.All.Length > 2 * LiveSeries)
-        {
-            CompactIndex();
-        }
-    }
-
-    /// <summary>Leaves only the live series, and their tag values, in the index.</summary>
-    internal void CompactIndex()
-    {
-        if (_index.All.All.Length > LiveSeries)
-        {
-            var index = new TagIndex();
-            foreach (var series in _index.All.All)
-            {
-                if (series.Until == ulong.MaxValue)
-                {
-                    index.Add(series);
-                }
-            }
-
-            Policy.Grow(index.Bytes - _index.Bytes);
-            Volatile.Write(ref _index, index);
         }
     }
 

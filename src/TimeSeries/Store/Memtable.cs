@@ -14,7 +14,7 @@ internal sealed class Memtable(FlushSpace space)
     public const int PageSlots = 1 << PageBits;
 
     private const int PageBits = 10;
-    private const int SlotBytes = 16;
+    private const int SlotBytes = 12;
     private const int ShapeBytes = 200;
     private const int MinSegmentBytes = 24;
     private const int MaxSegmentBytes = 4000;
@@ -22,6 +22,7 @@ internal sealed class Memtable(FlushSpace space)
     private readonly SpanTable _known = new(); // an owner, whether it is a group, and the fields; by shape, from 1
     private readonly ByteWriter _shapeKey = new();
     private Slot[]?[] _pages = []; // by series number
+    private SeriesPages? _series; // the same for all slots, because it is compacted only between two memtables
     private ulong[] _versions = []; // by LSN, from the first that has one
     private ulong _firstVersion;
     private RowShape?[] _shapes = new RowShape?[16]; // 0 is none
@@ -67,7 +68,7 @@ internal sealed class Memtable(FlushSpace space)
                 {
                     if (Volatile.Read(ref page[at].First) is not 0 and var first)
                     {
-                        yield return new RowChain(page[at].Series, first);
+                        yield return new RowChain(_series![page[at].Ordinal], first);
                     }
                 }
             }
@@ -77,9 +78,10 @@ internal sealed class Memtable(FlushSpace space)
     /// <summary>The series' rows; null if it has none.</summary>
     public RowChain? Find(Series series)
     {
-        var (pages, page) = (Volatile.Read(ref _pages), series.Number >> PageBits);
+        var number = series.Number;
+        var (pages, page) = (Volatile.Read(ref _pages), number >> PageBits);
         var slots = page < pages.Length ? Volatile.Read(ref pages[page]) : null;
-        var first = slots is null ? 0 : Volatile.Read(ref slots[series.Number & (PageSlots - 1)].First);
+        var first = slots is null ? 0 : Volatile.Read(ref slots[number & (PageSlots - 1)].First);
         return first == 0 ? null : new RowChain(series, first);
     }
 
@@ -115,7 +117,8 @@ internal sealed class Memtable(FlushSpace space)
             space.Pages.Return(page);
         }
 
-        _pages = [];
+        (_pages, _series) = ([], null);
+        Removals.Clear();
     }
 
     /// <summary>The version of what came with a record: one number for it, and none for each value. 0 where none are kept.</summary>
@@ -197,7 +200,11 @@ internal sealed class Memtable(FlushSpace space)
 
         if (shape != 0)
         {
-            series.LastOutOfOrder = time <= series.Bounds.LastNs ? Number : series.LastOutOfOrder;
+            if (time <= series.Bounds.LastNs)
+            {
+                series.LastOutOfOrder = Number;
+            }
+
             series.Cover(time);
         }
 
@@ -241,7 +248,7 @@ internal sealed class Memtable(FlushSpace space)
     /// <summary>The series' last segment, with room for a row.</summary>
     private Span<long> Reserve(Series series, int bytes)
     {
-        ref var slot = ref SlotOf(series);
+        ref var slot = ref SlotOf(series.Number);
         var last = slot.Last == 0 ? default : Words[slot.Last];
         var header = new SegmentHeader(last.IsEmpty ? 0 : last[0]);
         if (header.Capacity - header.Length >= bytes)
@@ -257,7 +264,8 @@ internal sealed class Memtable(FlushSpace space)
         segment[0] = SegmentHeader.Empty(words * sizeof(long));
         if (last.IsEmpty)
         {
-            (slot.Series, Count) = (series, Count + 1);
+            (_series, slot.Ordinal) = series.Place;
+            Count++;
             Volatile.Write(ref slot.First, slot.Last);
         }
         else
@@ -284,9 +292,9 @@ internal sealed class Memtable(FlushSpace space)
 
     private static int WordsOf(int bytes) => (bytes + sizeof(long) - 1) / sizeof(long);
 
-    private ref Slot SlotOf(Series series)
+    private ref Slot SlotOf(int number)
     {
-        var page = series.Number >> PageBits;
+        var page = number >> PageBits;
         if (page >= _pages.Length)
         {
             var larger = _pages;
@@ -299,7 +307,7 @@ internal sealed class Memtable(FlushSpace space)
             Volatile.Write(ref _pages[page], space.Pages.Take());
         }
 
-        return ref _pages[page]![series.Number & (PageSlots - 1)];
+        return ref _pages[page]![number & (PageSlots - 1)];
     }
 
     /// <summary>Copies a text, and returns its address.</summary>
@@ -314,7 +322,7 @@ internal sealed class Memtable(FlushSpace space)
     /// <summary>The addresses of a series' first and last segment; 0 while it has none.</summary>
     internal struct Slot
     {
-        public Series Series;
+        public int Ordinal;
         public int First;
         public int Last;
     }

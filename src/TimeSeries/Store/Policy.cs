@@ -37,8 +37,14 @@ internal sealed class Policy
     /// <summary>This store's number for it, never given again.</summary>
     internal uint Number { get; }
 
-    /// <summary>Those in memory; for the writer.</summary>
-    internal SeriesTable Series { get; } = new();
+    /// <summary>Its series, with the cold ones. One whose points lie in several shards counts once.</summary>
+    internal int SeriesCount { get; set; }
+
+    /// <summary>Its series in memory, each once for every shard that it is in.</summary>
+    internal int LiveSeries { get; set; }
+
+    /// <summary>How many series count against the limit. Cold ones take no memory, so they do not.</summary>
+    internal int ActiveSeries => Math.Min(SeriesCount, LiveSeries);
 
     /// <summary>The cold index has had series of it since the store was opened; for the writer.</summary>
     internal bool MayHaveCold { get; set; }
@@ -47,7 +53,7 @@ internal sealed class Policy
     /// runs, and otherwise to the writer.</summary>
     internal TimeBounds Ends { get; set; } = TimeBounds.None;
 
-    /// <summary>The memory of its measurements, fields and series, see <see cref="CatalogCost"/>.</summary>
+    /// <summary>The memory of its measurements and fields, see <see cref="CatalogCost"/>.</summary>
     internal long Bytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>In no order; some may have no series.</summary>

@@ -15,7 +15,7 @@ internal sealed class RecentGroups
     private const int ColumnBytes = 512;
     private const int TextTableBytes = 2048;
 
-    private readonly Dictionary<Series, RowGroup> _groups = [];
+    private readonly Dictionary<int, RowGroup> _groups = []; // by series number
     private long _bytes;
     private long _writes;
 
@@ -32,7 +32,7 @@ internal sealed class RecentGroups
 
     /// <summary>The group of a series that spans a time; null if it is not cached.</summary>
     public RowGroup? Find(Series series, long timeNs) =>
-        _groups.TryGetValue(series, out var rows) && timeNs >= rows.Times[0] && timeNs <= rows.Times[^1] ? rows : null;
+        _groups.TryGetValue(series.Number, out var rows) && timeNs >= rows.Times[0] && timeNs <= rows.Times[^1] ? rows : null;
 
     /// <summary>The caller must not change the rows afterwards.</summary>
     public void Keep(Series series, RowGroup rows)
@@ -43,8 +43,8 @@ internal sealed class RecentGroups
             Clear();
         }
 
-        _bytes += bytes - (_groups.TryGetValue(series, out var replaced) ? BytesOf(replaced) : 0);
-        _groups[series] = rows;
+        _bytes += bytes - (_groups.TryGetValue(series.Number, out var replaced) ? BytesOf(replaced) : 0);
+        _groups[series.Number] = rows;
     }
 
     /// <summary>Counts the times as a column, and a value and a version for each row.</summary>

@@ -28,6 +28,8 @@ internal sealed class Removals
 
     public void Add(Removal removal) => _all.Enqueue(removal);
 
+    public void Clear() => _all.Clear();
+
     /// <summary>By the number of their series, and in the order in which they came.</summary>
     public Dictionary<int, List<Removal>> Through(ulong lsn) => _all.TakeWhile(removal => removal.Lsn <= lsn)
         .GroupBy(removal => removal.Series.Number).ToDictionary(series => series.Key, series => series.ToList());

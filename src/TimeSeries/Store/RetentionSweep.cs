@@ -9,10 +9,10 @@ internal sealed class RetentionSweep
     private readonly Measurement[] _cold;
     private bool _isUnfinished;
 
-    public RetentionSweep(Policy policy)
+    public RetentionSweep(Policy policy, SeriesTable inMemory)
     {
         (_policy, _cutoffNs) = (policy, policy.SweptNs = policy.CutoffNs);
-        _hot = [.. policy.Series.All().Where(series => !series.HasBounds || series.Bounds.Overlaps(Expired))];
+        _hot = [.. inMemory.In(policy).Where(series => !series.HasBounds || series.Bounds.Overlaps(Expired))];
         _cold = [.. policy.Measurements.Where(measurement => measurement.Cold.MayHave(Expired))];
     }
 

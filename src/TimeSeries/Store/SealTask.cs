@@ -48,7 +48,8 @@ internal sealed class SealTask
         _stored.Sums.BeginFlush(_state);
         _dropped = [.. catalog.Dropped];
         _upkeep = upkeep;
-        Sweeps = upkeep is null ? [] : [.. Expiry.Due(catalog).Select(policy => new RetentionSweep(policy))];
+        Sweeps = upkeep is null ? []
+            : [.. Expiry.Due(catalog).Select(policy => new RetentionSweep(policy, catalog.Series))];
         upkeep?.Begin(memtable);
         foreach (var series in catalog.Created)
         {

@@ -13,12 +13,12 @@ internal sealed class SeriesExamples(
     StoreReader reader, Measurement measurement, TagPredicate? where, Func<Series, bool>? hasPoint,
     CancellationToken stop)
 {
-    private readonly TagIndex _index = measurement.Index;
+    private readonly TagIndex _index = reader.Finder.IndexOf(measurement);
 
     /// <summary>No series outside these times has a point that counts.</summary>
     public TimeBounds Times { get; init; } = TimeBounds.All;
 
-    private SeriesList Hot => (where is null ? _index.All : where.Narrow(_index)) ?? new();
+    private SeriesList Hot => where?.Narrow(_index) ?? _index.All;
 
     private IEnumerable<Series> Cold => reader.Finder.Cold(measurement, where, Times);
 
@@ -30,11 +30,11 @@ internal sealed class SeriesExamples(
     public int Visited { get; private set; }
 
     /// <summary>One series, if there is any.</summary>
-    public List<Series> OfMeasurement() => (First(Hot) ?? Cold.FirstOrDefault(Counts)) is { } series ? [series] : [];
+    public List<Series> OfMeasurement() => First(Hot) is { } series ? [series] : [.. Cold.Where(Counts).Take(1)];
 
     /// <summary>A series for each tag key.</summary>
     public List<Series> OfKeys() => IsUnconditional
-        ? [.. Keys.Select(key => FirstOfEach(key).FirstOrDefault()).OfType<Series>()]
+        ? [.. Keys.SelectMany(key => FirstOfEach(key).Take(1))]
         : Walk(_ => true, byValue: false);
 
     /// <summary>A series for each value of some tag keys.</summary>
@@ -49,14 +49,14 @@ internal sealed class SeriesExamples(
     }
 
     private IEnumerable<Series> FirstOfEach(string key) =>
-        _index.Values(key).Select(value => First(value.Value)).OfType<Series>()
+        _index.Values(key).Select(First).OfType<Series>()
             .Concat(IsUnconditional ? reader.Finder.ColdOfEach(measurement, key).Where(Visit) : []);
 
     private bool Counts(Series series) => Visit(series) && hasPoint?.Invoke(series) != false;
 
     private Series? First(SeriesList list)
     {
-        foreach (var series in list.All)
+        foreach (var series in list)
         {
             if (Counts(series))
             {
@@ -94,7 +94,7 @@ internal sealed class SeriesExamples(
             return hasNews;
         }
 
-        foreach (var series in Hot.All.ToArray().Concat(Cold))
+        foreach (var series in Hot.Concat(Cold))
         {
             if (Visit(series) && HasNews(series, remember: false) && hasPoint?.Invoke(series) != false)
             {

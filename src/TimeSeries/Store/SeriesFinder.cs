@@ -13,15 +13,17 @@ internal sealed class SeriesFinder(
 
     public ColdReader Stored => field ??= new(snapshot, catalog, epoch, lsn, shards);
 
+    public TagIndex IndexOf(Measurement measurement) => catalog.Series.IndexOf(measurement);
+
     public bool Sees(Series series) => series.IsAt(lsn) && shards?.Contains(series.Shard) != false;
 
     /// <summary>In the order of their keys. <paramref name="loaded"/> is told of each that takes new memory.</summary>
     public List<Series> Select(
         Measurement measurement, TagPredicate? where, TimeBounds times, Action<Series>? loaded, CancellationToken stop)
     {
-        var candidates = where is null ? measurement.Index.All : where.Narrow(measurement.Index);
+        var candidates = where?.Narrow(IndexOf(measurement)) ?? IndexOf(measurement).All;
         List<Series> hot = [], cold = [];
-        foreach (var series in candidates is null ? [] : candidates.InOrder)
+        foreach (var series in candidates.InOrder)
         {
             stop.ThrowIfCancellationRequested();
             if (series.Bounds.Overlaps(times) && Sees(series) && where?.Holds(series) != false)
@@ -59,8 +61,8 @@ internal sealed class SeriesFinder(
     /// <summary>Streams a measurement's series in the order of their keys, from one key if it is given.</summary>
     public IEnumerable<Series> ByName(Measurement measurement, byte[]? firstKey)
     {
-        var first = firstKey is null ? null : new Series(measurement, firstKey);
-        var hot = From(measurement.Index.All.InOrder, first).Where(Sees);
+        Series? first = firstKey is null ? null : new Series(measurement, firstKey);
+        var hot = From(IndexOf(measurement).All.InOrder, first).Where(Sees);
         if (measurement.Cold.Count == 0)
         {
             return hot;
@@ -81,7 +83,7 @@ internal sealed class SeriesFinder(
         if (measurements.Count > 0)
         {
             found.AddRange(Evicted(times).Where(series => series.Measurement.Policy == policy));
-            var most = Stored.Visited + (policy.Series.Count / ScanShare);
+            var most = Stored.Visited + (policy.SeriesCount / ScanShare);
             found.AddRange(measurements.SelectMany(measurement => Stored.Candidates(measurement, null, times))
                 .TakeWhile(_ => isListed = Stored.Visited <= most));
         }
@@ -97,7 +99,7 @@ internal sealed class SeriesFinder(
         var found = new List<Series>();
         foreach (var measurement in policy.Measurements)
         {
-            foreach (var series in measurement.Index.All.All)
+            foreach (var series in IndexOf(measurement).All)
             {
                 if (series.Bounds.Overlaps(times) && Sees(series))
                 {
@@ -109,16 +111,16 @@ internal sealed class SeriesFinder(
         return found;
     }
 
-    private static ArraySegment<Series> From(Series[] sorted, Series? first)
+    private static IEnumerable<Series> From(IReadOnlyList<Series> sorted, Series? first)
     {
-        var (low, high) = (0, first is null ? 0 : sorted.Length);
+        var (low, high) = (0, first is null ? 0 : sorted.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = Series.Compare(sorted[middle], first!) < 0 ? (middle + 1, high) : (low, middle);
+            (low, high) = Series.Compare(sorted[middle], first!.Value) < 0 ? (middle + 1, high) : (low, middle);
         }
 
-        return new(sorted, low, sorted.Length - low);
+        return Enumerable.Range(low, sorted.Count - low).Select(at => sorted[at]);
     }
 
     /// <summary>Merges two sorted sequences. A series comes once, and from the first if both have it.</summary>
@@ -139,7 +141,8 @@ internal sealed class SeriesFinder(
 
             if (parts.Add(series.Number))
             {
-                yield return last = series;
+                last = series;
+                yield return series;
             }
 
             (hasLeft, hasRight) = takesLeft ? (left.MoveNext(), hasRight) : (hasLeft, right.MoveNext());

@@ -1,27 +1,31 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>How far a series has come, in versions and in time: tells of most points that nothing newer can be there,
 /// without a look. For the writer, except <see cref="EndsBefore"/>.</summary>
-/// <param name="version">No value of the series has a higher one.</param>
-/// <param name="knowsLast">It is new, so there are no times besides those that <see cref="Take"/> is told.</param>
-internal sealed class SeriesFront(ulong version, bool knowsLast)
+[StructLayout(LayoutKind.Sequential, Pack = 1)] // It begins a SeriesState, whose flags follow it without padding.
+internal struct SeriesFront
 {
-    private ulong _newest; // LSN of the record that brought it
-    private volatile bool _knowsLast = knowsLast;
+    private ulong _newest; // LSN of the record that brought its version
 
     /// <summary>No value of the series has a higher one.</summary>
-    public ulong Version { get; private set; } = version;
-
-    /// <summary>Whether the last time of what is flushed was looked up, or there was nothing.</summary>
-    public bool KnowsLast => _knowsLast;
+    public ulong Version { get; private set; }
 
     /// <summary>The series has no later point, if it <see cref="KnowsLast"/>.</summary>
-    public long LastNs { get; private set; } = long.MinValue;
+    public long LastNs { get; private set; }
+
+    /// <summary>Whether the last time of what is flushed was looked up, or there was nothing.</summary>
+    public bool KnowsLast { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    public bool HasBegun { get; private set; }
 
     /// <summary><see cref="Take"/> was told of a point that is not the latest, since this was cleared.</summary>
     public bool HadLatePoint { get; set; }
+
+    /// <param name="version">No value of the series has a higher one.</param>
+    public void Begin(ulong version) => (Version, LastNs, HasBegun) = (version, long.MinValue, true);
 
     /// <summary>True if no committed point is as late as a time. Any thread: a point is noted before its
     /// commit.</summary>
@@ -51,6 +55,6 @@ internal sealed class SeriesFront(ulong version, bool knowsLast)
     public void Know(long flushedNs)
     {
         LastNs = Math.Max(LastNs, flushedNs);
-        _knowsLast = true;
+        KnowsLast = true;
     }
 }

@@ -1,63 +1,52 @@
+using System.Collections;
+using System.Text;
+
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Series in the order they came: one thread adds, any thread reads what was there when it looked.</summary>
-/// <param name="tagValue">What its series have in common, in a <see cref="TagIndex"/>.</param>
-internal sealed class SeriesList(string tagValue = "")
+/// <summary>Series of a <see cref="TagIndex"/> in the order in which they came. The default is empty. Any thread.</summary>
+/// <remarks>Dropped ones are among them until their measurement is indexed anew.</remarks>
+internal readonly record struct SeriesList(TagTree? Tree, int Node) : IEnumerable<Series>
 {
-    private Series[] _series = [];
-    private int _count;
-    private Series[] _sorted = []; // what was there when somebody asked last
+    /// <summary>What its series have in common.</summary>
+    public string TagValue => Encoding.UTF8.GetString(Tree!.NameOf(Node));
 
-    public string TagValue => tagValue;
+    public int Count => Tree?.ListOf(Node).Count ?? 0;
 
-    /// <summary>All so far. Those dropped are among them until the list is built anew.</summary>
-    public ReadOnlySpan<Series> All
+    /// <summary>All so far in the order of <see cref="Series.Compare"/>.</summary>
+    public IReadOnlyList<Series> InOrder => Tree is not { Pages: var pages } ? [] : new Sorted(
+        pages, Tree.Sorted(Node, (left, right) => Series.Compare(pages[left], pages[right])));
+
+    public Enumerator GetEnumerator() => new(Tree?.Pages, Tree?.ListOf(Node) ?? default);
+
+    IEnumerator<Series> IEnumerable<Series>.GetEnumerator() => GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    internal struct Enumerator(SeriesPages? pages, PostingLists.Cursor ordinals) : IEnumerator<Series>
     {
-        get
+        private PostingLists.Cursor _ordinals = ordinals;
+
+        public readonly Series Current => pages![_ordinals.Current];
+
+        readonly object IEnumerator.Current => Current;
+
+        public bool MoveNext() => _ordinals.MoveNext();
+
+        public readonly void Reset() => throw new NotSupportedException();
+
+        public readonly void Dispose()
         {
-            // The count first: an array read after it has at least so many.
-            var count = Volatile.Read(ref _count);
-            return Volatile.Read(ref _series).AsSpan(0, count);
         }
     }
 
-    /// <summary>All so far in the order of <see cref="Series.Compare"/>, which is remembered: only those that came since are sorted.</summary>
-    public Series[] InOrder
+    private sealed class Sorted(SeriesPages pages, int[] ordinals) : IReadOnlyList<Series>
     {
-        get
-        {
-            var sorted = Volatile.Read(ref _sorted);
-            if (sorted.Length >= Volatile.Read(ref _count))
-            {
-                return sorted;
-            }
+        public int Count => ordinals.Length;
 
-            var all = All.ToArray();
-            all.AsSpan(sorted.Length).Sort(Series.Compare);
+        public Series this[int index] => pages[ordinals[index]];
 
-            // Merged in place: the new ones are at the end, ahead of what is written.
-            var added = all.AsSpan(sorted.Length);
-            var (i, j) = (0, 0);
-            for (var at = 0; at < all.Length; at++)
-            {
-                all[at] = j == added.Length || (i < sorted.Length && Series.Compare(sorted[i], added[j]) <= 0) ? sorted[i++] : added[j++];
-            }
+        public IEnumerator<Series> GetEnumerator() => ordinals.Select(ordinal => pages[ordinal]).GetEnumerator();
 
-            Volatile.Write(ref _sorted, all);
-            return all;
-        }
-    }
-
-    public void Add(Series series)
-    {
-        if (_count == _series.Length)
-        {
-            var larger = new Series[Math.Max(1, 2 * _count)];
-            _series.CopyTo(larger, 0);
-            Volatile.Write(ref _series, larger);
-        }
-
-        _series[_count] = series;
-        Volatile.Write(ref _count, _count + 1);
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 }

@@ -1,42 +1,44 @@
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>The series in memory by number, in pages that are freed when they are empty. For the writer only.</summary>
+/// <summary>The ordinals of series by their numbers. For the writer only.</summary>
+/// <remarks>Both mostly ascend together, so only the start of each such run is kept.</remarks>
 internal sealed class SeriesNumbers
 {
-    private const int PageSize = 256;
+    private readonly List<int> _firstNumbers = [];
+    private readonly List<int> _firstOrdinals = [];
+    private readonly Dictionary<int, int> _returned = []; // from the cold index; looked up, never walked
+    private int _lastNumber;
+    private int _lastOrdinal;
 
-    private readonly SortedDictionary<int, Page> _pages = [];
-
-    /// <summary>By number.</summary>
-    public IEnumerable<Series> All => _pages.Values.SelectMany(page => page.Slots).OfType<Series>();
-
-    public Series? Find(int number) => _pages.GetValueOrDefault(number / PageSize)?.Slots[number % PageSize];
-
-    public void Add(Series series)
+    /// <summary>The latest ordinal of a number. If it has none, this is negative or that of another number.</summary>
+    public int Find(int number)
     {
-        if (!_pages.TryGetValue(series.Number / PageSize, out var page))
+        if (_returned.TryGetValue(number, out var ordinal))
         {
-            page = _pages[series.Number / PageSize] = new Page();
+            return ordinal;
         }
 
-        page.Slots[series.Number % PageSize] = series;
-        page.Count++;
+        var found = _firstNumbers.BinarySearch(number);
+        var run = found < 0 ? ~found - 1 : found;
+        var guess = run < 0 ? -1 : (long)_firstOrdinals[run] + number - _firstNumbers[run];
+        return guess <= _lastOrdinal ? (int)guess : -1;
     }
 
-    public void Remove(Series series)
+    public void Add(int number, int ordinal)
     {
-        var page = _pages[series.Number / PageSize];
-        page.Slots[series.Number % PageSize] = null;
-        if (--page.Count == 0)
+        if (number <= _lastNumber)
         {
-            _pages.Remove(series.Number / PageSize);
+            _returned[number] = ordinal;
+            return;
         }
-    }
 
-    private sealed class Page
-    {
-        public Series?[] Slots { get; } = new Series?[PageSize];
+        var continuesRun = _firstNumbers.Count > 0 && (number, ordinal) == (_lastNumber + 1, _lastOrdinal + 1);
+        if (!continuesRun)
+        {
+            _firstNumbers.Add(number);
+            _firstOrdinals.Add(ordinal);
+        }
 
-        public int Count { get; set; }
+        (_lastNumber, _lastOrdinal) = (number, ordinal);
     }
 }

@@ -25,7 +25,7 @@ internal sealed class SeriesRows(Memtable? older, Memtable? newer, CursorPool cu
     public IEnumerable<RowSlice> Read(Series series, long fromNs, long toNs, Func<GroupExtent, bool>? wanted = null)
     {
         fromNs = Math.Max(fromNs, series.Measurement.Policy.CutoffNs);
-        if (series.Front?.EndsBefore(fromNs) == true)
+        if (series.Front.EndsBefore(fromNs))
         {
             yield break;
         }

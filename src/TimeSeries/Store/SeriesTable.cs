@@ -1,95 +1,163 @@
+using System.Runtime.CompilerServices;
+
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Finds the series of one retention policy by their keys and shards. The links are in the series: a lookup touches a bucket and, nearly always, one series. For the writer only.</summary>
+/// <summary>The series in memory, by key, by number and by tags. For the writer, except <see cref="IndexOf"/>.</summary>
+/// <remarks>It only grows. Removed series count as <see cref="DeadBytes"/> until it is <see cref="Compacted"/>.</remarks>
 internal sealed class SeriesTable
 {
     private const int AnyShard = -1;
-    private Series?[] _buckets = new Series?[64];
-    private int _linked;
 
-    /// <summary>How many the policy has, with the cold ones: one whose points lie in several shards counts once.</summary>
-    public int Count { get; set; }
+    private readonly SeriesPages _pages = new();
+    private readonly SeriesNumbers _numbers = new();
+    private readonly OrdinalTable _byKey = new();
+    private readonly OrdinalTable _byMeasurement = new();
+    private readonly PagedList<Indexed> _indexes = new(pageBits: 10); // by the measurement's place in the pages
+    private readonly Dictionary<Policy, List<int>> _measurements = []; // looked up, never walked
+    private readonly TagTree _tags;
 
-    /// <summary>How many count against the limit. Cold ones take no memory, so they do not.</summary>
-    public int Active => Math.Min(Count, _linked);
+    public SeriesTable() => _tags = new(_pages);
+
+    /// <summary>Its memory, see <see cref="CatalogCost"/>. Any thread.</summary>
+    public long Bytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>The part of <see cref="Bytes"/> that a compaction would free.</summary>
+    public long DeadBytes { get; private set; }
+
+    /// <summary>In the order in which they came.</summary>
+    public IEnumerable<Series> All =>
+        Enumerable.Range(0, _pages.Count).Select(ordinal => _pages[ordinal]).Where(series => series.IsLive);
+
+    /// <summary>Those of one policy, by measurement.</summary>
+    public IEnumerable<Series> In(Policy policy) => (_measurements.GetValueOrDefault(policy) ?? [])
+        .SelectMany(place => IndexAt(place).All).Where(series => series.IsLive);
 
     /// <summary>The series with this key and id, in a shard or in any.</summary>
-    public Series? Find(ReadOnlySpan<byte> key, ulong id, int shard = AnyShard)
+    public Series? Find(Policy policy, ReadOnlySpan<byte> key, ulong id, int shard = AnyShard)
     {
-        var series = _buckets[Bucket(id)];
-        while (series is not null && ((series.Shard != shard && shard != AnyShard) || !series.HasKey(key, id)))
+        foreach (var ordinal in _byKey.Find(HashOf(policy, id)))
         {
-            series = series.Next;
+            ref var state = ref _pages.OwnStateOf(ordinal);
+            var isInShard = shard == AnyShard || shard == state.Shard;
+            if (isInShard && _pages.Keys[state.Key].SequenceEqual(key)
+                && _pages.MeasurementAt(state.Measurement).Policy == policy)
+            {
+                return _pages[ordinal];
+            }
         }
 
-        return series;
+        return null;
     }
 
-    public void Add(Series series)
+    public Series? Find(int number)
     {
-        if (_linked == _buckets.Length)
-        {
-            Grow();
-        }
-
-        Link(series);
-        _linked++;
+        var ordinal = _numbers.Find(number);
+        return ordinal >= 0 && _pages[ordinal] is { IsLive: true } series && series.Number == number ? series : null;
     }
 
+    /// <summary>Any thread.</summary>
+    public TagIndex IndexOf(Measurement measurement) => PlaceOf(measurement) is { } place ? IndexAt(place) : default;
+
+    public Series Add(Measurement measurement, ReadOnlySpan<byte> key, ulong id, SeriesState state)
+    {
+        (state.Key, state.Measurement) = (_pages.Keys.Add(key), PlaceOf(measurement) ?? Add(measurement));
+        var ordinal = _pages.Add(state);
+        _byKey.Add(HashOf(measurement.Policy, id), ordinal);
+        _numbers.Add(state.Number, ordinal);
+        Bytes += CatalogCost.OfSeries(key.Length);
+        Index(ref _indexes[state.Measurement], ordinal, measurement);
+        return _pages[ordinal];
+    }
+
+    /// <summary>Removes a series that has been dropped. Its measurement's index keeps it, and readers skip it.</summary>
     public void Remove(Series series)
     {
-        ref var bucket = ref _buckets[Bucket(series.Id)];
-        if (bucket == series)
-        {
-            bucket = series.Next;
-        }
-        else
-        {
-            var before = bucket!;
-            while (before.Next != series)
-            {
-                before = before.Next!;
-            }
-
-            before.Next = series.Next;
-        }
-
-        _linked--;
-        series.Next = null;
+        _byKey.Remove(HashOf(series.Measurement.Policy, series.Id), series.Place.Ordinal);
+        DeadBytes += CatalogCost.OfSeries(series.Key.Length);
     }
 
-    /// <summary>All of them, in no order that means anything.</summary>
-    public IEnumerable<Series> All()
+    /// <summary>Leaves only a measurement's live series, and their tag values, in its index.</summary>
+    public void Reindex(Measurement measurement)
     {
-        foreach (var bucket in _buckets)
+        if (PlaceOf(measurement) is not { } place || IndexAt(place).All.Count == measurement.LiveSeries)
         {
-            for (var series = bucket; series is not null; series = series.Next)
-            {
-                yield return series;
-            }
+            return;
         }
+
+        var rebuilt = new Indexed();
+        foreach (var series in IndexAt(place).All.Where(series => series.IsLive))
+        {
+            Index(ref rebuilt, series.Place.Ordinal, measurement);
+        }
+
+        DeadBytes += _indexes[place].Bytes;
+        _indexes[place].Bytes = rebuilt.Bytes;
+        Volatile.Write(ref _indexes[place].Root, rebuilt.Root);
     }
 
-    private int Bucket(ulong id) => (int)id & (_buckets.Length - 1);
-
-    private void Link(Series series)
+    /// <summary>A table of the live series, to which those of this one forward. Nobody may change one meanwhile.</summary>
+    public SeriesTable Compacted()
     {
-        ref var bucket = ref _buckets[Bucket(series.Id)];
-        (series.Next, bucket) = (bucket, series);
+        var (table, ordinals) = (new SeriesTable(), new int[_pages.Count]);
+        for (var ordinal = 0; ordinal < ordinals.Length; ordinal++)
+        {
+            var series = _pages[ordinal];
+            ordinals[ordinal] = series.IsLive
+                ? table.Add(series.Measurement, series.Key, series.Id, _pages.OwnStateOf(ordinal)).Place.Ordinal
+                : SeriesPages.LeftBehind;
+        }
+
+        _pages.ForwardTo(table._pages, ordinals);
+        return table;
     }
 
-    private void Grow()
+    private static ulong HashOf(Policy policy, ulong id) => id + policy.Number;
+
+    private static ulong HashOf(Measurement measurement) => (uint)RuntimeHelpers.GetHashCode(measurement);
+
+    private TagIndex IndexAt(int place) => new(_tags, Volatile.Read(ref _indexes[place].Root));
+
+    private int? PlaceOf(Measurement measurement)
     {
-        var old = _buckets;
-        _buckets = new Series?[2 * old.Length];
-        foreach (var bucket in old)
+        foreach (var place in _byMeasurement.Find(HashOf(measurement)))
         {
-            for (var series = bucket; series is not null;)
+            if (_pages.MeasurementAt(place) == measurement)
             {
-                var next = series.Next;
-                Link(series);
-                series = next;
+                return place;
             }
         }
+
+        return null;
+    }
+
+    private int Add(Measurement measurement)
+    {
+        var place = _pages.Add(measurement);
+        _indexes.Add(default);
+        _byMeasurement.Add(HashOf(measurement), place);
+        _measurements.TryAdd(measurement.Policy, []);
+        _measurements[measurement.Policy].Add(place);
+        return place;
+    }
+
+    private void Index(ref Indexed index, int ordinal, Measurement measurement)
+    {
+        var before = _tags.Bytes;
+        if (index.Root == TagTree.None)
+        {
+            Volatile.Write(ref index.Root, _tags.AddRoot());
+        }
+
+        var (database, values) = (measurement.Policy.Database, _tags.Add(index.Root, ordinal));
+        database.MostTagValues = Math.Max(database.MostTagValues, values);
+        index.Bytes += _tags.Bytes - before;
+        Bytes += _tags.Bytes - before;
+    }
+
+    /// <summary>A measurement's part of the <see cref="TagTree"/>.</summary>
+    private struct Indexed
+    {
+        public int Root;
+        public long Bytes;
     }
 }

@@ -59,10 +59,10 @@ internal sealed class StoreReader : IDisposable
     /// <summary>The keys of the tags that series of a measurement have, in order.</summary>
     public IReadOnlyList<string> TagKeys(Measurement measurement)
     {
-        var keys = new HashSet<string>();
-        foreach (var key in measurement.Index.Keys)
+        var (keys, index) = (new HashSet<string>(), Finder.IndexOf(measurement));
+        foreach (var key in index.Keys)
         {
-            if (measurement.Index.Values(key).Any(value => HasSeries(value.Value)))
+            if (index.Values(key).Any(HasSeries))
             {
                 keys.Add(key);
             }
@@ -80,7 +80,7 @@ internal sealed class StoreReader : IDisposable
 
     internal IReadOnlyList<string> TagValues(Measurement measurement, string key, CancellationToken stop)
     {
-        var values = measurement.Index.SortedValues(key);
+        var values = Finder.IndexOf(measurement).SortedValues(key);
         var found = new List<string>(values.Length);
         foreach (var value in values)
         {
@@ -148,11 +148,12 @@ internal sealed class StoreReader : IDisposable
         }
     }
 
-    private bool HasSeries(Measurement measurement) => HasSeries(measurement.Index.All) || measurement.Cold.Count > 0;
+    private bool HasSeries(Measurement measurement) =>
+        HasSeries(Finder.IndexOf(measurement).All) || measurement.Cold.Count > 0;
 
     private bool HasSeries(SeriesList list)
     {
-        foreach (var series in list.All)
+        foreach (var series in list)
         {
             if (Finder.Sees(series))
             {

@@ -35,7 +35,7 @@ internal sealed class SumInvalidation(Catalog catalog, ShardSums sums)
     {
         foreach (var group in losing.Where(series => !Lost(series).IsEmpty).GroupBy(series => series.Measurement.Policy))
         {
-            var isSubtracted = SubtractedShare * (long)group.Count() <= group.Key.Series.Count
+            var isSubtracted = SubtractedShare * (long)group.Count() <= group.Key.SeriesCount
                 && removals.TryReserve(group.Sum(Windows));
             group.Key.LastRemovalLsn = lsn;
             foreach (var series in group)

@@ -19,7 +19,7 @@ internal abstract record TagPredicate
         internal override bool Holds(Series series) => TagReader.Is(series.ValueOf(Key), Value);
 
         /// <summary>Without a value the tag is missing: that is in no list.</summary>
-        internal override SeriesList? Narrow(TagIndex index) => Value.Length == 0 ? index.All : index.Find(Key, Value);
+        internal override SeriesList Narrow(TagIndex index) => Value.Length == 0 ? index.All : index.Find(Key, Value);
     }
 
     /// <summary>The pattern is found in the tag's value.</summary>
@@ -52,10 +52,10 @@ internal abstract record TagPredicate
 
         internal override bool Holds(Series series) => Left.Holds(series) && Right.Holds(series);
 
-        internal override SeriesList? Narrow(TagIndex index)
+        internal override SeriesList Narrow(TagIndex index)
         {
             var (left, right) = (Left.Narrow(index), Right.Narrow(index));
-            return left is null || right is null ? null : left.All.Length <= right.All.Length ? left : right;
+            return left.Count <= right.Count ? left : right;
         }
     }
 
@@ -83,6 +83,6 @@ internal abstract record TagPredicate
     /// <summary>Whether the series is meant. One thread at a time: patterns remember what they were asked.</summary>
     internal abstract bool Holds(Series series);
 
-    /// <summary>A list that has all series that are meant, and perhaps others; null if none can be.</summary>
-    internal virtual SeriesList? Narrow(TagIndex index) => index.All;
+    /// <summary>A list that has all series that are meant, and perhaps others.</summary>
+    internal virtual SeriesList Narrow(TagIndex index) => index.All;
 }

@@ -58,7 +58,6 @@ internal sealed class TimeSeriesPump : IDisposable
         Action<IOException> fatal)
     {
         (_store, _clock, _wallMs) = (store, clock, wallMs);
-        _store.SeriesAdded = new SeriesPromotion().Count;
         _writer = new(new WriteSize(options.MaxWaitingBytes), new WriteSize(options.CommitBytes), Commit, fatal)
         {
             Starting = Begin,

@@ -129,9 +129,6 @@ internal sealed class TimeSeriesStore : IDisposable
     /// <summary>The number of series in all databases. Any thread.</summary>
     public int SeriesCount => _catalog.Databases.Sum(database => database.SeriesCount);
 
-    /// <inheritdoc cref="Catalog.SeriesAdded"/>
-    internal Action? SeriesAdded { get => _catalog.SeriesAdded; set => _catalog.SeriesAdded = value; }
-
     /// <summary>The number of series in the cold index, each once for every shard that it is in. Any thread.</summary>
     internal long ColdSeries => _catalog.Databases.SelectMany(database => database.Policies)
         .SelectMany(policy => policy.Measurements).Sum(measurement => (long)measurement.Cold.Count);
@@ -141,7 +138,11 @@ internal sealed class TimeSeriesStore : IDisposable
 
     /// <summary>There is work for a flush, even if no point has come: see <see cref="BeginUpkeep"/>.</summary>
     internal bool WantsUpkeep(bool hasRoom = true) =>
-        _generations.Flushing is null && ((hasRoom && _upkeep.IsDue) || _isSweepUnfinished || WantsMigration);
+        _generations.Flushing is null
+        && ((hasRoom && (_upkeep.IsDue || WantsCompaction)) || _isSweepUnfinished || WantsMigration);
+
+    /// <summary>Less memory of removed series waits for a flush that is due for another reason.</summary>
+    private bool WantsCompaction => _catalog.Series.DeadBytes >= 1 << 20 && Memory.IsWorthCompacting;
 
     internal SumRebuild Rebuild { get; }
 
@@ -223,7 +224,8 @@ internal sealed class TimeSeriesStore : IDisposable
     /// <summary>Whether the batches exceed a limit on series or tag values that flushes may make room under.</summary>
     internal bool NeedsCooling(string database, string policy, IReadOnlyList<PointBatch> batches, HybridTime now) =>
         RoomIn(database) < batches.Sum(batch => batch.Count)
-        && (_generations.Flushing is not null || _upkeep.MayCoolMany(now.PhysicalMs * 1_000_000))
+        && (_generations.Flushing is not null || Memory.IsWorthCompacting
+            || _upkeep.MayCoolMany(now.PhysicalMs * 1_000_000))
         && Admit(database, policy, batches).SelectMany(refusals => refusals)
             .Any(refusal => refusal.Kind != RefusalKind.FieldLimit);
 
@@ -435,6 +437,11 @@ internal sealed class TimeSeriesStore : IDisposable
         }
 
         var task = new SealTask(_records, _visible, upkeep);
+        if (upkeep is not null && Memory.IsWorthCompacting)
+        {
+            _catalog.Compact();
+        }
+
         Volatile.Write(ref _generations, new Generations(_records.Memtable, task.Memtable));
         (_isSweepDue, _deletedAtMs, _records.ChangeBytes) = (false, null, 0);
         return task;
@@ -452,7 +459,7 @@ internal sealed class TimeSeriesStore : IDisposable
         }
 
         var emptied = task.Sweeps.SelectMany(sweep => sweep.Emptied)
-            .Where(series => series.Until == ulong.MaxValue && _records.Memtable.Find(series) is null)
+            .Where(series => series.IsLive && _records.Memtable.Find(series) is null)
             .Select(series => series.Number).Distinct().Order().ToArray();
         _isSweepUnfinished = task.Sweeps.Aggregate(HasDroppedPolicy, (any, sweep) => sweep.End() || any);
         foreach (var sweep in task.Sweeps.Where(sweep => sweep.WasOvertaken))

@@ -53,7 +53,7 @@ internal sealed class VersionedRows
             }
 
             var policy = value.Series.Measurement.Policy;
-            if (next.Series?.Measurement.Policy != policy || next.Version != value.Version)
+            if (next.Series == default || next.Series.Measurement.Policy != policy || next.Version != value.Version)
             {
                 batches.Add(new VersionedPoints(policy.Database.Name, policy.Settings.Name, value.Version, _batch.Bytes.ToArray()));
                 _batch.Clear();

@@ -341,7 +341,7 @@ public sealed class ColdSeriesTests
 
     private static Policy PolicyOf(SeriesWorld world) => world.Store.Find(SeriesWorld.Database, "", out _)!;
 
-    private static int InMemory(SeriesWorld world) => PolicyOf(world).Series.All().Count();
+    private static int InMemory(SeriesWorld world) => PolicyOf(world).LiveSeries;
 
     private static int FormatOf(SeriesWorld world)
     {
