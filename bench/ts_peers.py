@@ -1,4 +1,4 @@
-"""Points on three default nodes, beside one influxd and one VictoriaMetrics.
+"""Points on three default nodes, beside one influxd, one VictoriaMetrics, and three that each get every write.
 
 The servers are loaded in turn, once each, and must then hold every value. Trefoil keeps three copies and syncs two
 before it answers, influxd syncs its only copy, and VictoriaMetrics answers before it syncs. The queries follow the
@@ -11,6 +11,7 @@ import tempfile
 import time
 from argparse import ArgumentParser, Namespace
 from collections.abc import Generator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from dataclasses import asdict
 from pathlib import Path
@@ -21,27 +22,40 @@ from sizing import BATCH, LAUNCHED
 from ts import beside
 from ts_load import FIELDS, HOSTS, QUESTIONS, START_NS, STEP_NS, batches, ingest, wide_batches
 from ts_nodes import NEWEST, RATE_ROUNDS, rate, time_query
-from ts_servers import Influx, Server, Victoria, await_catch_up, running, started_nodes
+from ts_servers import Influx, Server, Trefoil, Victoria, await_catch_up, running, started_nodes
 
 WIDE_SERIES, WIDE_POINTS = 1_000_000, 4
+THREE = "3 victoria"
 FORMING_SECONDS, CONNECTIONS, QUERY_ROUNDS = 10, 4, 5
 
 
 def load(nodes: list[Server], bodies: list[bytes], points: int, fields: int) -> Runs:
-    if len(nodes) > 1:
-        time.sleep(FORMING_SECONDS)  # The cluster gets all its voters.
+    is_cluster = isinstance(nodes[0], Trefoil)
+    written = nodes[:1] if is_cluster else nodes
+    time.sleep(FORMING_SECONDS if is_cluster else 0)  # The cluster gets all its voters.
     began = time.perf_counter()
-    ingest(nodes[0], bodies, CONNECTIONS)
+    with ThreadPoolExecutor(len(written)) as clients:
+        list(clients.map(lambda node: ingest(node, bodies, CONNECTIONS), written))
     took = time.perf_counter() - began
     nodes[0].finish()
     peak = max(node.peak() for node in nodes)  # Before the count, which needs memory of its own.
-    return {nodes[0].name: [{"rate": points / took, "peak": peak, "missing": points * fields - nodes[0].values()}]}
+    missing = sum(points * fields - node.values() for node in written)
+    return {THREE if len(written) > 1 else nodes[0].name: [{"rate": points / took, "peak": peak, "missing": missing}]}
+
+
+def load_victoria(folder: str, bodies: list[bytes], points: int, fields: int) -> Runs:
+    runs: Runs = {}
+    for count in (1, 3):
+        nodes: list[Server] = [Victoria(f"{folder}-{count}-{number}") for number in range(count)]
+        with running(*nodes):
+            runs |= load(nodes, bodies, points, fields)
+    return runs
 
 
 def load_rows(runs: Runs) -> list[Row]:
     missing = medians(runs, "missing")
-    return [beside("victoria", "thousand points per second", medians(runs, "rate", 1000)),
-            beside("victoria", "peak RSS of a process, MiB", medians(runs, "peak")),
+    return [beside(THREE, "thousand points per second", medians(runs, "rate", 1000)),
+            beside(THREE, "peak RSS of a process, MiB", medians(runs, "peak")),
             Row("values that are missing", missing, None, "0", not any(missing.values()))]
 
 
@@ -59,10 +73,9 @@ def query_rows(servers: dict[str, Server], points: int) -> list[Row]:
 
 def measure(folder: str, options: Namespace) -> Generator[tuple[str, list[Row]], None, None]:
     nodes: list[Server] = [*started_nodes(f"{folder}/few", options.program)]
-    influx, victoria = Influx(f"{folder}/influxd"), Victoria(f"{folder}/victoria")
+    influx = Influx(f"{folder}/influxd")
     bodies = batches(options.points, BATCH)
-    with running(victoria):
-        runs = load([victoria], bodies, options.points, len(FIELDS))
+    runs = load_victoria(f"{folder}/victoria", bodies, options.points, len(FIELDS))
     with ExitStack() as stack:
         stack.enter_context(running(influx))
         runs = load([influx], bodies, options.points, len(FIELDS)) | runs
@@ -72,11 +85,11 @@ def measure(folder: str, options: Namespace) -> Generator[tuple[str, list[Row]],
         await_catch_up(nodes[0])
         yield "queries of them", query_rows({"trefoil": nodes[0], "influxd": influx}, options.points)
 
-    bodies, runs = wide_batches(WIDE_SERIES, WIDE_POINTS, BATCH), {}
-    kinds: list[list[Server]] = [[*started_nodes(f"{folder}/wide", options.program)], [Victoria(f"{folder}/wide-vm")]]
-    for nodes in kinds:
-        with running(*nodes):
-            runs |= load(nodes, bodies, WIDE_SERIES * WIDE_POINTS, 1)
+    bodies, points = wide_batches(WIDE_SERIES, WIDE_POINTS, BATCH), WIDE_SERIES * WIDE_POINTS
+    nodes = [*started_nodes(f"{folder}/wide", options.program)]
+    with running(*nodes):
+        runs = load(nodes, bodies, points, 1)
+    runs |= load_victoria(f"{folder}/wide-victoria", bodies, points, 1)
     yield f"{WIDE_POINTS} points in each of {WIDE_SERIES} series", load_rows(runs)
 
 

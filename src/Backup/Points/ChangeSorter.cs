@@ -139,7 +139,8 @@ internal sealed class ChangeSorter(PointLayout layout, string scratch, long maxB
             var name = Encoding.UTF8.GetString(reader.Name);
             ref var field = ref CollectionsMarshal.GetValueRefOrAddDefault(_fields, (name, reader.Type), out var exists);
             _bytes += exists ? 0 : SeriesBytes + name.Length;
-            fields.Add(field ??= new Field(0, name, reader.Type));
+            field = exists ? field : new Field(0, name, reader.Type);
+            fields.Add(field);
         }
 
         var ranked = new (Field, int)[fields.Count];

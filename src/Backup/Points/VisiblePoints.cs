@@ -49,7 +49,7 @@ internal sealed class VisiblePoints
         if (_relevant.Count > 0 && fromNs <= toNs)
         {
             var oldest = record.Group?.Rows.LowestVersion() ?? record.Values.Min(value => value.Version);
-            var series = new Series(_measurement!, name.Key);
+            var series = new Series(_measurement!.Value, name.Key);
             foreach (var drop in _relevant.Where(drop => drop.Version >= oldest && drop.FromNs <= toNs && drop.ToNs >= fromNs
                 && drop.Series.Where?.Holds(series) != false))
             {
@@ -110,7 +110,7 @@ internal sealed class VisiblePoints
 
     private void Follow(Policy policy, string measurement)
     {
-        if (_measurement?.Policy != policy || _measurement.Name != measurement)
+        if (_measurement?.Policy != policy || _measurement?.Name != measurement)
         {
             var (database, name) = (policy.Database.Name, policy.Settings.Name);
             _measurement = new Measurement(policy, measurement);

@@ -12,7 +12,7 @@ internal sealed class RowColumn(bool keepsVersions)
     private ulong[] _has = []; // a bit per row
     private SpanTable? _texts;
 
-    public Field Field { get; private set; } = null!;
+    public Field Field { get; private set; }
 
     /// <summary>By row; of texts their numbers in <see cref="Texts"/>. Where there is none, anything.</summary>
     public ReadOnlySpan<ulong> Values => _values;

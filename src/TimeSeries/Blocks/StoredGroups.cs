@@ -18,7 +18,7 @@ internal sealed class StoredGroups(CursorPool cursors)
     private readonly long[] _rows = new long[StoredBlock.MaxRows];
     private readonly VersionBlock _versions = new();
     private readonly ByteWriter _inlineVersions = new();
-    private (Field[]? Fields, int Rows, long Bytes) _sample;
+    private (FieldList Fields, int Rows, long Bytes) _sample;
     private int _estimates;
 
     /// <summary>Whether the group whose times were read last has its versions with them.</summary>
@@ -65,7 +65,7 @@ internal sealed class StoredGroups(CursorPool cursors)
     }
 
     /// <summary>Estimates the size of a group, by reading a sample of those that have the same fields.</summary>
-    public long BytesOf(StoredSeries series, Field[] fields, GroupExtent group)
+    public long BytesOf(StoredSeries series, FieldList fields, GroupExtent group)
     {
         const int groupsPerSample = 16;
         var isLikeSample = fields == _sample.Fields && int.Log2(group.Rows) == int.Log2(_sample.Rows);
@@ -86,7 +86,7 @@ internal sealed class StoredGroups(CursorPool cursors)
     }
 
     /// <summary>Reads a group with all its fields, which are among these.</summary>
-    public void Read(StoredSeries series, Field[] fields, GroupExtent group, RowGroup into)
+    public void Read(StoredSeries series, FieldList fields, GroupExtent group, RowGroup into)
     {
         ReadTimes(series, group, into);
         ReadValues(series, fields, group, into);
@@ -105,7 +105,7 @@ internal sealed class StoredGroups(CursorPool cursors)
     }
 
     /// <summary>Reads the rest of the group whose times were read last.</summary>
-    public void ReadValues(StoredSeries series, Field[] fields, GroupExtent group, RowGroup into)
+    public void ReadValues(StoredSeries series, FieldList fields, GroupExtent group, RowGroup into)
     {
         Span<byte> key = stackalloc byte[BlockKeys.Size];
         foreach (var field in fields)

@@ -93,7 +93,7 @@ internal sealed class NewFields(Policy policy, int maxFields = int.MaxValue, lon
             var text = Encoding.UTF8.GetString(name);
             _numbers[hash] = number = _measurements.Count;
             _measurements.Add((text, policy.Find(text)));
-            _counts.Add(_measurements[number].Known?.Fields.Count ?? 0);
+            _counts.Add(_measurements[number].Known?.FieldCount ?? 0);
         }
 
         return number;
@@ -149,6 +149,6 @@ internal sealed class NewFields(Policy policy, int maxFields = int.MaxValue, lon
         var isNew = known is null && _counts[measurement] == 0;
         return (isNew ? CatalogCost.OfMeasurement(name.Length) : 0)
             + fields.Sum(field =>
-                CatalogCost.OfField(field.Name.Length) + SchemaRegisters.CostOf(prefix + field.Name.Length));
+                CatalogCost.OfField(field.Name.Length) + RecordTable.CostOfField(prefix + field.Name.Length));
     }
 }

@@ -72,7 +72,7 @@ internal sealed class ShardExport
     {
         var order = first is null ? 1 : Compare(measurement.Policy, first);
         order = order != 0 ? order
-            : TagReader.Compare(Encoding.UTF8.GetBytes(measurement.Name), SeriesKey.MeasurementOf(first!.Key));
+            : TagReader.Compare(measurement.Utf8, SeriesKey.MeasurementOf(first!.Key));
         return order < 0 ? [] : reader.Finder.ByName(measurement, order == 0 ? first!.Key : null);
     }
 

@@ -210,5 +210,5 @@ internal sealed class PartAnswers(TimeSeriesStore store, QueryLimits limits, Fun
             let policy = reader.Find(source.Item.Database)?.Find(source.Item.Policy)
             let found = policy is null ? null : reader.Find(policy, source.Item.Measurement)
             where found is not null
-            select (source.Index, found)];
+            select (source.Index, found.Value)];
 }

@@ -4,29 +4,32 @@ using Trefoil.Primitives;
 namespace Trefoil.TimeSeries.Model;
 
 /// <summary>A field of a measurement. Its type is what the first point said that had it.</summary>
-internal sealed class Field
+/// <remarks>It is a handle of an entry of a table.</remarks>
+internal readonly record struct Field(FieldTable Table, int Index)
 {
-    private byte[]? _utf8;
+    /// <summary>One that is not stored here.</summary>
+    internal Field(int number, string name, FieldType type)
+        : this(new FieldTable(), Index: 0) => Table.Add(number, Encoding.UTF8.GetBytes(name), type);
 
-    internal Field(int number, string name, FieldType type) => (Number, Name, Type) = (number, name, type);
-
-    /// <summary>Unique in its measurement.</summary>
-    public string Name { get; private set; }
+    /// <summary>Unique in its measurement. Each call decodes it.</summary>
+    public string Name => Encoding.UTF8.GetString(Utf8);
 
     /// <summary>For as long as the measurement is there.</summary>
-    public FieldType Type { get; }
+    public FieldType Type => Table[Index].Type;
 
     /// <summary>Its name as clients send it.</summary>
-    internal ReadOnlySpan<byte> Utf8 => _utf8 ?? Encode();
+    internal ReadOnlySpan<byte> Utf8 => Table.Names[Volatile.Read(ref Table[Index].Name)];
 
     /// <summary>All nodes agree on its type. Any thread may ask.</summary>
-    internal bool IsAgreed { get; set; }
+    internal bool IsAgreed { get => Table[Index].IsAgreed; set => Table[Index].IsAgreed = value; }
 
     /// <summary>Another field has its name now, with the type that all nodes agree on: nobody sees its values.</summary>
-    internal bool IsReplaced { get; set; }
+    internal bool IsReplaced { get => Table[Index].IsReplaced; set => Table[Index].IsReplaced = value; }
 
     /// <summary>Place among the fields of the measurement, in the order in which they came.</summary>
-    internal int Number { get; }
+    internal int Number => Table[Index].Number;
+
+    public override string ToString() => Name;
 
     /// <summary>Writes its type and name as <see cref="FieldsReader"/> reads them.</summary>
     internal void Write(ByteWriter writer)
@@ -36,9 +39,4 @@ internal sealed class Field
         writer.UInt16((ushort)name.Length);
         writer.Raw(name);
     }
-
-    /// <summary>Memtables and blocks refer to this object or its number, so their values follow it.</summary>
-    internal void Rename(string name) => (Name, _utf8, IsAgreed) = (name, Encoding.UTF8.GetBytes(name), false);
-
-    private byte[] Encode() => Interlocked.CompareExchange(ref _utf8, Encoding.UTF8.GetBytes(Name), null) ?? _utf8;
 }

@@ -35,7 +35,7 @@ internal static class DeletionChecks
         foreach (var name in doubtful)
         {
             var untagged = found.FindAll(measurement => !TagNames.IsTag(name, [measurement], points));
-            if (untagged.Find(measurement => measurement.Find(name) is not null) is { } holder)
+            if (untagged.FindAll(measurement => measurement.Find(name) is not null) is [var holder, ..])
             {
                 throw new QueryFailure("fields not supported in WHERE clause during deletion: "
                     + $"{Quoting.Name(name)} is no tag of {Quoting.Name(holder.Name)}");

@@ -178,8 +178,9 @@ internal sealed class SeriesSource(Series series, SeriesAccess access) : PointSo
             column = Before(column, conflicting);
         }
 
-        var own = series.Measurement.Find(wanted.Name);
-        return own is not null && FieldColumn.CanBe(own.Type, wanted.Type) ? Before(column, own) : column;
+        return series.Measurement.Find(wanted.Name) is { } own && FieldColumn.CanBe(own.Type, wanted.Type)
+            ? Before(column, own)
+            : column;
 
         FieldColumn Before(FieldColumn? rest, Field field)
         {

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
 
@@ -24,11 +23,12 @@ internal sealed class SchemaRegisters
     public const int MaxDrops = 10_000;
 
     private const long DayMs = 24 * 3_600_000;
-    private readonly SortedDictionary<string, SortedDictionary<SchemaKey, SchemaRecord>> _databases = new(StringComparer.Ordinal);
+    private readonly RecordTable _records = new();
     private readonly SortedSet<(HybridTime At, SchemaKey Key)> _drops = [];
     private readonly SortedSet<SchemaKey> _unsaved = [];
     private readonly ByteWriter _bytes = new();
-    private Dictionary<ushort, List<(ulong Digest, SchemaRecord Record)>>? _leaves; // once somebody has asked
+    private readonly SortedKeys _keys = new();
+    private PackedMap? _leaves; // each record's leaf and key, once somebody has asked
     private volatile ImmutableSortedDictionary<SchemaKey, SchemaRecord.KeepQuery> _queries =
         ImmutableSortedDictionary<SchemaKey, SchemaRecord.KeepQuery>.Empty;
     private long _forgottenMs;
@@ -37,7 +37,7 @@ internal sealed class SchemaRegisters
     public DigestTree Digests { get; } = new();
 
     /// <summary>All records, in one order on all nodes.</summary>
-    public IEnumerable<SchemaRecord> Records => _databases.Values.SelectMany(records => records.Values);
+    public IEnumerable<SchemaRecord> Records => _records.All;
 
     /// <summary>Null below feature level 5, where drops are forgotten by their age and number alone.</summary>
     internal SchemaPosition? Position { get; private set; }
@@ -59,27 +59,26 @@ internal sealed class SchemaRegisters
     /// <summary>About the memory that the records take. Any thread.</summary>
     internal long Bytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    /// <summary>What a record whose names have so many characters adds to <see cref="Bytes"/>.</summary>
-    internal static long CostOf(int nameLengths) => 420 + (2L * nameLengths);
-
     /// <summary>The records of a leaf of <see cref="Digests"/> in order, and as what it lists them.</summary>
     /// <remarks>Only nodes that differ ask, so the leaves are listed from the first question on.</remarks>
     internal IEnumerable<(ulong Digest, SchemaRecord Record)> InLeaf(ushort leaf)
     {
         if (_leaves is null)
         {
-            _leaves = [];
+            _leaves = new(valueBytes: 0);
             foreach (var record in Records)
             {
-                List(DigestOf(record), record);
+                _leaves.Add(PlaceOf(DigestOf(record), SchemaKey.Of(record)), []);
             }
         }
 
-        return (_leaves.GetValueOrDefault(leaf) ?? []).OrderBy(item => SchemaKey.Of(item.Record));
+        return _leaves.From(BitConverter.GetBytes(leaf))
+            .Select(entry => Find(_keys.Read(entry.Key.Span[sizeof(ushort)..]))!)
+            .Select(record => (DigestOf(record).Short, record));
     }
 
     /// <summary>The records of a database, in order.</summary>
-    public IEnumerable<SchemaRecord> Of(string database) => _databases.TryGetValue(database, out var records) ? records.Values : [];
+    public IEnumerable<SchemaRecord> Of(string database) => _records.Of(database);
 
     /// <summary>Whether both have been in one cluster, as a record with the same time and origin shows.</summary>
     public bool SharesRecordWith(SchemaRegisters other) =>
@@ -108,7 +107,8 @@ internal sealed class SchemaRegisters
         Put(key, known, record);
         if (record.IsDrop && record is not SchemaRecord.DeletePoints)
         {
-            foreach (var ended in Of(record.Database).Where(other => SchemaRules.Ends(record, other)).ToList())
+            var candidates = _records.Of(record.Database, (record as SchemaRecord.DropMeasurement)?.Measurement);
+            foreach (var ended in candidates.Where(other => SchemaRules.Ends(record, other)).ToList())
             {
                 Put(SchemaKey.Of(ended), ended, null);
             }
@@ -164,7 +164,7 @@ internal sealed class SchemaRegisters
 
     private void Forget(SchemaKey drop) => Put(drop, Find(drop), null);
 
-    private SchemaRecord? Find(SchemaKey key) => _databases.TryGetValue(key.Database, out var records) ? records.GetValueOrDefault(key) : null;
+    private SchemaRecord? Find(SchemaKey key) => _records.Find(key);
 
     /// <summary>The drops that may end a record.</summary>
     private IEnumerable<SchemaRecord> DropsOver(SchemaRecord record) => record switch
@@ -200,45 +200,28 @@ internal sealed class SchemaRegisters
         {
             var digest = DigestOf(before);
             Digests.Remove(LeafOf(digest), digest);
-            _leaves?[LeafOf(digest)].Remove((digest.Short, before));
-            Bytes -= CostOf(key, before);
-            _databases[key.Database].Remove(key);
+            _leaves?.Remove(PlaceOf(digest, key));
+            _records.Remove(key);
             _drops.Remove((before.At, key));
         }
 
-        if (after is null)
+        if (after is not null)
         {
-            return;
+            var digest = DigestOf(after);
+            Digests.Add(LeafOf(digest), digest);
+            _leaves?.Add(PlaceOf(digest, key), []);
+            _records.Add(key, after);
         }
 
-        if (!_databases.TryGetValue(key.Database, out var records))
-        {
-            _databases[key.Database] = records = [];
-        }
-
-        records.Add(key, after);
-        var added = DigestOf(after);
-        Digests.Add(LeafOf(added), added);
-        List(added, after);
-        Bytes += CostOf(key, after);
-        if (after.IsDrop)
+        if (after is { IsDrop: true })
         {
             _drops.Add((after.At, key));
         }
+
+        Bytes = _records.Bytes + (_leaves?.Bytes ?? 0);
     }
 
-    private static long CostOf(SchemaKey key, SchemaRecord record) => CostOf(
-        key.Database.Length + key.Policy.Length + key.Measurement.Length + key.Field.Length
-        + ((record as SchemaRecord.DeletePoints)?.Series ?? (record as SchemaRecord.KeepQuery)?.Text ?? "").Length);
-
-    private void List(SetDigest digest, SchemaRecord record)
-    {
-        if (_leaves is not null)
-        {
-            ref var leaf = ref CollectionsMarshal.GetValueRefOrAddDefault(_leaves, LeafOf(digest), out _);
-            (leaf ??= []).Add((digest.Short, record));
-        }
-    }
+    private byte[] PlaceOf(SetDigest digest, SchemaKey key) => [.. BitConverter.GetBytes(LeafOf(digest)), .. _keys.Of(key)];
 
     private SetDigest DigestOf(SchemaRecord record)
     {

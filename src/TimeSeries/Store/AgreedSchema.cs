@@ -205,14 +205,15 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
     private CatalogRecord[] Follow(SchemaRecord.KeepField field, Database? database)
     {
         var policy = database?.Find(field.Policy);
-        var known = policy?.Find(field.Measurement)?.Find(field.Field);
-        if (policy is null || (known is { IsAgreed: true } && known.Type == field.Type))
+        var measurement = policy?.Find(field.Measurement);
+        var found = measurement?.Find(field.Field);
+        if (policy is null || (found is { IsAgreed: true, Type: var type } && type == field.Type))
         {
             return [];
         }
 
         var keep = new CatalogRecord.KeepField(policy.Number, field.Measurement, field.Field, field.Type);
-        if (known is null || known.Type == field.Type)
+        if (found is not { } known || known.Type == field.Type)
         {
             return [keep];
         }
@@ -220,7 +221,7 @@ internal sealed class AgreedSchema(Catalog catalog, SchemaMutation said, ChangeP
         Interlocked.Increment(ref _rules);
         Interlocked.Increment(ref _replacedTypes);
         _replaced.Add(new ReplacedType(field, known.Type));
-        var keepsValues = Registers.Position is not null && planner.HasValues(policy.Find(field.Measurement)!, known);
+        var keepsValues = Registers.Position is not null && planner.HasValues(measurement!.Value, known);
         return keepsValues ? [new CatalogRecord.RenameConflicting(keep with { Type = known.Type }), keep] : [keep];
     }
 

@@ -54,6 +54,7 @@ internal static class AgreedTable
         while (cursor.MoveNext())
         {
             agreed.Merge(SchemaCodec.TryRead(cursor.Value) ?? throw CatalogTables.Damaged("what nodes agree on"));
+            agreed.Saved();
         }
 
         agreed.Saved();

@@ -159,40 +159,39 @@ internal sealed class BatchStage(Catalog catalog)
         var key = reader.At(named.KeyAt, named.KeyLength);
         var fields = reader.At(shape.FieldsAt, shape.FieldsLength);
         var measurement = named.Series?.Measurement ?? policy.Find(SeriesKey.MeasurementOf(key));
-        var name = measurement?.Name ?? Encoding.UTF8.GetString(SeriesKey.MeasurementOf(key));
 
         // Not in memory when the batch named it: it may be cold, or a point that spells it in another way has made it since.
         var shard = catalog.ShardOf(key, named.Id, reader.Time);
         named = named with { Series = named.Series ?? catalog.FindSeries(policy, key, named.Id, shard, intake.Lsn) };
-        if (intake.IsNew && !Fits(measurement, name, fields, intake.KeepsConflicts))
+        if (intake.IsNew && !Fits(measurement, SeriesKey.MeasurementOf(key), fields, intake.KeepsConflicts))
         {
             return false;
         }
 
         named = named with { Series = named.Series ?? catalog.Create(policy, key, named.Id, shard, intake.Lsn) };
-        measurement = named.Series.Value.Measurement;
-        shape = shape with { Of = measurement, Number = intake.Memtable.NumberOf(measurement, fields) };
+        var owner = named.Series.Value.Measurement;
+        shape = shape with { Of = owner, Number = intake.Memtable.NumberOf(owner, fields) };
         return true;
     }
 
-    private bool Fits(Measurement? measurement, string name, ReadOnlySpan<byte> fields, bool keepsConflicts)
+    private bool Fits(Measurement? measurement, ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields, bool keepsConflicts)
     {
         var reader = new FieldsReader(fields);
-        var count = measurement?.Fields.Count ?? 0;
-        Span<char> room = stackalloc char[Utf8Names.ShortName];
+        var count = measurement?.FieldCount ?? 0;
         while (reader.MoveNext())
         {
-            var field = Utf8Names.Decode(reader.Name, room);
-            var known = measurement?.Find(field)?.Type;
+            var known = measurement?.Find(reader.Name)?.Type;
             count += known is null ? 1 : 0;
             known ??= FirstTypeOf(reader.Name, fields);
             if (known != reader.Type && !keepsConflicts)
             {
-                return Refuse(RefusalKind.FieldType, ConflictNames.Refusal(name, new(field), reader.Type, known.Value));
+                var (of, field) = (Encoding.UTF8.GetString(name), Encoding.UTF8.GetString(reader.Name));
+                return Refuse(RefusalKind.FieldType, ConflictNames.Refusal(of, field, reader.Type, known.Value));
             }
         }
 
-        return LimitCheck.OfFields(name, count, GroupStage.MaxFields) is not { } excess
+        return count <= GroupStage.MaxFields
+            || LimitCheck.OfFields(Encoding.UTF8.GetString(name), count, GroupStage.MaxFields) is not { } excess
             || Refuse(excess.Kind, excess.Error);
     }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Schema;
 
@@ -43,7 +44,7 @@ internal sealed partial class Catalog
                 database.Prefer(Find(number));
                 break;
             case CatalogRecord.KeepField(var number, var name, var field, var type) when Find(number) is { } policy:
-                Keep(policy.Take(name), field, type, memtable);
+                Keep(policy.Take(Encoding.UTF8.GetBytes(name)), field, type, memtable);
                 break;
             case CatalogRecord.ForgetFields(var number, var name) when Find(number)?.Find(name) is { } measurement:
                 Forget(measurement);
@@ -53,8 +54,7 @@ internal sealed partial class Catalog
 
     private static void Keep(Measurement measurement, string name, FieldType type, Memtable? memtable)
     {
-        var field = measurement.Find(name);
-        if (field?.Type != type)
+        if (measurement.Find(name) is not { } field || field.Type != type)
         {
             field = measurement.Add(name, type);
             memtable?.Forget(measurement);
@@ -70,7 +70,7 @@ internal sealed partial class Catalog
             Remove(measurement);
         }
 
-        foreach (var field in measurement.Fields)
+        foreach (var field in measurement.ByNumber)
         {
             field.IsAgreed = false;
         }

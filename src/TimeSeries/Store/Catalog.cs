@@ -1,4 +1,3 @@
-using System.Text;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Ordered;
@@ -330,8 +329,7 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
 
     private Series Add(Policy policy, ReadOnlySpan<byte> key, ulong id, in SeriesState state)
     {
-        var name = SeriesKey.MeasurementOf(key);
-        var measurement = policy.Find(name) ?? policy.Take(Encoding.UTF8.GetString(name));
+        var measurement = policy.Take(SeriesKey.MeasurementOf(key));
         IdleShards.Remove(state.Shard);
         measurement.LiveSeries++;
         policy.LiveSeries++;
@@ -381,12 +379,13 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
     {
         foreach (var group in dropped.GroupBy(series => series.Measurement))
         {
-            Forget(group.Key, group.Count(series => Drop(series, lsn)));
-            group.Key.Cold = group.Key.Cold.Without(group);
-            if (group.Key is { IsEmpty: true, IsAgreed: false })
+            var measurement = group.Key;
+            Forget(measurement, group.Count(series => Drop(series, lsn)));
+            measurement.Cold = measurement.Cold.Without(group);
+            if (measurement is { IsEmpty: true, IsAgreed: false })
             {
                 // Without series it has no name either, and its fields may come back with other types.
-                Remove(group.Key);
+                Remove(measurement);
             }
         }
     }

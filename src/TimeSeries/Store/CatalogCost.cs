@@ -22,10 +22,9 @@ internal static class CatalogCost
     /// <summary>Without its tags' lists.</summary>
     public static long OfSeries(int keyLength) => 130 + keyLength;
 
-    public static long OfMeasurement(int length) => 240 + (2L * length);
+    public static long OfMeasurement(int length) => 64 + (length * 5L / 4);
 
-    /// <summary>Its name is kept as text and as UTF-8.</summary>
-    public static long OfField(int length) => 110 + (3L * length);
+    public static long OfField(int length) => 52 + (length * 5L / 4);
 
     /// <summary>An upper bound for some series, if all of them and all of their tags are new.</summary>
     public static long MostOfSeries(int count, long keyBytes) =>

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 using Trefoil.Primitives;
 using Trefoil.Storage.Ordered;
 using Trefoil.TimeSeries.Model;
@@ -129,7 +128,7 @@ internal static class CatalogTables
             while (cursor.MoveNext())
             {
                 var policy = catalog.Find(BinaryPrimitives.ReadUInt32BigEndian(cursor.Key[1..])) ?? throw Damaged("fields");
-                ReadFields(cursor.Value, policy.Take(Encoding.UTF8.GetString(cursor.Key[5..])));
+                ReadFields(cursor.Value, policy.Take(cursor.Key[5..]));
             }
         }
 
@@ -212,12 +211,12 @@ internal static class CatalogTables
 
     private static void SaveSummary(Measurement measurement, OrderedBatch batch)
     {
-        if (ReferenceEquals(measurement.Cold, measurement.StoredCold))
+        if (!measurement.IsColdChanged)
         {
             return;
         }
 
-        measurement.StoredCold = measurement.Cold;
+        measurement.IsColdChanged = false;
         var key = KeyOf(new ByteWriter(), Cold, measurement);
         if (measurement.Cold.Count == 0)
         {
@@ -236,8 +235,9 @@ internal static class CatalogTables
         while (cursor.MoveNext())
         {
             var policy = catalog.Find(BinaryPrimitives.ReadUInt32BigEndian(cursor.Key[1..])) ?? throw Damaged("cold series");
-            var measurement = policy.Take(Encoding.UTF8.GetString(cursor.Key[5..]));
-            measurement.StoredCold = measurement.Cold = ColdSummary.Read(cursor.Value);
+            var measurement = policy.Take(cursor.Key[5..]);
+            measurement.Cold = ColdSummary.Read(cursor.Value);
+            measurement.IsColdChanged = false;
             policy.MayHaveCold = true;
         }
     }
@@ -296,7 +296,7 @@ internal static class CatalogTables
         foreach (var field in measurement.ByNumber)
         {
             writer.Byte((byte)field.Type);
-            writer.Text(field.Name);
+            writer.Bytes(field.Utf8);
         }
     }
 
@@ -319,7 +319,7 @@ internal static class CatalogTables
     private static ReadOnlySpan<byte> KeyOf(ByteWriter key, byte table, Measurement measurement)
     {
         Numbered(key, table, measurement.Policy.Number);
-        key.Raw(Encoding.UTF8.GetBytes(measurement.Name));
+        key.Raw(measurement.Utf8);
         return key.Written;
     }
 

@@ -83,7 +83,7 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read, Tim
         var late = new LateDeletion(reader, through);
         return Select(reader, policies, selector, new(fromNs, toNs)).Exists(series => catalog.KeepsVersions
             ? late.Cut(series, fromNs, toNs, out _).Count > 0
-            : series.Measurement.Fields.Any(field => HasAny(reader, series, field, fromNs, toNs)));
+            : series.Measurement.Named.Any(field => HasAny(reader, series, field, fromNs, toNs)));
     }
 
     public bool HasValues(Measurement measurement, Field field)
@@ -271,7 +271,7 @@ internal sealed class ChangePlanner(Catalog catalog, Func<StoreReader> read, Tim
     /// <summary>Whether a series has points outside a range: one that has none left is gone, as in InfluxDB.</summary>
     private static bool HasOthers(StoreReader reader, Series series, long fromNs, long toNs)
     {
-        foreach (var field in series.Measurement.Fields)
+        foreach (var field in series.Measurement.Named)
         {
             if ((fromNs > long.MinValue && HasAny(reader, series, field, long.MinValue, fromNs - 1))
                 || (toNs < long.MaxValue && HasAny(reader, series, field, toNs + 1, long.MaxValue)))

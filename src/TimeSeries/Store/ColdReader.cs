@@ -74,7 +74,7 @@ internal sealed class ColdReader(
     {
         var policy = measurement.Policy;
         var from = firstKey is null ? null : _keys.Name(policy.Number, firstKey, null).ToArray();
-        return Named(policy, _keys.NamesIn(policy.Number, Utf8(measurement.Name)).ToArray(), from)
+        return Named(policy, _keys.NamesIn(policy.Number, measurement.Utf8).ToArray(), from)
             .Where(series => series.Measurement == measurement);
     }
 
@@ -95,7 +95,7 @@ internal sealed class ColdReader(
     /// <summary>The series that overlap some times, in no order. The predicate only narrows the search.</summary>
     public IEnumerable<Series> Candidates(Measurement measurement, TagPredicate? where, TimeBounds times)
     {
-        var (policy, name) = (measurement.Policy.Number, Utf8(measurement.Name));
+        var (policy, name) = (measurement.Policy.Number, measurement.Utf8.ToArray());
         List<byte[]> lists =
             [.. (where?.Required ?? []).Select(tag => _keys.List(policy, name, Utf8(tag.Key), Utf8(tag.Value)).ToArray())];
         var list = lists switch
@@ -110,7 +110,7 @@ internal sealed class ColdReader(
     /// <summary>One series for each value of a tag.</summary>
     public IEnumerable<Series> FirstOfEach(Measurement measurement, string tagKey)
     {
-        var lists = _keys.ListsOf(measurement.Policy.Number, Utf8(measurement.Name), Utf8(tagKey)).ToArray();
+        var lists = _keys.ListsOf(measurement.Policy.Number, measurement.Utf8, Utf8(tagKey)).ToArray();
         using var cursor = stored.Scan(lists, ColdKeys.Above(lists));
         byte[] done = [];
         while (cursor.MoveNext())
@@ -211,16 +211,16 @@ internal sealed class ColdReader(
         }
 
         // In this order: a measurement is removed, and its name reused, only after its series were noted as dropped.
-        var measurement = policy.Find(Encoding.UTF8.GetString(SeriesKey.MeasurementOf(row.Key)));
+        var measurement = policy.Find(SeriesKey.MeasurementOf(row.Key));
         var dropped = epoch.FindDropped(row.Number);
         if (dropped?.Until <= lsn)
         {
             return null;
         }
 
-        measurement = dropped?.Measurement ?? measurement ?? throw CatalogTables.Damaged("cold series");
+        var owner = dropped?.Measurement ?? measurement ?? throw CatalogTables.Damaged("cold series");
         var state = SeriesState.Of(row.Number, shard, since: 0) with { IsInColdIndex = true };
-        var series = new Series(measurement, row.Key.ToArray(), state);
+        var series = new Series(owner, row.Key.ToArray(), state);
         series.Know(row.Bounds);
         return series;
     }

@@ -139,12 +139,12 @@ internal sealed class GroupStage(Catalog catalog)
     private void RemoveUnfit(Policy policy)
     {
         var rows = _group.Rows;
-        var measurement = policy.Find(Encoding.UTF8.GetString(SeriesKey.MeasurementOf(_group.Key)));
+        var measurement = policy.Find(SeriesKey.MeasurementOf(_group.Key));
         var fields = measurement?.ByNumber.Length ?? 0;
         foreach (var column in rows.Columns)
         {
-            var known = measurement?.Find(column.Field.Name);
-            var fits = known is null ? ++fields <= MaxFields : known.Type == column.Field.Type;
+            var known = measurement?.Find(column.Field.Utf8)?.Type;
+            var fits = known is null ? ++fields <= MaxFields : known == column.Field.Type;
             if (!fits)
             {
                 column.Begin(column.Field, rows.Count);

@@ -64,8 +64,9 @@ internal sealed class IndexUpkeep
             series => new ColdEntry(series, series.Bounds, _catalog.SplitsSeries ? series.Shard : 0, series.IsInColdIndex))];
         foreach (var group in cooled.GroupBy(series => series.Measurement))
         {
-            group.Key.Cold = group.Key.Cold.With([.. group]);
-            group.Key.Policy.MayHaveCold = true;
+            var measurement = group.Key;
+            measurement.Cold = measurement.Cold.With([.. group]);
+            measurement.Policy.MayHaveCold = true;
         }
 
         cooled.ForEach(series => series.IsInColdIndex = true);

@@ -55,16 +55,16 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options, Cat
             return null;
         }
 
-        if (measurement is not null)
+        if (measurement is { } known)
         {
-            catalog.Series.Reindex(measurement); // Values of dropped and cold series do not count.
+            catalog.Series.Reindex(known); // Values of dropped and cold series do not count.
         }
 
         return OfTags(measurement, name, key);
     }
 
     private TagIndex IndexOf(Measurement? measurement) =>
-        measurement is null ? default : catalog.Series.IndexOf(measurement);
+        measurement is { } known ? catalog.Series.IndexOf(known) : default;
 
     private Excess? OfTags(Measurement? measurement, string name, ReadOnlySpan<byte> key)
     {
@@ -91,7 +91,7 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options, Cat
     {
         List<(int At, int Length)> keys = [], shapes = [];
         var verdicts = new Dictionary<(int Series, int Shape), Excess?>(); // looked up, never walked
-        var knownShapes = new HashSet<(Measurement, int Shape)>(); // They add no field that exceeds a limit.
+        var knownShapes = new HashSet<(Measurement?, int Shape)>(); // They add no field that exceeds a limit.
         var refusals = new List<PointRefusal>();
         var reader = new PointReader(batch.Bytes);
         for (var point = 0; reader.MoveNext(); point++)
@@ -181,7 +181,7 @@ internal sealed class LimitCheck(Catalog catalog, TimeSeriesOptions options, Cat
         }
 
         HashSet<string> admitted = [.. _fields.GetValueOrDefault(name) ?? [], .. added];
-        var count = added.Count == 0 ? 0 : (measurement?.Fields.Count ?? 0) + admitted.Count;
+        var count = added.Count == 0 ? 0 : (measurement?.FieldCount ?? 0) + admitted.Count;
         if ((OfFields(name, count, options.MaxFieldsPerMeasurement) ?? OfSeries(policy, name, key, id)) is { } excess)
         {
             return excess;

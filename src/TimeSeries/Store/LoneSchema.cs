@@ -15,8 +15,9 @@ internal static class LoneSchema
             var there = others.Of(database.Name).OfType<SchemaRecord.KeepField>().ToDictionary(field => (field.Policy, field.Measurement, field.Field), field => field.Type);
             foreach (var measurement in database.Policies.SelectMany(policy => policy.Measurements))
             {
-                var field = measurement.Fields.FirstOrDefault(field => there.TryGetValue((measurement.Policy.Settings.Name, measurement.Name, field.Name), out var type) && type != field.Type);
-                if (field is not null)
+                bool Differs(Field own) => own.Type != there.GetValueOrDefault(
+                    (measurement.Policy.Settings.Name, measurement.Name, own.Name), own.Type);
+                if (measurement.Fields.Where(Differs).ToList() is [var field, ..])
                 {
                     return $"Field '{field.Name}' of '{measurement.Name}' in database '{database.Name}' has another type in this node's store than in the cluster. "
                         + "Remove the node from the cluster and start it standalone; write the field under another name and drop the old one, then join again.";

@@ -7,13 +7,13 @@ namespace Trefoil.TimeSeries.Store;
 /// It uses linear probing, in parts that grow separately, so no insertion moves more than a small share of it. An entry
 /// is 32 bits of the hash and the ordinal plus one. One thread adds. Any thread may search, unless entries are removed.
 /// </remarks>
-internal sealed class OrdinalTable
+/// <param name="partBits">It has 2 to this power of parts, at most 64.</param>
+internal sealed class OrdinalTable(int partBits = 6)
 {
-    private const int PartBits = 6;
     private static readonly long[] Empty = [0];
 
-    private readonly long[][] _parts = [.. Enumerable.Repeat(Empty, 1 << PartBits)];
-    private readonly int[] _counts = new int[1 << PartBits];
+    private readonly long[][] _parts = [.. Enumerable.Repeat(Empty, 1 << partBits)];
+    private readonly int[] _counts = new int[1 << partBits];
 
     /// <summary>The ordinals that were added with this hash, and rarely others.</summary>
     public Matches Find(ulong hash)
@@ -60,10 +60,10 @@ internal sealed class OrdinalTable
     }
 
     /// <summary>The hash is mixed first, because the series of some shards have some of its bits in common.</summary>
-    private static (int Part, int Bits) Split(ulong hash)
+    private (int Part, int Bits) Split(ulong hash)
     {
         var mixed = hash * 0x9E3779B97F4A7C15;
-        return ((int)(mixed >> (64 - PartBits)), (int)(mixed >> (32 - PartBits)));
+        return ((int)(mixed >> 58) & (_parts.Length - 1), (int)(mixed >> 26));
     }
 
     private static long EntryOf(int bits, int ordinal) => ((long)bits << 32) | (uint)(ordinal + 1);
@@ -104,6 +104,10 @@ internal sealed class OrdinalTable
         public int Current { get; private set; }
 
         public readonly Matches GetEnumerator() => this;
+
+        /// <summary>Puts another ordinal in the place of the current one.</summary>
+        public readonly void Replace(int ordinal) =>
+            Volatile.Write(ref entries[(bits + _probes - 1) & (entries.Length - 1)], EntryOf(bits, ordinal));
 
         public bool MoveNext()
         {

@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using System.Text;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
@@ -6,12 +6,12 @@ namespace Trefoil.TimeSeries.Store;
 /// <summary>The points of one retention policy: measurements, series, and the time before which there are none any more. Any thread may read it.</summary>
 internal sealed class Policy
 {
-    private readonly ConcurrentDictionary<string, Measurement> _measurements = new(StringComparer.Ordinal);
+    private readonly MeasurementTable _measurements;
     private RetentionPolicy _settings;
     private long _cutoff;
 
     internal Policy(uint number, Database database, RetentionPolicy settings, long cutoff) =>
-        (Number, Database, _settings, _cutoff) = (number, database, settings, cutoff);
+        (Number, Database, _settings, _cutoff, _measurements) = (number, database, settings, cutoff, new(this));
 
     /// <summary>What it belongs to.</summary>
     public Database Database { get; }
@@ -56,31 +56,16 @@ internal sealed class Policy
     /// <summary>The memory of its measurements and fields, see <see cref="CatalogCost"/>.</summary>
     internal long Bytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    /// <summary>In no order; some may have no series.</summary>
-    internal IEnumerable<Measurement> Measurements => _measurements.Select(pair => pair.Value);
+    /// <summary>In the order in which they came; some may have no series.</summary>
+    internal IEnumerable<Measurement> Measurements => _measurements.All;
 
-    internal Measurement? Find(string measurement) => _measurements.GetValueOrDefault(measurement);
+    internal Measurement? Find(string measurement) => Find(Encoding.UTF8.GetBytes(measurement));
 
-    internal Measurement? Find(ReadOnlySpan<byte> measurement) => Utf8Names.Find(_measurements, measurement);
+    internal Measurement? Find(ReadOnlySpan<byte> measurement) => _measurements.Find(measurement);
 
-    internal Measurement Take(string name)
-    {
-        if (!_measurements.TryGetValue(name, out var measurement))
-        {
-            measurement = _measurements[name] = new Measurement(this, name);
-            Grow(measurement.Bytes);
-        }
+    internal Measurement Take(ReadOnlySpan<byte> name) => _measurements.Find(name) ?? _measurements.Add(name);
 
-        return measurement;
-    }
-
-    internal void Remove(Measurement measurement)
-    {
-        if (_measurements.TryRemove(measurement.Name, out var removed))
-        {
-            Grow(-removed.Bytes);
-        }
-    }
+    internal void Remove(Measurement measurement) => _measurements.Remove(measurement);
 
     /// <summary>For the writer.</summary>
     internal void Grow(long bytes) => Bytes += bytes;

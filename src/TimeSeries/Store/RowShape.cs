@@ -1,4 +1,3 @@
-using System.Text;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
@@ -18,7 +17,7 @@ internal sealed class RowShape(Field[] fields, bool isGroup)
         var reader = new FieldsReader(fields);
         while (reader.MoveNext())
         {
-            found.Add(measurement.Take(Encoding.UTF8.GetString(reader.Name), reader.Type));
+            found.Add(measurement.Take(reader.Name, reader.Type));
         }
 
         return new RowShape([.. found], isGroup);

@@ -12,7 +12,7 @@ internal sealed class SeriesPages
     /// <summary>The new ordinal of a series that was not copied.</summary>
     public const int LeftBehind = -1;
 
-    private readonly PagedList<SeriesState> _states = new(pageBits: 8);
+    private readonly PagedList<SeriesState> _states = new(pageBits: 9);
     private readonly PagedList<Measurement> _measurements = new(pageBits: 10);
     private volatile SeriesPages? _successor;
     private int[] _newOrdinals = [];

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>The series in memory, by key, by number and by tags. For the writer, except <see cref="IndexOf"/>.</summary>
@@ -113,7 +111,7 @@ internal sealed class SeriesTable
 
     private static ulong HashOf(Policy policy, ulong id) => id + policy.Number;
 
-    private static ulong HashOf(Measurement measurement) => (uint)RuntimeHelpers.GetHashCode(measurement);
+    private static ulong HashOf(Measurement measurement) => (uint)measurement.GetHashCode();
 
     private TagIndex IndexAt(int place) => new(_tags, Volatile.Read(ref _indexes[place].Root));
 

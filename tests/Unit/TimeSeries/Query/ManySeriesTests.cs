@@ -16,7 +16,7 @@ public sealed class ManySeriesTests
         using var store = new AskedStore(new QueryLimits { MaxSeries = 50 });
         store.Write(Enumerable.Range(0, 2000).Select(i => $"m,a=a{i % 100},b=b{i / 100} v=1 1"));
         using var reader = store.Store.Read();
-        var measurement = reader.Find(reader.Find("g")!.Default!, "m")!;
+        var measurement = reader.Find(reader.Find("g")!.Default!, "m")!.Value;
         (int Found, int Visited) Cost(TagPredicate? where, Func<SeriesExamples, List<Series>> ask)
         {
             var examples = new SeriesExamples(reader, measurement, where, hasPoint: null, default);
@@ -77,7 +77,7 @@ public sealed class ManySeriesTests
         {
             [new("k", value)], [new(value, "v")], [new("k", "a"), new("l", value)],
         })];
-        Series Of(Tag[] tags) => new(null!, TagReader.KeyOf(tags));
+        Series Of(Tag[] tags) => new(default(Measurement), TagReader.KeyOf(tags));
         foreach (var (left, right) in sets.SelectMany(left => sets.Select(right => (left, right))))
         {
             Assert.Equal(Math.Sign(Series.CompareTags(left, right)), Math.Sign(Series.Compare(Of(left), Of(right))));

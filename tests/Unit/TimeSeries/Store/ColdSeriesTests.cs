@@ -55,7 +55,7 @@ public sealed class ColdSeriesTests
         (int, long) Cost(TagPredicate? where, TimeBounds times)
         {
             using var reader = world.Store.Read();
-            var found = reader.Finder.Select(PolicyOf(world).Find("m")!, where, times, null, default);
+            var found = reader.Finder.Select(PolicyOf(world).Find("m")!.Value, where, times, null, default);
             return (found.Count, reader.Finder.Stored.Visited);
         }
     }
@@ -210,7 +210,7 @@ public sealed class ColdSeriesTests
         while (!writer.IsCompleted)
         {
             using var reader = world.Store.Read();
-            var measurement = reader.Find(PolicyOf(world), "m")!;
+            var measurement = reader.Find(PolicyOf(world), "m")!.Value;
             Assert.Equal(100, reader.Select(measurement).Count);
             Assert.Equal(100, reader.AllSeries().Count());
             Assert.Equal(100, reader.Finder.ByName(measurement, null).Count());

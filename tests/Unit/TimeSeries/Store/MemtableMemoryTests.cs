@@ -8,11 +8,11 @@ namespace Trefoil.Unit.TimeSeries.Store;
 public sealed class MemtableMemoryTests
 {
     [Fact]
-    public void A_series_with_one_point_takes_48_bytes_until_it_is_sealed()
+    public void A_series_with_one_point_takes_44_bytes_until_it_is_sealed()
     {
         using var store = new AskedStore();
         store.Write(Enumerable.Range(0, 2000).Select(i => $"m,h={i} v=1 1"));
-        Assert.InRange(store.Store.UnsealedBytes, 48 * 2000, 49 * 2000);
+        Assert.InRange(store.Store.UnsealedBytes, 44 * 2000, 45 * 2000);
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class MemtableMemoryTests
             world.Write($"other f=9 {time}", $"m f=9 {time}");
         }
 
-        var measurement = early.Find(early.Find(SeriesWorld.Database)!.Default!, "m")!;
+        var measurement = early.Find(early.Find(SeriesWorld.Database)!.Default!, "m")!.Value;
         var series = early.Finder.Select(measurement, null, TimeBounds.All, null, TestContext.Current.CancellationToken)[0];
         using var column = early.Open(series, measurement.Fields[0], 0, 9);
         Assert.True(column.MoveNext());

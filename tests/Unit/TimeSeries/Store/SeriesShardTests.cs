@@ -44,7 +44,7 @@ public class SeriesShardTests
                 foreach (var series in SeriesWorld.AllSeries(reader))
                 {
                     Assert.Equal(shard, series.Shard);
-                    using var cursor = reader.Open(series, series.Measurement.Find("v")!, long.MinValue, long.MaxValue);
+                    using var cursor = reader.Open(series, series.Measurement.Find("v")!.Value, long.MinValue, long.MaxValue);
                     while (cursor.MoveNext())
                     {
                         foreach (var time in cursor.Times)
@@ -215,7 +215,7 @@ public class SeriesShardTests
     private static int Count(StoreReader reader, Series series)
     {
         var count = 0;
-        using var cursor = reader.Open(series, series.Measurement.Find("v")!, long.MinValue, long.MaxValue);
+        using var cursor = reader.Open(series, series.Measurement.Find("v")!.Value, long.MinValue, long.MaxValue);
         while (cursor.MoveNext())
         {
             count += cursor.Count;

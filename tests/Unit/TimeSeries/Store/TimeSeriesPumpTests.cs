@@ -177,7 +177,7 @@ public sealed class TimeSeriesPumpTests : IDisposable
         var count = 0L;
         foreach (var measurement in reader.Find("db")?.Default is { } policy ? reader.Measurements(policy) : [])
         {
-            using var cursor = reader.Open(Assert.Single(reader.Select(measurement)), measurement.Find("f")!, long.MinValue, long.MaxValue);
+            using var cursor = reader.Open(Assert.Single(reader.Select(measurement)), measurement.Find("f")!.Value, long.MinValue, long.MaxValue);
             while (cursor.MoveNext())
             {
                 count += cursor.Count;

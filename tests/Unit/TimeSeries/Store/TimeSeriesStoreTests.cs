@@ -104,7 +104,7 @@ public class TimeSeriesStoreTests
         string Select(TagPredicate where)
         {
             using var reader = world.Store.Read();
-            var measurement = reader.Find(reader.Find(SeriesWorld.Database)!.Default!, "m")!;
+            var measurement = reader.Find(reader.Find(SeriesWorld.Database)!.Default!, "m")!.Value;
             return string.Join(' ', reader.Select(measurement, where).Select(series => string.Join(',', series.Tags.Select(tag => $"{tag.Key}={tag.Value}"))));
         }
     }
