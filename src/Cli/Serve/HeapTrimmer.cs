@@ -10,8 +10,6 @@ internal sealed class HeapTrimmer : IDisposable
     /// <summary>More than the youngest generation takes, so that steady work causes no full collections.</summary>
     private const long ToolGrowth = 48 << 20;
 
-    private const long MaxSmallObjects = 64 << 20;
-    private const long MaxSmallObjectsUnderLoad = 96 << 20;
     private const long MaxCompacted = 128 << 20;
     private const long MinResidentGrowth = 16 << 20;
     private const long QuietBytes = 32 << 20;
@@ -69,13 +67,12 @@ internal sealed class HeapTrimmer : IDisposable
     }
 
     /// <summary>Left alone, the collector lets old garbage grow to several times the live data.</summary>
-    /// <remarks>Among many small objects, such as a million series, it would pause for an election timeout.</remarks>
     private void CollectUnderLoad()
     {
         var last = FullCollections.Select(GC.GetGCMemoryInfo).MaxBy(collection => collection.Index);
         var live = last.HeapSizeBytes - last.FragmentedBytes;
         var hasGrown = GC.GetTotalMemory(false) - live > Math.Max(_minGrowth, live / 4);
-        if (hasGrown && SmallObjects < MaxSmallObjectsUnderLoad)
+        if (hasGrown)
         {
             Priorities.Run(WorkPriority.Critical, CollectInBackground); // Keys wait for its beginning.
         }
@@ -97,15 +94,14 @@ internal sealed class HeapTrimmer : IDisposable
     /// <summary>Frees the buffers of large requests, once the server has stopped allocating.</summary>
     /// <remarks>
     /// Collections follow allocations, and serving small keys makes none, so that garbage would stay for ever. A
-    /// collection stops every thread, so it is made only while small objects are few, and compacts only a small heap.
+    /// collection stops every thread, so it compacts only a small heap.
     /// </remarks>
     private void TrimManaged()
     {
         var before = _allocated;
         _allocated = GC.GetTotalAllocatedBytes();
         _trimmedSize = Math.Min(_trimmedSize, Size);
-        var small = SmallObjects;
-        if (_allocated - before >= QuietBytes || Size - _trimmedSize <= _minGrowth || small >= MaxSmallObjects)
+        if (_allocated - before >= QuietBytes || Size - _trimmedSize <= _minGrowth)
         {
             return;
         }

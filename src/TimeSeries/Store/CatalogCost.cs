@@ -20,7 +20,7 @@ internal static class CatalogCost
     private const int ShortestTag = 4;
 
     /// <summary>Without its tags' lists.</summary>
-    public static long OfSeries(int keyLength) => 130 + keyLength;
+    public static long OfSeries(int keyLength) => 136 + keyLength;
 
     public static long OfMeasurement(int length) => 64 + (length * 5L / 4);
 

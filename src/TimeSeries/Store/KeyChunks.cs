@@ -18,7 +18,7 @@ internal sealed class KeyChunks
         if (key.Length > _last.Length - _used)
         {
             // Keys of equal length fill a chunk, however long they are.
-            (_last, _used) = (new byte[ChunkBytes / key.Length * key.Length], 0);
+            (_last, _used) = (GC.AllocateArray<byte>(ChunkBytes / key.Length * key.Length, pinned: _chunks.Count > 0), 0);
             _chunks.Add(_last);
         }
 

@@ -34,7 +34,9 @@ internal sealed class PagedList<T>(int pageBits)
                 Array.Resize(ref pages, Math.Max(4, 2 * _pageCount));
             }
 
-            pages[_pageCount++] = new T[1 << pageBits];
+            // The collector would copy each page twice while all threads wait. Small lists need not be spared that.
+            pages[_pageCount] = GC.AllocateArray<T>(1 << pageBits, pinned: _pageCount > 0);
+            _pageCount++;
             Volatile.Write(ref _pages, pages);
         }
 
