@@ -39,6 +39,9 @@ internal readonly unsafe struct Entry(byte* address)
 
     public byte* Address => address;
 
+    /// <summary>Differs between all entries that exist at one time; 0 for none.</summary>
+    public nint Identity => (nint)address;
+
     public bool Exists => address != null;
 
     public EntryType Type => (EntryType)(Flags & TypeMask);

@@ -3,6 +3,7 @@ using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Engine.Encodings;
 using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.KeyValue.Engine.Store;
+using Trefoil.KeyValue.Engine.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
 
@@ -37,10 +38,10 @@ internal static class BitOperation
         }
 
         var table = context.Table();
-        var length = 0;
+        var (length, sources) = (0, new KeyEntry[context.Count - FirstSource]);
         for (var i = FirstSource; i < context.Count; i++)
         {
-            var entry = context.Table(i).Read(context[i], context.NowMs);
+            var entry = sources[i - FirstSource] = context.Table(i).Read(context[i], context.NowMs);
             if (!context.IsStringOrNone(entry))
             {
                 return;
@@ -56,7 +57,7 @@ internal static class BitOperation
         else
         {
             var result = new byte[length];
-            Combine(context, operation, result);
+            Combine(WithoutRepetitions(sources, operation), operation, result);
             table.Look(context[2], context.NowMs); // Removes an expired destination, with its event.
             table.SetRaw(context[2], result, Entry.NoExpiry);
             context.Notify(KeyEvents.String, "set"u8, context[2]);
@@ -65,14 +66,24 @@ internal static class BitOperation
         context.Reply.Integer(length);
     }
 
-    private static void Combine(CommandContext context, Operator operation, Span<byte> result)
+    /// <summary>In XOR two of the same key cancel each other.</summary>
+    private static KeyEntry[] WithoutRepetitions(KeyEntry[] sources, Operator operation) => RepeatedKeys.Merged(
+        sources, source => source.Entry, same => operation == Operator.Xor && same.Length % 2 == 0 ? [] : [same[0]]);
+
+    private static void Combine(KeyEntry[] sources, Operator operation, Span<byte> result)
     {
         Span<byte> digits = stackalloc byte[IntegerText.MaxLength];
-        for (var i = FirstSource; i < context.Count; i++)
+        if (operation == Operator.And)
         {
-            var entry = context.Table(i).Find(context[i], context.NowMs);
-            var source = entry.Exists ? entry.Text(digits) : default;
-            if (i > FirstSource)
+            // The rest stays zero.
+            result = result[..sources.Min(entry => entry.Exists ? entry.Length : 0)];
+        }
+
+        for (var i = 0; i < sources.Length; i++)
+        {
+            var source = sources[i].Exists ? sources[i].Text(digits) : default;
+            source = source[..Math.Min(source.Length, result.Length)];
+            if (i > 0)
             {
                 Apply(operation, result, source);
                 continue;
@@ -108,11 +119,6 @@ internal static class BitOperation
                 Operator.Or => result[i] | source[i],
                 _ => result[i] ^ source[i],
             });
-        }
-
-        if (operation == Operator.And)
-        {
-            result[source.Length..].Clear();
         }
     }
 

@@ -1,3 +1,4 @@
+using Trefoil.KeyValue.Engine.Memory;
 using Trefoil.KeyValue.Engine.Values;
 
 namespace Trefoil.KeyValue.Handlers.Data;
@@ -14,6 +15,8 @@ internal sealed class ScoreSource(SortedSetValue? sorted, SetValue? set)
     }
 
     public double Weight { get; set; } = 1;
+
+    public Entry Entry => _sorted?.Entry ?? _set?.Entry ?? default;
 
     public int Count => _sorted?.Count ?? _set?.Count ?? 0;
 

@@ -111,7 +111,7 @@ internal static class SetAlgebra
     private static SetValue Union(SetValue?[] sets)
     {
         var result = Garbage.Temporary(SetValue.Create([]));
-        foreach (var set in sets.OfType<SetValue>())
+        foreach (var set in Once(sets).OfType<SetValue>())
         {
             foreach (var member in set)
             {
@@ -148,6 +148,7 @@ internal static class SetAlgebra
             return 0;
         }
 
+        sets = Once(sets);
         Array.Sort(sets, (left, right) => left!.Value.Count.CompareTo(right!.Value.Count));
         var count = 0;
         foreach (var member in sets[0]!.Value)
@@ -164,6 +165,8 @@ internal static class SetAlgebra
 
         return count;
     }
+
+    private static SetValue?[] Once(SetValue?[] sets) => RepeatedKeys.Once(sets, set => set?.Entry ?? default);
 
     private static bool IsInAll(ReadOnlySpan<SetValue?> sets, ReadOnlySpan<byte> member)
     {

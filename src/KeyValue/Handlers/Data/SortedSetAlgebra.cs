@@ -104,7 +104,7 @@ internal static class SortedSetAlgebra
         switch (operation)
         {
             case Operation.Union:
-                Unite(BySize(sources), aggregate, result);
+                Unite(BySize(sources, aggregate), aggregate, result);
                 break;
             case Operation.Intersection:
                 Intersect(sources, aggregate, (member, score) =>
@@ -149,7 +149,7 @@ internal static class SortedSetAlgebra
     /// <summary>Scans the smallest input and probes the others by ascending size. Float sums depend on order.</summary>
     private static void Intersect(ScoreSource[] sources, Aggregate aggregate, Func<ReadOnlySpan<byte>, double, bool> found)
     {
-        sources = BySize(sources);
+        sources = BySize(sources, aggregate);
         sources[0].Visit((member, score) =>
         {
             score = Weighted(score, sources[0].Weight);
@@ -167,7 +167,23 @@ internal static class SortedSetAlgebra
         });
     }
 
-    private static ScoreSource[] BySize(ScoreSource[] sources) => [.. sources.OrderBy(source => source.Count)];
+    private static ScoreSource[] BySize(ScoreSource[] sources, Aggregate aggregate) =>
+    [
+        .. RepeatedKeys.Merged(sources, source => source.Entry, same => Merge(same, aggregate))
+            .OrderBy(source => source.Count),
+    ];
+
+    /// <summary>Inputs of one key, as fewer with the same result. A sum may round differently.</summary>
+    private static ScoreSource[] Merge(ScoreSource[] same, Aggregate aggregate)
+    {
+        if (aggregate != Aggregate.Sum)
+        {
+            return [same.MinBy(source => source.Weight)!, same.MaxBy(source => source.Weight)!];
+        }
+
+        same[0].Weight = same.Sum(source => source.Weight);
+        return [same[0]];
+    }
 
     /// <summary>Infinity times zero counts as 0, and so does infinity minus infinity: Redis' convention.</summary>
     private static double Weighted(double score, double weight) => double.IsNaN(score * weight) ? 0 : score * weight;

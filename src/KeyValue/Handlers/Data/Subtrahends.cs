@@ -14,7 +14,8 @@ internal sealed class Subtrahends
 
     public Subtrahends(ScoreSource first, ScoreSource[] others)
     {
-        var isSmall = others.Where(other => other.Count > 0).ToLookup(other => other.Count <= first.Count / Factor);
+        var isSmall = RepeatedKeys.Once(others, other => other.Entry).Where(other => other.Count > 0)
+            .ToLookup(other => other.Count <= first.Count / Factor);
         _probed = isSmall[true].Count() < Factor
             ? [.. isSmall.SelectMany(inputs => inputs)]
             : [.. isSmall[false], Merged(first, isSmall[true])];

@@ -126,9 +126,16 @@ internal static class HyperLogLogCommands
     {
         registers.Clear();
         isAnyDense = false;
+        HashSet<nint> merged = [];
         for (var i = 1; i < context.Count; i++)
         {
-            if (!StoredSketch.TryOpen(context, context.Read(i), out var sketch))
+            var entry = context.Read(i);
+            if (!merged.Add(entry.Entry.Identity))
+            {
+                continue;
+            }
+
+            if (!StoredSketch.TryOpen(context, entry, out var sketch))
             {
                 return false;
             }
