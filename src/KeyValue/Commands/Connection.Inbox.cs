@@ -56,7 +56,7 @@ internal sealed partial class Connection : IOutputClient
     internal void Deliver(byte[] message, SharedMessage? shared = null)
     {
         var hard = LimitIn(_member.Settings).Hard;
-        if (Pending + message.Length > (hard > 0 ? hard : MaxUnlimited))
+        if (Pending + message.Length + (shared?.Tail?.Bytes.Length ?? 0) > (hard > 0 ? hard : MaxUnlimited))
         {
             Cut();
             return;

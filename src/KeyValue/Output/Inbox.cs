@@ -23,13 +23,14 @@ internal sealed class Inbox(OutputBudget budget)
     private Queue<Entry>? _entries;
     private long _bytes;
     private int _copied; // of the first message
+    private bool _isBeforeTail;
     private bool _isClosed;
 
     /// <summary>Bytes that are not copied yet.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>The output ends inside a message, so nothing else may be written to it. For the flow.</summary>
-    public bool IsInsideMessage => _copied > 0;
+    public bool IsInsideMessage => _copied > 0 || _isBeforeTail;
 
     private long QueueBytes => _entries is { Capacity: > KeptEntries and var room } ? (long)room * EntryBytes : 0;
 
@@ -45,11 +46,14 @@ internal sealed class Inbox(OutputBudget budget)
                 return false;
             }
 
-            var (entry, queueBytes) = (new Entry(bytes, shared), QueueBytes);
-            (_entries ??= new()).Enqueue(entry);
-            _bytes += bytes.Length;
-            budget.Add(entry.Hold() + QueueBytes - queueBytes);
-            return _entries.Count == 1;
+            var wasEmpty = _entries is not { Count: > 0 };
+            Enqueue(new(bytes, shared));
+            if (shared?.Tail is { } tail)
+            {
+                Enqueue(new(tail.Bytes, tail));
+            }
+
+            return wasEmpty;
         }
     }
 
@@ -69,7 +73,9 @@ internal sealed class Inbox(OutputBudget budget)
                         return false;
                     }
 
-                    freed += entries.Dequeue().Release();
+                    var copied = entries.Dequeue();
+                    _isBeforeTail = copied.Shared?.Tail is not null;
+                    freed += copied.Release();
                 }
 
                 freed += QueueBytes;
@@ -91,6 +97,14 @@ internal sealed class Inbox(OutputBudget budget)
             budget.Add(-QueueBytes - (_entries?.Sum(entry => entry.Release()) ?? 0));
             (_entries, _bytes, _isClosed) = (null, 0, true);
         }
+    }
+
+    private void Enqueue(Entry entry)
+    {
+        var queueBytes = QueueBytes;
+        (_entries ??= new()).Enqueue(entry);
+        _bytes += entry.Bytes.Length;
+        budget.Add(entry.Hold() + QueueBytes - queueBytes);
     }
 
     /// <summary>True if the message is now copied to its end.</summary>

@@ -1,6 +1,7 @@
 using Trefoil.KeyValue.Cluster;
 using Trefoil.KeyValue.Commands;
 using Trefoil.KeyValue.Engine.Encodings;
+using Trefoil.KeyValue.Output;
 using Trefoil.Primitives;
 using Trefoil.Wire.Resp;
 
@@ -89,11 +90,13 @@ internal sealed class PubSubHub
         lock (_lock)
         {
             var sent = Send(SubscriptionKind.Channel, new PubSubMessage("message", default, channel, payload), channel, source);
+            SharedMessage? tail = null;
             foreach (var (pattern, receivers) in Of(SubscriptionKind.Pattern))
             {
                 if (GlobPattern.IsMatch(pattern, channel))
                 {
-                    sent += Send(receivers, new PubSubMessage("pmessage", pattern, channel, payload), source);
+                    tail ??= PubSubMessage.TailOf(channel, payload);
+                    sent += Send(receivers, new("pmessage", pattern, channel, payload) { Tail = tail }, source);
                 }
             }
 

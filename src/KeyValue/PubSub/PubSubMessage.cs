@@ -12,6 +12,23 @@ internal ref struct PubSubMessage(string kind, ReadOnlySpan<byte> pattern, ReadO
     private SharedMessage? _resp2;
     private SharedMessage? _resp3;
 
+    /// <summary>What <see cref="TailOf"/> gave for its channel and payload.</summary>
+    public SharedMessage? Tail { get; init; }
+
+    /// <summary>A long channel and payload, which the messages of all patterns share; null if short.</summary>
+    public static SharedMessage? TailOf(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> payload)
+    {
+        if ((long)channel.Length + payload.Length <= Inbox.WindowBytes)
+        {
+            return null;
+        }
+
+        using var writer = new RespWriter();
+        writer.Bulk(channel);
+        writer.Bulk(payload);
+        return new(writer.Written.ToArray());
+    }
+
     /// <summary>The bytes for a client of this protocol, shared by all of them.</summary>
     public SharedMessage For(int protocol) => protocol == 3 ? _resp3 ??= Encode(3) : _resp2 ??= Encode(2);
 
@@ -25,8 +42,12 @@ internal ref struct PubSubMessage(string kind, ReadOnlySpan<byte> pattern, ReadO
             writer.Bulk(_pattern);
         }
 
-        writer.Bulk(_channel);
-        writer.Bulk(_payload);
-        return new(writer.Written.ToArray());
+        if (Tail is null)
+        {
+            writer.Bulk(_channel);
+            writer.Bulk(_payload);
+        }
+
+        return new(writer.Written.ToArray(), Tail);
     }
 }
