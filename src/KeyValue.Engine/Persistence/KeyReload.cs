@@ -77,6 +77,7 @@ internal sealed class KeyReload(KeyStorage storage, Keyspace keys, Func<Keyspace
                     return problem ?? commit(() =>
                     {
                         storage.Log.CutAfter(lsn);
+                        keys.CreateTablesOf(aside);
                         keys.Revise(lsn, table => Restore(table, aside.Table(table.Slot), touched));
                     });
                 }

@@ -25,14 +25,8 @@ internal sealed partial class Keyspace
 
     /// <summary>Becomes a replica: from now on only replicated records change the store or are logged. Returns once all
     /// running commands have finished.</summary>
-    /// <remarks>Creates all tables first, so that no command can be using one whose lock was not taken.</remarks>
     internal void Follow()
     {
-        for (var slot = 0; slot < Tables.Count; slot++)
-        {
-            Table(slot);
-        }
-
         var tables = LockAll();
         Log!.Follow();
         Unlock(tables);
@@ -136,14 +130,7 @@ internal sealed partial class Keyspace
     /// <returns>False, with nothing changed, if <paramref name="mayAdopt"/> returns false under all locks.</returns>
     internal bool Adopt(Keyspace other, Func<bool>? mayAdopt = null)
     {
-        for (var slot = 0; slot < Tables.Count; slot++)
-        {
-            if (other.ExistingTable(slot) is not null)
-            {
-                Table(slot);
-            }
-        }
-
+        CreateTablesOf(other);
         RaiseSnapshotVersion(other.SnapshotVersion);
         var tables = LockAll();
         var adopts = mayAdopt?.Invoke() ?? true;
@@ -156,6 +143,18 @@ internal sealed partial class Keyspace
         ReadLayout();
         Unlock(tables);
         return adopts;
+    }
+
+    /// <summary>Creates each table that <paramref name="other"/> has.</summary>
+    internal void CreateTablesOf(Keyspace other)
+    {
+        for (var slot = 0; slot < Tables.Count; slot++)
+        {
+            if (other.ExistingTable(slot) is not null)
+            {
+                Table(slot);
+            }
+        }
     }
 
     /// <summary>Changes a replica's tables under all locks, without a record. They are then as of <paramref name="lsn"/>.</summary>

@@ -15,6 +15,22 @@ public sealed class FollowingTests
     private static readonly byte[] Key = "k"u8.ToArray();
 
     [Fact]
+    public void A_replica_has_tables_only_for_the_slots_that_were_used()
+    {
+        using var primary = Copy.Open(new MemoryDisk(), new FakeClock());
+        using var replica = Copy.Open(new MemoryDisk(), new FakeClock());
+        primary.Lead(Cluster, 1);
+        primary.Session.Call("SET k v");
+        primary.Server.Member.CommitLog();
+
+        new Pipe(new Prng(1)) { IsBad = false }.CatchUp(primary, replica);
+
+        Assert.Equal(
+            [HashSlot.Of(Key)],
+            Enumerable.Range(0, HashSlot.Count).Where(slot => replica.Keys.ExistingTable(slot) is not null));
+    }
+
+    [Fact]
     public void An_expired_key_hides_on_a_replica_until_its_primary_says_that_it_is_gone()
     {
         var clock = new FakeClock();
