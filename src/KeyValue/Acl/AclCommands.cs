@@ -47,6 +47,11 @@ internal sealed class AclCommands(Guard guard)
 
     private void SetUser(CommandContext context)
     {
+        if (!context.AcceptsList(2))
+        {
+            return;
+        }
+
         var (words, member) = (TextsFrom(context, 2), context.Member);
         var problem = words[0].AsSpan().ContainsAny(' ', '\0') ? "Usernames can't contain spaces or null characters"
             : Enumerable.Range(2, words.Length).Any(i => !Utf8.IsValid(context[i]))

@@ -6,6 +6,28 @@ namespace Trefoil.KeyValue.Commands;
 /// pattern.</remarks>
 internal static class GlobPattern
 {
+    /// <summary>Matching costs up to the longest part for each byte of a text.</summary>
+    public const int MaxPartBytes = 1024;
+
+    /// <summary>Whether a class is too long, or a run of stars together with all that follows up to the next.</summary>
+    public static bool HasLongPart(ReadOnlySpan<byte> pattern)
+    {
+        var (stars, isInStars) = (-1, false);
+        for (var at = 0; at < pattern.Length && pattern.Length > MaxPartBytes; at++)
+        {
+            var isStar = pattern[at] == '*';
+            (stars, isInStars) = (isStar && !isInStars ? at : stars, isStar);
+            var start = stars < 0 ? at : stars;
+            MatchesOne(pattern, ref at, 0);
+            if (at - start >= MaxPartBytes)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>True if the whole of <paramref name="text"/> matches.</summary>
     /// <remarks>Only the last star backtracks, because if it finds no match, no earlier one can. Many stars therefore
     /// cost neither exponential time (CVE-2022-36021) nor stack.</remarks>

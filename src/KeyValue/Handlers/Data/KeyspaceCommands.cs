@@ -56,6 +56,11 @@ internal static class KeyspaceCommands
 
     public static void Keys(CommandContext context)
     {
+        if (!context.AcceptsPattern(context[1]))
+        {
+            return;
+        }
+
         var reply = context.Reply;
         var all = context[1].SequenceEqual("*"u8);
         var mark = reply.Length;

@@ -62,6 +62,11 @@ internal ref struct ScanOptions
             }
             else if (hasValue && context.Is(i, "MATCH"u8))
             {
+                if (!context.AcceptsPattern(context[i + 1]))
+                {
+                    return false;
+                }
+
                 options.Pattern = context[i + 1];
                 options.HasPattern = !options.Pattern.SequenceEqual("*"u8);
             }

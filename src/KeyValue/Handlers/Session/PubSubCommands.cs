@@ -12,7 +12,7 @@ internal sealed class PubSubCommands(Guard guard, PubSubHub hub, PublishLinks li
     public IEnumerable<CommandBinding> Bindings =>
     [
         new("subscribe", context => Subscribe(context, SubscriptionKind.Channel, "subscribe")),
-        new("psubscribe", context => Subscribe(context, SubscriptionKind.Pattern, "psubscribe")),
+        new("psubscribe", PSubscribe),
         new("ssubscribe", SSubscribe),
         new("unsubscribe", context => Unsubscribe(context, SubscriptionKind.Channel, "unsubscribe")),
         new("punsubscribe", context => Unsubscribe(context, SubscriptionKind.Pattern, "punsubscribe")),
@@ -45,6 +45,19 @@ internal sealed class PubSubCommands(Guard guard, PubSubHub hub, PublishLinks li
         {
             context.SyntaxError();
         }
+    }
+
+    private void PSubscribe(CommandContext context)
+    {
+        for (var i = 1; i < context.Count; i++)
+        {
+            if (!context.AcceptsPattern(context[i]))
+            {
+                return;
+            }
+        }
+
+        Subscribe(context, SubscriptionKind.Pattern, "psubscribe");
     }
 
     private void SSubscribe(CommandContext context)
@@ -152,7 +165,13 @@ internal sealed class PubSubCommands(Guard guard, PubSubHub hub, PublishLinks li
             return;
         }
 
-        var names = hub.Names(kind, context.Count == 2, context.Count == 3 ? context[2] : default);
+        var pattern = context.Count == 3 ? context[2] : default;
+        if (!context.AcceptsPattern(pattern))
+        {
+            return;
+        }
+
+        var names = hub.Names(kind, context.Count == 2, pattern);
         context.Reply.Array(names.Count);
         foreach (var name in names)
         {

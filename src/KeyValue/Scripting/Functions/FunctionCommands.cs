@@ -114,6 +114,11 @@ internal sealed class FunctionCommands(BusyScripts busy, FunctionLibraries funct
             }
         }
 
+        if (!context.AcceptsPattern(pattern))
+        {
+            return;
+        }
+
         var libraries = Open(context).All.Where(library => pattern is null || GlobPattern.IsMatch(pattern, Lower(library.Name))).ToList();
         context.Reply.Array(libraries.Count);
         libraries.ForEach(library => Describe(context.Reply, library, withCode));

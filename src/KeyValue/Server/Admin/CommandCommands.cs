@@ -60,7 +60,7 @@ internal static class CommandCommands
             }
         }
 
-        IReadOnlyList<CommandSpec> shown = context.Count == 2 ? context.Server.Table.Commands : specs;
+        IReadOnlyList<CommandSpec> shown = context.Count == 2 ? context.Server.Table.Commands : [.. specs.Distinct()];
         context.Reply.Map(shown.Count);
         foreach (var spec in shown)
         {
@@ -86,6 +86,11 @@ internal static class CommandCommands
             }
             else if (context.Is(3, "PATTERN"u8))
             {
+                if (!context.AcceptsPattern(value))
+                {
+                    return;
+                }
+
                 var pattern = Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(value).ToLowerInvariant());
                 found = context.Server.Table.All.Where(spec => GlobPattern.IsMatch(pattern, Encoding.ASCII.GetBytes(spec.Name)));
             }

@@ -14,20 +14,22 @@ internal static class ConfigCommands
 
     public static void Get(CommandContext context)
     {
-        var found = new SortedDictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        for (var i = 2; i < context.Count; i++)
+        if (!context.AcceptsList(2))
         {
-            var pattern = Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(context[i]).ToLowerInvariant());
-            foreach (var parameter in ConfigTable.All.Concat(context.Server.HostParameters))
+            return;
+        }
+
+        var asked = Enumerable.Range(2, context.Count - 2).Select(i => Encoding.Latin1.GetString(context[i])).ToList();
+        var patterns = asked.ConvertAll(text => Encoding.Latin1.GetBytes(text.ToLowerInvariant()));
+        var found = new SortedDictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        foreach (var parameter in ConfigTable.All.Concat(context.Server.HostParameters))
+        {
+            var bytes = Encoding.ASCII.GetBytes(parameter.Name);
+            if (patterns.FindIndex(pattern => GlobPattern.IsMatch(pattern, bytes)) is >= 0 and var first)
             {
-                if (GlobPattern.IsMatch(pattern, Encoding.ASCII.GetBytes(parameter.Name)))
-                {
-                    // An exact name is echoed in the client's spelling.
-                    var name = Ascii.EqualsIgnoreCase(context[i], parameter.Name)
-                        ? Encoding.ASCII.GetString(context[i])
-                        : parameter.Name;
-                    found[name] = parameter.Get(context.Server);
-                }
+                // An exact name is echoed in the client's spelling.
+                var name = Ascii.EqualsIgnoreCase(asked[first], parameter.Name) ? asked[first] : parameter.Name;
+                found[name] = parameter.Get(context.Server);
             }
         }
 

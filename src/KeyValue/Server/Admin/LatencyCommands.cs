@@ -83,9 +83,10 @@ internal static class LatencyCommands
             specs.AddRange(context.Server.Table.All);
         }
 
+        HashSet<CommandSpec> named = [];
         for (var i = 2; i < context.Count; i++)
         {
-            if (Find(context, i) is { } spec)
+            if (Find(context, i) is { } spec && named.Add(spec))
             {
                 specs.Add(spec);
                 specs.AddRange(spec.Subcommands);

@@ -34,6 +34,27 @@ public sealed class GlobPatternTests
     public void Patterns_match_what_redis_matches(string pattern, string text, bool expected) =>
         Assert.Equal(expected, GlobPattern.IsMatch(Encoding.Latin1.GetBytes(pattern), Encoding.Latin1.GetBytes(text)));
 
+    [Theory]
+    [InlineData("", "a", 5000, "*", false)]
+    [InlineData("", "*?", 5000, "", false)]
+    [InlineData("", "[ab]", 5000, "", false)]
+    [InlineData("\\*", "a", 5000, "", false)]
+    [InlineData("x[", "a", 1022, "]", false)]
+    [InlineData("x[", "a", 1023, "]", true)]
+    [InlineData("[", "*a", 1000, "", true)]
+    [InlineData("x*", "?", 1023, "*x", false)]
+    [InlineData("x*", "?", 1024, "*x", true)]
+    [InlineData("*", "\\*", 1000, "", true)]
+    [InlineData("*", "[*]", 1000, "", true)]
+    [InlineData("", "*", 1025, "", true)]
+    public void Only_what_is_read_again_for_each_byte_is_limited(
+        string start, string middle, int times, string end, bool isLong)
+    {
+        var pattern = start + string.Concat(Enumerable.Repeat(middle, times)) + end;
+
+        Assert.Equal(isLong, GlobPattern.HasLongPart(Encoding.ASCII.GetBytes(pattern)));
+    }
+
     [Fact]
     public void Ranges_compare_signed_bytes_as_redis_does()
     {

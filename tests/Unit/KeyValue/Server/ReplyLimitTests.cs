@@ -41,7 +41,7 @@ public sealed class ReplyLimitTests
     [InlineData("XREAD STREAMS", " {k}x", " 0")]
     [InlineData("XREADGROUP GROUP g c STREAMS", " {k}x", " 0")]
     [InlineData("XCLAIM {k}x g c 0", " 1-1", "")]
-    [InlineData("COMMAND DOCS", " client", "")]
+    [InlineData("COMMAND INFO", " client", "")]
     public void A_request_that_names_one_thing_too_often_gets_an_error(string start, string first, string second)
     {
         using var node = SmallNode();
