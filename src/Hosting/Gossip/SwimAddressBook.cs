@@ -11,7 +11,7 @@ namespace Trefoil.Hosting.Gossip;
 /// <see cref="Find"/> never waits: an unknown name is asked for and the packet is dropped, which SWIM survives. A known one is
 /// used on while it is looked up again. Bounded by <see cref="MaxEntries"/>, at which everything is forgotten and asked anew.
 /// </remarks>
-internal sealed class SwimAddressBook : IDisposable
+internal sealed class SwimAddressBook(AddressFamily family, TimeProvider time)
 {
     private const int MaxEntries = 32768;
     private const int MaxQuestions = 256;
@@ -21,16 +21,8 @@ internal sealed class SwimAddressBook : IDisposable
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<HostPort, Entry> _entries = new();
-    private readonly BlockingCollection<HostPort> _questions = new(MaxQuestions);
-    private readonly AddressFamily _family;
-    private readonly TimeProvider _time;
-
-    public SwimAddressBook(AddressFamily family, TimeProvider time)
-    {
-        _family = family;
-        _time = time;
-        new Thread(AnswerQuestions) { IsBackground = true, Name = "swim-dns" }.StartAs(WorkPriority.Critical);
-    }
+    private readonly OnDemandThread _resolver = new("swim-dns", WorkPriority.Critical);
+    private int _questions;
 
     /// <summary>The address, or null when it is not known (yet).</summary>
     public IPEndPoint? Find(HostPort address)
@@ -43,9 +35,10 @@ internal sealed class SwimAddressBook : IDisposable
             Store(address, entry);
         }
 
-        if (_time.GetTimestamp() >= entry.Expires && _questions.TryAdd(address))
+        if (time.GetTimestamp() >= entry.Expires && Volatile.Read(ref _questions) < MaxQuestions)
         {
             Store(address, entry with { Expires = ExpiresIn(Lifetime) });
+            Ask(address);
         }
 
         return entry.EndPoint;
@@ -62,7 +55,7 @@ internal sealed class SwimAddressBook : IDisposable
         try
         {
             var found = Dns.GetHostAddresses(address.Host);
-            var suitable = found.FirstOrDefault(ip => ip.AddressFamily == _family);
+            var suitable = found.FirstOrDefault(ip => ip.AddressFamily == family);
             return suitable is null ? null : new IPEndPoint(suitable, address.Port);
         }
         catch (Exception failure) when (failure is SocketException or ArgumentException)
@@ -71,17 +64,16 @@ internal sealed class SwimAddressBook : IDisposable
         }
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _questions.CompleteAdding();
-
-    private void AnswerQuestions()
+    private void Ask(HostPort address)
     {
-        foreach (var address in _questions.GetConsumingEnumerable())
+        Interlocked.Increment(ref _questions);
+        _resolver.Post(() =>
         {
             var found = Resolve(address);
             var known = _entries.TryGetValue(address, out var entry) ? entry.EndPoint : null;
             Store(address, new Entry(found ?? known, ExpiresIn(found is null ? AfterFailure : Lifetime)));
-        }
+            Interlocked.Decrement(ref _questions);
+        });
     }
 
     private void Store(HostPort address, Entry entry)
@@ -94,7 +86,8 @@ internal sealed class SwimAddressBook : IDisposable
         _entries[address] = entry;
     }
 
-    private long ExpiresIn(TimeSpan lifetime) => _time.GetTimestamp() + (long)(lifetime.TotalSeconds * _time.TimestampFrequency);
+    private long ExpiresIn(TimeSpan lifetime) =>
+        time.GetTimestamp() + (long)(lifetime.TotalSeconds * time.TimestampFrequency);
 
     private sealed record Entry(IPEndPoint? EndPoint, long Expires);
 }

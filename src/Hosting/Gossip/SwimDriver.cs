@@ -10,8 +10,8 @@ namespace Trefoil.Hosting.Gossip;
 /// <remarks>
 /// Threads with non-blocking sockets and Poll, never the thread pool and never asynchronous sockets: a server whose pool is
 /// exhausted by its clients must still answer pings, or it costs itself a suspicion. One thread owns the core; one receives
-/// packets, one accepts streams, one asks DNS; each stream has a short-lived one. Thread-safe, except that <c>onEvent</c> runs on
-/// the core's thread and must neither block nor throw.
+/// packets, one accepts streams; DNS and each stream have a short-lived one. Thread-safe, except that <c>onEvent</c>
+/// runs on the core's thread and must neither block nor throw.
 /// </remarks>
 internal sealed class SwimDriver : IDisposable
 {
@@ -99,7 +99,6 @@ internal sealed class SwimDriver : IDisposable
             _streams.Dispose();
         }
 
-        _addresses.Dispose();
         _sockets.Dispose();
     }
 
