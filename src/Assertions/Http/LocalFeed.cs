@@ -108,8 +108,8 @@ internal sealed class LocalFeed(
             }
 
             at = at with { After = arrival.Number };
-            if (reader.Find(arrival.Key) is { } record && !at.WasSent(record, lastEarly)
-                && IsIn(share, reader, record) && IsWanted(reader, record))
+            if (!IsOutsidePrefix(reader, arrival.Key) && reader.Find(arrival.Key) is { } record
+                && !at.WasSent(record, lastEarly) && IsIn(share, reader, record) && IsWanted(reader, record))
             {
                 entries.Add(new(at, RecordJson.NameOf(record), DataOf(arrival, record, reader)));
                 bytes += entries[^1].Data.Length;
@@ -119,6 +119,11 @@ internal sealed class LocalFeed(
         var isDrained = arrivals.Count < PageArrivals;
         return new(start, entries, isDrained ? at.Drained(stableThroughMs) : at, isDrained);
     }
+
+    /// <summary>Passes over the records of other subjects with one lookup each, and reads no body.</summary>
+    private bool IsOutsidePrefix(AssertionReader reader, RecordKey key) =>
+        !request.Prefix.IsEmpty && key.Kind != RecordKind.Model
+        && reader.SubjectOf(key.Id) is { IsEmpty: false } subject && !ConceptPath.IsUnder(subject, request.Prefix.Span);
 
     /// <summary>A record whose claim is absent has no subject, so only a user who may read everything sees it.</summary>
     private bool IsWanted(AssertionReader reader, Record record)

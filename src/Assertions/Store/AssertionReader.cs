@@ -70,6 +70,11 @@ internal sealed partial class AssertionReader : IDisposable
     /// <summary>Whether the claim itself is known, redacted or not.</summary>
     public bool Contains(AssertionId id) => _lookup.HasClaim(id);
 
+    /// <summary>A claim's subject, without reading its body; empty if it is unknown or redacted.</summary>
+    /// <remarks>Valid until the next lookup.</remarks>
+    internal ReadOnlySpan<byte> SubjectOf(AssertionId id) =>
+        _lookup.TryEntry(id, out var entry) ? ClaimHome.Of(entry).Subject : default;
+
     /// <summary>One record; null if there is none.</summary>
     public Record? Find(RecordKey key) => key.Kind == RecordKind.Assertion ? _lookup.Claim(key.Id).Claim : _lookup.Act(key).Act;
 
