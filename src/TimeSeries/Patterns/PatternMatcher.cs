@@ -28,6 +28,8 @@ internal sealed class PatternMatcher(Instruction[] code)
 
     public bool IsMatch(string text, CancellationToken stop = default)
     {
+        // A condition can have thousands of patterns whose transitions are all cached.
+        stop.ThrowIfCancellationRequested();
         lock (_lock)
         {
             var state = 0;

@@ -42,10 +42,17 @@ internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, 
 
     /// <summary>What is known of a statement from its text alone.</summary>
     private sealed record Checked(
-        Statement.Select Select, Dimensions Dimensions, Expression? Condition, Windows Windows, TimeRange Own, bool Descending, string TimeColumn, IReadOnlyList<Checked?> Subqueries);
+        Statement.Select Select, Dimensions Dimensions, Expression? Condition, Windows Windows, TimeRange Own,
+        bool Descending, string TimeColumn, IReadOnlyList<Checked?> Subqueries)
+    {
+        /// <summary>The terms of the condition that its subqueries inherit.</summary>
+        public Expression? Times { get; } =
+            Select.Sources.Any(source => source is Source.Subquery) ? TimeConditions.Divide(Condition).Times : null;
+    }
 
     private Checked Check(Statement.Select select, Checked? around)
     {
+        budget.Stop.ThrowIfCancellationRequested();
         var folding = new Folding(nowNs, select.Zone);
         var (condition, range) = TimeRange.Split(select.Condition, folding);
         if (condition?.All().OfType<Expression.Call>().FirstOrDefault(call => !MathFunctions.Has(call.Name)) is { } call)
@@ -53,7 +60,7 @@ internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, 
             throw new QueryFailure($"invalid function call in condition: {call}");
         }
 
-        condition = TimeConditions.And(condition, TimeConditions.Divide(around?.Condition).Times);
+        condition = TimeConditions.And(condition, around?.Times);
         var dimensions = Dimensions.Of(select, folding, nowNs);
         var isInherited = dimensions.IntervalNs == 0 && around?.Windows.HasInterval == true;
         range = new TimeRange(range.From ?? TimeRange.Earliest, range.To ?? (dimensions.IntervalNs > 0 ? nowNs : TimeRange.Latest));
@@ -120,7 +127,7 @@ internal sealed class Planner(IPoints points, QueryRequest request, long nowNs, 
         {
             Fields = fields,
             Sources = sources,
-            Tags = Wildcards.Tags(dimensions, schema),
+            Tags = Wildcards.Tags(dimensions, schema, budget.Stop),
             Condition = statement.Condition is null ? null : schema.Typed(statement.Condition),
             Windows = statement.Windows,
             Own = statement.Own,

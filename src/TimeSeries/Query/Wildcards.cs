@@ -6,11 +6,12 @@ namespace Trefoil.TimeSeries.Query;
 internal static class Wildcards
 {
     /// <summary>The tags to group by.</summary>
-    public static IReadOnlyList<string> Tags(IReadOnlyList<Expression> dimensions, SourceSchema schema) =>
+    public static IReadOnlyList<string> Tags(
+        IReadOnlyList<Expression> dimensions, SourceSchema schema, CancellationToken stop = default) =>
         dimensions.Count == 0 ? [] : [.. dimensions.Distinct().SelectMany(dimension => dimension switch
         {
             Expression.Reference reference => [reference.Name],
-            Expression.Pattern pattern => schema.Tags.Where(tag => pattern.IsMatch(tag)),
+            Expression.Pattern pattern => schema.Tags.Where(tag => pattern.IsMatch(tag, stop)),
             _ => schema.Tags,
         }).Distinct().Order(StringComparer.Ordinal)];
 
