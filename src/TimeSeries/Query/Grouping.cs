@@ -1,3 +1,5 @@
+using Trefoil.TimeSeries.Model;
+
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>Finds what a plan reads, and puts together what has the same tags.</summary>
@@ -41,8 +43,11 @@ internal sealed class Grouping(IPoints points, Budget budget)
         foreach (var (group, rows) in runner.Run(all, inner.Windows.Over(Math.Max(inner.Own.From!.Value, windows.From), Math.Min(inner.Own.To!.Value, windows.To))))
         {
             budget.Keep(rows);
+
+            // They are searched for each reference, and GROUP BY may name far more tags than a series can have.
+            Tag[] present = [.. group.Tags.Where(tag => tag.Value.Length > 0)];
             groups.Take(group.Name, [.. tags.Select(tag => group.Tags[places[tag]])])
-                .Sources.Add(new RowSource(rows, columns, group.Tags, budget.Stop));
+                .Sources.Add(new RowSource(rows, columns, present, budget.Stop));
         }
 
         return groups;

@@ -24,6 +24,16 @@ public sealed class GroupTests
     }
 
     [Fact]
+    public void A_tag_that_a_subquery_groups_by_is_empty_where_a_series_lacks_it()
+    {
+        using var store = new AskedStore();
+        store.Write(["m,a=x v=1 1", "m,b=y v=2 2"]);
+
+        Assert.Equal(
+            ["m{} time v b", "2 2 y"], store.Ask("SELECT v, b FROM (SELECT v FROM m GROUP BY a, b, c) WHERE a = ''"));
+    }
+
+    [Fact]
     public void Functions_of_the_same_points_ask_the_nodes_for_them_once()
     {
         const string Query = "SELECT percentile(v, 50), median(w), percentile(v, 90), sum(v), stddev(v) FROM m";
