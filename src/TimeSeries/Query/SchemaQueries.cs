@@ -172,7 +172,8 @@ internal sealed class SchemaQueries(StoreReader reader, IPoints points, QueryReq
     private IReadOnlyList<string> GroupedBy(Statement.ShowSchema statement, IReadOnlyList<Measurement> found) =>
         statement.Dimensions.Count == 0 ? []
         : statement.Dimensions.All(one => one is Expression.Reference or Expression.Wildcard or Expression.Pattern)
-            ? Wildcards.Tags(statement.Dimensions, new([.. found.Select(one => new PlannedSource.Points(one))], points))
+            ? Wildcards.Tags(
+                statement.Dimensions, new([.. found.Select(one => new PlannedSource.Points(one))], points), budget.Stop)
             : throw new QueryFailure("a cardinality can only be grouped by tags");
 
     /// <summary>A count for each measurement and group of tags, or one for all measurements.</summary>

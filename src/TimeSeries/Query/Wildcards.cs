@@ -7,7 +7,7 @@ internal static class Wildcards
 {
     /// <summary>The tags to group by.</summary>
     public static IReadOnlyList<string> Tags(
-        IReadOnlyList<Expression> dimensions, SourceSchema schema, CancellationToken stop = default) =>
+        IReadOnlyList<Expression> dimensions, SourceSchema schema, CancellationToken stop) =>
         dimensions.Count == 0 ? [] : [.. dimensions.Distinct().SelectMany(dimension => dimension switch
         {
             Expression.Reference reference => [reference.Name],
