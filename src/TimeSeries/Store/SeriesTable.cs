@@ -13,6 +13,7 @@ internal sealed class SeriesTable
     private readonly PagedList<Indexed> _indexes = new(pageBits: 10); // by the measurement's place in the pages
     private readonly Dictionary<Policy, List<int>> _measurements = []; // looked up, never walked
     private readonly TagTree _tags;
+    private int _expected; // the ordinal after the one that was found last
 
     public SeriesTable() => _tags = new(_pages);
 
@@ -33,13 +34,17 @@ internal sealed class SeriesTable
     /// <summary>The series with this key and id, in a shard or in any.</summary>
     public Series? Find(Policy policy, ReadOnlySpan<byte> key, ulong id, int shard = AnyShard)
     {
+        // Clients mostly name their series in the same order each time. That needs no random access to memory.
+        if (_expected < _pages.Count && Is(_expected, policy, key, shard))
+        {
+            return _pages[_expected++];
+        }
+
         foreach (var ordinal in _byKey.Find(HashOf(policy, id)))
         {
-            ref var state = ref _pages.OwnStateOf(ordinal);
-            var isInShard = shard == AnyShard || shard == state.Shard;
-            if (isInShard && _pages.Keys[state.Key].SequenceEqual(key)
-                && _pages.MeasurementAt(state.Measurement).Policy == policy)
+            if (Is(ordinal, policy, key, shard))
             {
+                _expected = ordinal + 1;
                 return _pages[ordinal];
             }
         }
@@ -112,6 +117,14 @@ internal sealed class SeriesTable
     private static ulong HashOf(Policy policy, ulong id) => id + policy.Number;
 
     private static ulong HashOf(Measurement measurement) => (uint)measurement.GetHashCode();
+
+    private bool Is(int ordinal, Policy policy, ReadOnlySpan<byte> key, int shard)
+    {
+        ref var state = ref _pages.OwnStateOf(ordinal);
+        var isInShard = shard == AnyShard || shard == state.Shard;
+        return isInShard && state.Until == ulong.MaxValue && _pages.Keys[state.Key].SequenceEqual(key)
+            && _pages.MeasurementAt(state.Measurement).Policy == policy;
+    }
 
     private TagIndex IndexAt(int place) => new(_tags, Volatile.Read(ref _indexes[place].Root));
 
