@@ -48,12 +48,19 @@ internal sealed record HttpLimits
     /// <summary>Null for a port that closes at once.</summary>
     public ConnectionDrain? Drain { get; init; }
 
+    /// <summary>What the bodies are a part of; null in a gateway that is no node.</summary>
+    public WorkingMemory? Memory { get; init; }
+
     /// <summary>What the longest body takes while its buffer doubles.</summary>
     public long MinBodyMemory => 3L * Math.Max(MaxWriteBytes, MaxBatchBytes);
 
     /// <summary>Bytes that all bodies on one port may take together.</summary>
     public long BodyMemory => MaxBodyMemory
         ?? Math.Min(Math.Max(DefaultBodyMemory, MinBodyMemory), GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
+
+    /// <summary>A share for the bodies of one more port.</summary>
+    public MemoryShare NewBodyShare() => Memory?.ForBodies(BodyMemory)
+        ?? new(Math.Min(BodyMemory, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
 
     public void Apply(KestrelServerLimits limits)
     {

@@ -5,8 +5,12 @@ namespace Trefoil.Http;
 /// Further writes wait in order, which absorbs a burst. Under lasting overload they are refused before their body
 /// is read. A write is complete once it is answered and this node has stored it. Waiting for peers outside the quorum
 /// too would make the cluster as slow as its slowest machine.
+/// <para>
+/// A write also waits for the memory that it needs. Later ones that fit pass it, because their bodies hold memory too.
+/// It cannot starve, since new writes are refused once it has waited for <see cref="OverloadWait"/>.
+/// </para>
 /// </remarks>
-internal sealed class WriteAdmission(TimeProvider time)
+internal sealed class WriteAdmission(TimeProvider time, MemoryShare memory)
 {
     public const string Overloaded =
         "writes arrive faster than the node completes them: nothing was stored, retry in a second";
@@ -27,9 +31,7 @@ internal sealed class WriteAdmission(TimeProvider time)
     private long _bytes;
     private double _completedBytes;
     private long _completedAt = time.GetTimestamp();
-
-    /// <summary>No write begins while so many bytes are in progress. Each takes several times its size.</summary>
-    public long MaxBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 64;
+    private bool _watchesMemory;
 
     /// <summary>A new write should be refused before its body is read.</summary>
     public bool IsOverloaded
@@ -47,15 +49,14 @@ internal sealed class WriteAdmission(TimeProvider time)
 
     private bool KeepsUp => _writes < MinWrites || _bytes < Math.Max(MinBytes, RecentBytes);
 
-    private bool HasRoom => KeepsUp && _bytes < MaxBytes;
-
     /// <summary>Waits until a write may begin. Dispose the result when it ends; null if it must be refused.</summary>
     /// <param name="bytes">The size of its body.</param>
+    /// <param name="needed">The memory that it takes beside its body.</param>
     /// <param name="patience">How long the client waits at most.</param>
     /// <param name="aborted">The client has gone.</param>
-    public async ValueTask<Ticket?> EnterAsync(long bytes, TimeSpan patience, CancellationToken aborted)
+    public async ValueTask<Ticket?> EnterAsync(long bytes, long needed, TimeSpan patience, CancellationToken aborted)
     {
-        var ticket = new Ticket(this, bytes, time.GetTimestamp());
+        var ticket = new Ticket(this, bytes, needed, time.GetTimestamp());
         LinkedListNode<Ticket> place;
         lock (_waiting)
         {
@@ -73,6 +74,7 @@ internal sealed class WriteAdmission(TimeProvider time)
             }
 
             _waiting.Remove(place);
+            WatchMemory(_watchesMemory && _waiting.Count > 0);
             return null;
         }
     }
@@ -89,18 +91,70 @@ internal sealed class WriteAdmission(TimeProvider time)
 
     private void AdmitWaiting()
     {
-        while (_waiting.First is { Value: var next } && HasRoom)
+        var refused = long.MaxValue; // the least that did not fit
+        for (var place = _waiting.First; place is not null && KeepsUp;)
         {
-            _waiting.RemoveFirst();
-            (_writes, _bytes) = (_writes + 1, _bytes + next.Bytes);
-            next.Admitted.SetResult();
+            var (next, behind) = (place.Value, place.Next);
+            if (next.Needed < refused && TryLease(next.Needed) is { } lease)
+            {
+                _waiting.Remove(place);
+                (_writes, _bytes, next.Memory) = (_writes + 1, _bytes + next.Bytes, lease);
+                next.Admitted.SetResult();
+            }
+            else
+            {
+                refused = Math.Min(refused, next.Needed);
+            }
+
+            place = behind;
+        }
+
+        WatchMemory(refused < long.MaxValue);
+    }
+
+    /// <summary>It tries again once it watches, because memory may have come back in between.</summary>
+    private MemoryLease? TryLease(long bytes)
+    {
+        if (memory.TryLease(bytes) is { } lease)
+        {
+            return lease;
+        }
+
+        WatchMemory(true);
+        return memory.TryLease(bytes);
+    }
+
+    private void WatchMemory(bool isNeeded)
+    {
+        if (isNeeded && !_watchesMemory)
+        {
+            memory.Root.Returned += OnMemoryReturned;
+        }
+        else if (!isNeeded && _watchesMemory)
+        {
+            memory.Root.Returned -= OnMemoryReturned;
+        }
+
+        _watchesMemory = isNeeded;
+    }
+
+    private void OnMemoryReturned()
+    {
+        lock (_waiting)
+        {
+            AdmitWaiting();
         }
     }
 
     /// <summary>One write's place, first among those that wait and then among those in progress.</summary>
-    internal sealed class Ticket(WriteAdmission admission, long bytes, long arrivedAt) : IDisposable
+    internal sealed class Ticket(WriteAdmission admission, long bytes, long needed, long arrivedAt) : IDisposable
     {
         public long Bytes => bytes;
+
+        public long Needed => needed;
+
+        /// <summary>Set when it is admitted, and given back when the ticket is disposed.</summary>
+        public MemoryLease Memory { get; set; } = null!;
 
         public long ArrivedAt => arrivedAt;
 
@@ -109,7 +163,11 @@ internal sealed class WriteAdmission(TimeProvider time)
         /// <summary>Work that may outlast the answer. The write keeps its place until that has ended too.</summary>
         public Task Remainder { get; set; } = Task.CompletedTask;
 
-        public void Dispose() => _ = LeaveAsync();
+        public void Dispose()
+        {
+            Memory.Dispose();
+            _ = LeaveAsync();
+        }
 
         private async Task LeaveAsync()
         {

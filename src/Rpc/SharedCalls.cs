@@ -17,12 +17,13 @@ internal sealed class SharedCalls<TItem, TAnswer>(SharedCallLimits limits, TAnsw
     /// <summary>Completes with the peer's answer.</summary>
     /// <param name="item">What to send.</param>
     /// <param name="size">In the unit of the limits.</param>
-    public Task<TAnswer> SendAsync(TItem item, long size)
+    /// <param name="mostWaiting">Lowers <see cref="SharedCallLimits.Waiting"/> for this item.</param>
+    public Task<TAnswer> SendAsync(TItem item, long size, long mostWaiting = long.MaxValue)
     {
         var post = new Post(item, size);
         lock (_gate)
         {
-            if (_waiting.Count > 0 && _waitingSize + size > limits.Waiting)
+            if (_waiting.Count > 0 && _waitingSize + size > Math.Min(limits.Waiting, mostWaiting))
             {
                 return Task.FromResult(whenFull);
             }

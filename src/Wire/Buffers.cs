@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Numerics;
 
 namespace Trefoil.Wire;
 
@@ -11,6 +12,10 @@ internal static class Buffers
 
     public static byte[] Rent(int length) =>
         length <= MaxPooled ? ArrayPool<byte>.Shared.Rent(length) : Allocate(length);
+
+    /// <summary>The length of the buffer that <see cref="Rent"/> returns. Pooled ones are powers of two.</summary>
+    public static int RentedLength(int length) =>
+        length <= MaxPooled ? (int)BitOperations.RoundUpToPowerOf2((uint)Math.Max(16, length)) : length;
 
     /// <summary>A buffer that is never pooled. It is not cleared.</summary>
     public static byte[] Allocate(int length)

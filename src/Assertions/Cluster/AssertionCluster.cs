@@ -278,7 +278,8 @@ internal sealed class AssertionCluster : IDisposable
     private async Task<ulong?> SendAsync(ClaimCopy copy, WriteTag? tag)
     {
         var sender = _senders.GetOrAdd(
-            (copy.To.Rpc, copy.HintFor), way => new((batch, tags) => StoreOnAsync(way.Peer, batch, tags, way.KeptFor)));
+            (copy.To.Rpc, copy.HintFor),
+            way => new((batch, tags) => StoreOnAsync(way.Peer, batch, tags, way.KeptFor), _service.Host.Memory));
         var sending = sender.SendAsync(copy.Records, copy.IsTagged ? tag : null, copy.Overtaken);
         if (!copy.HintFor.IsNone)
         {

@@ -1,5 +1,7 @@
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Assertions.Store;
+using Trefoil.Http;
 using Trefoil.Replication.Barriers;
 using Trefoil.Rpc;
 
@@ -9,19 +11,34 @@ namespace Trefoil.Assertions.Cluster;
 internal delegate Task<StoreOutcome?> StoreCall(IReadOnlyList<Record> records, IReadOnlyList<WriteTag> tags);
 
 /// <summary>Records on their way to one member, which share calls. Any thread.</summary>
-internal sealed class RecordSender(StoreCall store)
+internal sealed class RecordSender(StoreCall store, WorkingMemory memory)
 {
     /// <summary>In records. Beyond what may wait a post is not sent: what is missing there, the next comparison finds.</summary>
     private static readonly SharedCallLimits Limits = new(Calls: 4, OneCall: 4096, Waiting: 64 << 10);
 
     private readonly SharedCalls<Post, ulong?> _calls = new(Limits, whenFull: null, posts => CallAsync(posts, store));
+    private long _heldBytes;
 
     /// <summary>
     /// Completes with the peer's map version once all of them are durable there, with null if perhaps not.
     /// </summary>
     /// <remarks>Before that, <paramref name="overtaken"/> gets each record that the peer has a later rival of.</remarks>
-    public Task<ulong?> SendAsync(IReadOnlyList<Record> records, WriteTag? tag, Action<Record, ulong>? overtaken = null) =>
-        _calls.SendAsync(new(records, tag, overtaken), records.Count);
+    public async Task<ulong?> SendAsync(
+        IReadOnlyList<Record> records, WriteTag? tag, Action<Record, ulong>? overtaken = null)
+    {
+        // They are counted here too, because a slow peer holds on to them after their client has its answer.
+        var bytes = ClaimCost.Of(records);
+        var before = Interlocked.Add(ref _heldBytes, bytes) - bytes;
+        try
+        {
+            using var held = before > 0 && before + bytes > memory.PeerBytes ? null : memory.Requests.Lease(bytes);
+            return held is null ? null : await _calls.SendAsync(new(records, tag, overtaken), records.Count);
+        }
+        finally
+        {
+            Interlocked.Add(ref _heldBytes, -bytes);
+        }
+    }
 
     private static async Task<IReadOnlyList<ulong?>> CallAsync(IReadOnlyList<Post> posts, StoreCall store)
     {

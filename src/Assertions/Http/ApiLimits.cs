@@ -1,5 +1,4 @@
 using Trefoil.Assertions.Engine;
-using Trefoil.Http;
 
 namespace Trefoil.Assertions.Http;
 
@@ -11,9 +10,6 @@ internal sealed record ApiLimits
     public int MaxBatchLines { get; init; } = 10_000;
 
     public int MaxBatchBytes { get; init; } = BatchRoute.MaxBytes;
-
-    /// <summary>Bytes that the bodies of all requests may take together.</summary>
-    public long BodyMemory { get; init; } = HttpLimits.DefaultBodyMemory;
 
     public int MaxFeeds { get; init; } = 1000;
 

@@ -18,7 +18,6 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
     private readonly ApiMetrics _metrics = new();
     private readonly RequestMetrics _requests;
     private readonly Func<IReadOnlyList<string>> _unready;
-    private readonly BodyBudget _bodies;
     private readonly ApiLimits _limits;
     private readonly CancellationTokenSource _stopping = new();
     private volatile AssertionService? _service;
@@ -32,7 +31,7 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
         Action<string, Exception> failed)
     {
         _unready = unready;
-        (_cluster, _limits, _bodies, _failed) = (cluster, limits, new BodyBudget(limits.BodyMemory), failed);
+        (_cluster, _limits, _failed) = (cluster, limits, failed);
         _requests = _metrics.Register(Metrics);
         _routes = RouteTable.Of(this, service: null, cluster: null, _metrics, _stopping.Token);
     }
@@ -47,6 +46,9 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
     internal Timings Queries { get; init; } = new();
 
     internal Timings Writes { get; init; } = new();
+
+    /// <summary>What the bodies of all requests may take together.</summary>
+    internal MemoryShare Bodies { get; init; } = new(HttpLimits.DefaultBodyMemory);
 
     internal HttpGuard Guard { get; init; } = HttpGuard.Open();
 
@@ -111,7 +113,7 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
         var exchange = new Exchange(context, target)
         {
             Visible = service is null ? null : () => service.Visible,
-            Bodies = _bodies,
+            Bodies = Bodies,
             Limits = _limits,
             Within = within,
         };

@@ -28,7 +28,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
 
     private readonly ContentRouting _content = new(cluster);
     private readonly BatchParts _parts = new(cluster);
-    private readonly WriteAdmission _admission = new(TimeProvider.System);
+    private readonly WriteAdmission _admission = new(TimeProvider.System, service.Host.Memory.Requests);
 
     public async Task PostAsync(Exchange exchange)
     {
@@ -49,21 +49,6 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             return;
         }
 
-        // The forwarding node has admitted it. Two nodes could otherwise wait for each other.
-        if (exchange.IsPassedOn)
-        {
-            await StoreAsync(exchange, level, body);
-            return;
-        }
-
-        using var turn = await _admission.EnterAsync(body.Length, exchange.TimeLeft / 2, exchange.Aborted);
-        await (turn is null
-            ? exchange.RefuseAsync(ProblemCodes.Busy, WriteAdmission.Overloaded)
-            : StoreAsync(exchange, level, body));
-    }
-
-    private async Task StoreAsync(Exchange exchange, AckLevel level, ReadOnlyMemory<byte> body)
-    {
         var count = CountLines(body.Span);
         if (count > exchange.Limits.MaxBatchLines)
         {
@@ -72,6 +57,31 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             return;
         }
 
+        var (memory, needed) = (service.Host.Memory.Requests, ClaimCost.OfBatch(body.Length, count));
+        if (!memory.CanEverHold(body.Length + needed))
+        {
+            await exchange.RefuseAsync(ProblemCodes.BatchTooLong, WorkingMemory.NeverFits);
+            return;
+        }
+
+        // The forwarding node has admitted it. Two nodes could otherwise wait for each other.
+        if (exchange.IsPassedOn)
+        {
+            using var held = memory.TryLease(needed);
+            await (held is null
+                ? exchange.RefuseAsync(ProblemCodes.Busy, WorkingMemory.Busy)
+                : StoreAsync(exchange, level, body, count));
+            return;
+        }
+
+        using var turn = await _admission.EnterAsync(body.Length, needed, exchange.TimeLeft / 2, exchange.Aborted);
+        await (turn is null
+            ? exchange.RefuseAsync(ProblemCodes.Busy, WriteAdmission.Overloaded)
+            : StoreAsync(exchange, level, body, count));
+    }
+
+    private async Task StoreAsync(Exchange exchange, AckLevel level, ReadOnlyMemory<byte> body, int count)
+    {
         var lines = Read(body, count);
         CheckRights(exchange, lines);
         var ranges = lines.Where(line => line.IsForHere).Select(line => exchange.Map.RangeOf(line.Posted!.Assertion.Subject.Span));

@@ -46,7 +46,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     public Func<HybridTime>? Visible { get; init; }
 
     /// <summary>The memory budget shared by all request bodies.</summary>
-    public BodyBudget Bodies { get; init; } = new();
+    public MemoryShare Bodies { get; init; } = new(HttpLimits.DefaultBodyMemory);
 
     public ApiLimits Limits { get; init; } = ApiLimits.Default;
 
@@ -147,9 +147,9 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
             if (!fits)
             {
                 await (isTooLong ? RefuseAsync(TooLarge(limit, tooLong, "more"))
-                    : _body.NeverFits ? RefuseAsync(new Invalid(tooLong, "", BodyBudget.NeverFits))
-                    : RefuseAsync(ProblemCodes.Busy, "the memory for request bodies is exhausted (max_body_memory): "
-                        + "nothing was stored, retry in a second"));
+                    : _body.NeverFits ? RefuseAsync(new Invalid(tooLong, "", WorkingMemory.NeverFits))
+                    : RefuseAsync(ProblemCodes.Busy, "the memory for request bodies is exhausted (max_body_memory, or "
+                        + "the heap limit): nothing was stored, retry in a second"));
                 return null;
             }
 

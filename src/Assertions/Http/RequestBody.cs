@@ -7,7 +7,7 @@ namespace Trefoil.Assertions.Http;
 /// <summary>A body as it arrives. It takes from the budget what came, and as much again at most: a length that is only announced takes nothing.</summary>
 /// <param name="budget">What all bodies together may take.</param>
 /// <param name="longest">Bytes expected at most: the buffer does not grow beyond it unless more came.</param>
-internal sealed class RequestBody(BodyBudget budget, int longest)
+internal sealed class RequestBody(MemoryShare budget, int longest)
 {
     private const int Smallest = 1024;
 

@@ -6,6 +6,7 @@ using Trefoil.Assertions.Rpc.Messages;
 using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Assertions.Sync;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Merkle;
@@ -27,6 +28,13 @@ internal sealed class RecordCalls(
         if (request.Records.Count > CallLimits.Records)
         {
             return TooMany("records", request.Records.Count, CallLimits.Records);
+        }
+
+        var needed = ClaimCost.OfMessage(request.CalculateSize(), request.Records.Count);
+        using var held = service.Host.Memory.TryHoldCopy(needed);
+        if (held is null)
+        {
+            return new GrpcStatus(GrpcCode.ResourceExhausted, WorkingMemory.Busy);
         }
 
         var (answer, records, latest) = (new StoreRecordsResponse(), new List<Record>(request.Records.Count), default(HybridTime));

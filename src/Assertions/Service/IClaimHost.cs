@@ -16,6 +16,8 @@ internal interface IClaimHost
 
     DiskGate Disk { get; }
 
+    WorkingMemory Memory { get; }
+
     /// <summary>Whether the disk is hung, in which case reading the clock would block.</summary>
     bool DiskHangs { get; }
 

@@ -39,7 +39,6 @@ internal sealed record AssertionPumpOptions
 /// <remarks>Group commit without a timer: an idle store commits a post at once, a busy one as many as came during the last sync. Any thread posts.</remarks>
 internal sealed class AssertionPump : IDisposable
 {
-    private const int RecordOverhead = 200; // what a record takes beside its body, about
     private static readonly PostResult Full = new PostResult.Full(), Closed = new PostResult.Closed();
     private readonly AssertionStore _store;
     private readonly GroupCommitWriter<Post> _writer;
@@ -79,19 +78,8 @@ internal sealed class AssertionPump : IDisposable
     /// <exception cref="IOException">The disk failed: whether they are stored is unknown.</exception>
     public Task<PostResult> PostAsync(IReadOnlyList<Record> records)
     {
-        var bytes = 0L;
-        for (var i = 0; i < records.Count; i++)
-        {
-            bytes += RecordOverhead + records[i] switch
-            {
-                Record.Claim claim => claim.Body.Length,
-                Record.Learned model => model.Body.Length,
-                _ => 0,
-            };
-        }
-
         var fits = !Room.IsShut || records.All(IsRemoval) || RetractsStoredClaims(records) || Room.TryCopy();
-        return fits ? _writer.PostAsync(new Post(records, bytes), Full, Closed) : Task.FromResult(Full);
+        return fits ? _writer.PostAsync(new Post(records, ClaimCost.Of(records)), Full, Closed) : Task.FromResult(Full);
     }
 
     /// <inheritdoc cref="AssertionStore.EmptyLog"/>

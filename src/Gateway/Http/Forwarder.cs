@@ -10,7 +10,7 @@ namespace Trefoil.Gateway.Http;
 
 /// <summary>Takes a request to a node that can answer it, and its answer back, both as they are.</summary>
 internal sealed class Forwarder(
-    Route route, Func<SeenCluster> cluster, BodyBudget memory, Prng random, Deadlines deadlines, TimeProvider time,
+    Route route, Func<SeenCluster> cluster, MemoryShare memory, Prng random, Deadlines deadlines, TimeProvider time,
     TlsDialer? tls) : IDisposable
 {
     /// <summary>Nodes that one request is sent to at most, one after the other.</summary>

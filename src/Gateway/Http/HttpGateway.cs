@@ -44,7 +44,7 @@ internal sealed class HttpGateway : IAsyncDisposable, IHttpApi
         var policy = options.PolicyFor(() => owner.OwnNames) with { IsOpen = () => owner.IsOpen };
         _guard = new(policy, owner.Access, AuthenticateAsync, time);
         _deadlines = new Deadlines(time);
-        var (limits, memory) = (options.Limits, new BodyBudget(options.Limits.BodyMemory));
+        var (limits, memory) = (options.Limits, options.Limits.NewBodyShare());
         var dialer = owner.Tls?.Dialer;
         _assertions = new(new AssertionRoute(limits), cluster, memory, random.Fork(), _deadlines, time, dialer);
         _timeSeries = new(new TimeSeriesRoute(limits), cluster, memory, random.Fork(), _deadlines, time, dialer);

@@ -12,7 +12,7 @@ internal sealed class RequestBody : IDisposable
     private const int First = 64 << 10;
 
     private readonly HttpRequest _request;
-    private readonly BodyBudget _memory;
+    private readonly MemoryShare _memory;
     private readonly BodyLimit _limit;
     private byte[] _buffer = []; // never from a pool: the kernel may still read it for a node that is not waited for any more
     private long _taken;
@@ -20,7 +20,7 @@ internal sealed class RequestBody : IDisposable
     private int _length;
     private bool _isUsed;
 
-    private RequestBody(HttpRequest request, BodyBudget memory, BodyLimit limit) =>
+    private RequestBody(HttpRequest request, MemoryShare memory, BodyLimit limit) =>
         (_request, _memory, _limit) = (request, memory, limit);
 
     /// <summary>What has been read of it.</summary>
@@ -41,7 +41,7 @@ internal sealed class RequestBody : IDisposable
     /// <param name="most">Bytes to hold at most.</param>
     /// <param name="limit">A longer body throws, here or while it flows through.</param>
     public static async ValueTask<RequestBody?> ReadAsync(
-        HttpContext context, BodyBudget memory, int most, BodyLimit limit)
+        HttpContext context, MemoryShare memory, int most, BodyLimit limit)
     {
         if (context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != true)
         {

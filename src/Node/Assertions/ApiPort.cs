@@ -31,6 +31,7 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener listener) : IA
                 NodeLog.RequestFaulted(node.Log, request, fault);
             })
         {
+            Bodies = node.HttpLimits.NewBodyShare(),
             Guard = node.Guard,
             InfluxQl = node.Queries.Enter,
             Queries = node.Probes.Assertions.Queries,

@@ -142,6 +142,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable))
         {
             Replacer = hint => ClaimPurger.RedactionFor(service, hint),
+            Memory = node.Memory,
         };
         service.Purger = _purger = new(node, service, (RocksStore)_ordered!, _hints);
         var probe = node.Probes.Assertions;

@@ -17,6 +17,8 @@ internal sealed class ClaimHost(NodeContext context) : IClaimHost
 
     public DiskGate Disk => context.Status.Requests;
 
+    public WorkingMemory Memory => context.Memory;
+
     public bool DiskHangs => context.Status.Disk.Stall is not null;
 
     public string? ClockDoubt => context.Status.Clock.WriteRefusal(RangeKind.Assertions);

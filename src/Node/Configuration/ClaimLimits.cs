@@ -9,6 +9,5 @@ internal static class ClaimLimits
     public static ApiLimits Of(NodeConfig config) => config.Claims with
     {
         MaxBatchBytes = config.Limits.Http.MaxBatchBytes,
-        BodyMemory = config.Limits.Http.BodyMemory,
     };
 }

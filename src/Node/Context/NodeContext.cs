@@ -53,7 +53,10 @@ internal sealed record NodeContext(
         field ??= new(OwnNames.PolicyOf(Config, Cluster), Security.Access, NodeLogins.CheckAsync, Time);
 
     /// <summary>For all HTTP ports, which drain together.</summary>
-    public HttpLimits HttpLimits { get; } = Config.Limits.Http with { Drain = new() };
+    public HttpLimits HttpLimits => field ??= Config.Limits.Http with { Drain = new(), Memory = Memory };
+
+    /// <summary>What all models take their work in progress from.</summary>
+    public WorkingMemory Memory => field ??= new(new WorkingLimit(() => Points?.CatalogBytes ?? 0, Time).Bytes);
 
     /// <summary>The API port. Add metrics to its <c>Metrics</c> and route handlers to its <c>NodeRoutes</c>.</summary>
     public AssertionApi Api { get; set; } = null!;

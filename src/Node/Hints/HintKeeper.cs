@@ -1,3 +1,4 @@
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Replication.Hints;
 using Trefoil.Rpc;
@@ -44,6 +45,9 @@ internal sealed class HintKeeper : IAsyncDisposable
     /// <summary>Applied to new hints, and by <see cref="Purge"/> to those that are kept.</summary>
     public HintReplacer Replacer { get; init; } = static _ => null;
 
+    /// <summary>Counts hints until they are on the disk.</summary>
+    public WorkingMemory Memory { get; init; } = WorkingMemory.Unlimited();
+
     /// <summary>Bytes that are kept for all members.</summary>
     public long Bytes => _round.Pending.Values.Sum(queue => queue.Bytes);
 
@@ -64,8 +68,12 @@ internal sealed class HintKeeper : IAsyncDisposable
 
     /// <summary>Keeps hints for a member; completes with true when they are durable, with false, and no copy of all of them, if there is no room.</summary>
     /// <remarks>A hint that may be the only copy of an acknowledged write must not expire.</remarks>
-    public Task<bool> KeepAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, bool expires = true) =>
-        _writer.PostAsync(new Post(new(target, hints, expires)), whenFull: false, whenClosed: false);
+    public async Task<bool> KeepAsync(NodeId target, IReadOnlyList<ReadOnlyMemory<byte>> hints, bool expires = true)
+    {
+        var post = new Post(new(target, hints, expires));
+        using var held = Memory.TryHoldCopy(post.Size.Bytes);
+        return held is not null && await _writer.PostAsync(post, whenFull: false, whenClosed: false);
+    }
 
     public void Purge()
     {

@@ -1,6 +1,7 @@
 namespace Trefoil.Node.Lifetime;
 
-/// <summary>How keys and the catalog of time series share a node's memory. Whichever grows first gets it.</summary>
+/// <summary>How keys, the catalog of time series and work in progress share a node's memory.</summary>
+/// <remarks>Of keys and the catalog, whichever grows first gets it. Work has what they leave.</remarks>
 /// <param name="Total">The heap limit, or the machine's memory if there is none.</param>
 /// <param name="KeyBytes">The most that keys may take, if the catalog is small.</param>
 internal sealed record MemoryBudget(long Total, long KeyBytes)
@@ -15,6 +16,12 @@ internal sealed record MemoryBudget(long Total, long KeyBytes)
     /// <summary>The usual size of a flush of points. One memtable is flushed while the next one fills.</summary>
     public long MemtableBytes => Total / 32;
 
+    /// <summary>The size at which a flush begins however many series its points are of.</summary>
+    public long MostMemtableBytes => Total / 16;
+
+    /// <summary>For memtables, flushes, the WALs' buffers, the backlog of keys, the runtime and garbage.</summary>
+    private long FixedBytes => Total / 3;
+
     /// <summary>The catalog always has so much, because a cache of keys is always full.</summary>
     private long CatalogFloor => Total / 16;
 
@@ -23,6 +30,10 @@ internal sealed record MemoryBudget(long Total, long KeyBytes)
 
     public long CatalogLimit(long keyBytes) =>
         CatalogFloor + (long)(Math.Max(0, KeyBytes - Math.Max(keyBytes, KeyFloor)) / CatalogWeight);
+
+    /// <summary>The working memory. It is at most half, because keys and series may grow while it is taken.</summary>
+    public long WorkingBytes(long keyBytes, long catalogBytes) =>
+        Math.Clamp(Total - FixedBytes - keyBytes - (long)(catalogBytes * CatalogWeight), Total / 8, Total / 2);
 
     /// <summary>What a catalog takes from <see cref="KeyBytes"/>.</summary>
     public long TakenBy(long catalogBytes) =>

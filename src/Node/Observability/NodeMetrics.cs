@@ -16,6 +16,12 @@ internal static class NodeMetrics
             "trefoil_node_info", "Always 1. The labels describe the node.", ["node_id", "version", "zone"],
             () => [new(1, node.Cluster.Self.ToString(), Build.Version, node.Config.Zone)]);
         metrics.Gauge("trefoil_node_ready", "1 while /readyz returns 200.", () => node.Api.NotReady().Count == 0 ? 1 : 0);
+        metrics.Gauge(
+            "trefoil_working_memory_bytes", "Memory that requests and copies in progress hold.",
+            () => node.Memory.All.Taken);
+        metrics.Gauge(
+            "trefoil_working_memory_limit_bytes", "Memory that keys and series leave for them.",
+            () => node.Memory.All.Limit);
         ClusterMetrics.Register(metrics, node);
         metrics.Gauge(
             "trefoil_replication_lag_seconds",

@@ -16,6 +16,8 @@ internal sealed class PointHost(NodeContext context, IShardSource source) : IPoi
 
     public RoleGate Role => context.Role.StoredPoints;
 
+    public WorkingMemory Memory => context.Memory;
+
     public bool IsClockDoubted => context.Status.Clock.Doubt is not null;
 
     public string? QuorumClockRefusal => context.Status.Clock.BlockingDoubt;

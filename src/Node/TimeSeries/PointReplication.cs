@@ -45,6 +45,7 @@ internal sealed class PointReplication : IAsyncDisposable
         var peers = new PointPeers(newClient(), router, service.Store)
         {
             WaitingBytes = PointLimits.OfPort(config).QueueBytes,
+            Memory = service.Host.Memory,
             Backlog = new(time),
         };
         var hints = new HintKeeper(
@@ -54,7 +55,10 @@ internal sealed class PointReplication : IAsyncDisposable
 
                 // Lost hints will never be delivered, so from now on only the remaining ones count as lag.
                 peers.Backlog.Behind.ToList().ForEach(peer => peers.Backlog.Repaired(peer));
-            });
+            })
+        {
+            Memory = service.Host.Memory,
+        };
         var coordinator = new WriteCoordinator(
             service, router, clock, peers, (node, points) => KeepAsync(node, points, expires: true), time)
         {

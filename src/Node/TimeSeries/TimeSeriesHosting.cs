@@ -22,6 +22,7 @@ using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Ordering;
+using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Schema;
 using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
@@ -56,6 +57,12 @@ internal abstract class TimeSeriesHosting(NodeContext node)
     public abstract DeletionProgress? Deletions { get; }
 
     public long CatalogBytes => Service!.Store.Memory.Used;
+
+    /// <summary>For this node's queries and for its parts of other nodes' queries, which share their memory.</summary>
+    private QueryLimits QueryLimits => field ??= _config.PointLimits.Queries with
+    {
+        Memory = new(node.Memory.ForQueries(_config.PointLimits.Queries.Memory.Limit)),
+    };
 
     TimeSpan IReplicationProbe.OwnLag => _barriers!.Lag;
 
@@ -280,7 +287,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
         store.Backlog = new ChangeBacklog(time);
         store.Removed = _reclaimer!.Request;
         var service = new TimeSeriesService(
-            store, new PointHost(node, this), clock.Read, time, _config.PointLimits.Queries, node.DiskFailed, links,
+            store, new PointHost(node, this), clock.Read, time, QueryLimits, node.DiskFailed, links,
             new() { MaxWaitingBytes = Api.Limits.QueueBytes });
         service.Pump.Room = new(node.Status.Room.Disk);
         return service;
@@ -294,7 +301,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
             () => store.SchemaIndex, (index, within) => Service?.ReachesSchemaAsync(index, within) ?? new(false));
         _barriers = PeerCalls.NewBarriers(
             node, RangeKind.TimeSeries, () => shards().Ownership, schema, id => shards().Find(id)?.Rpc);
-        _parts = new PartCalls(store, _config.PointLimits.Queries, shards, HasCaughtUp, _calls, node.Time);
+        _parts = new PartCalls(store, QueryLimits, shards, HasCaughtUp, _calls, node.Time);
         var gatherer = new Gatherer(shards, HasCaughtUp, IsCutOff, _parts.Open, node.Time)
         {
             PrefersSelf = true,
@@ -315,6 +322,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         Hold = _hold,
         SealBytes = Math.Min(_config.PointLimits.Store.SealBytes, MemoryBudget.OfProcess.MemtableBytes),
+        MostSealBytes = MemoryBudget.OfProcess.MostMemtableBytes,
     };
 
     private void ServeBackups(Func<ShardRouter> shards)

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Trefoil.Primitives;
 using Trefoil.Sharding.Ranges;
 using Trefoil.Sharding.Routing;
@@ -166,7 +167,8 @@ internal sealed class SimulatedPoints
                 continue;
             }
 
-            if (PointCalls.Load(write, Clock.WallMs, _received) is not PointStatus.Stored and var refusal)
+            var own = PointWrite.Parser.ParseFrom(write.ToByteArray()); // The store marks the points that it refuses.
+            if (PointCalls.Load(own, Clock.WallMs, _received) is not PointStatus.Stored and var refusal)
             {
                 Done(place, new PointOutcome { Status = refusal });
                 continue;

@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
+using Google.Protobuf;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.TimeSeries.Blocks;
@@ -6,6 +9,7 @@ using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Service;
 using Trefoil.TimeSeries.Store;
+using Trefoil.Wire;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.TimeSeries.Cluster;
@@ -26,6 +30,14 @@ internal sealed class PointCalls(TimeSeriesService service, Action<HybridTime> o
         if (PointMessages.Mismatch(request.Placement, service.Store.Placement) is { } mismatch)
         {
             return mismatch;
+        }
+
+        var batches = Math.Min(request.Writes.Count, TimeSeriesPump.WritesAtOnce);
+        using var held = TryHold(request, batches);
+        if (held is null)
+        {
+            var busy = new PointOutcome { Status = PointStatus.Busy };
+            return new StorePointsResponse { Outcomes = { Enumerable.Repeat(busy, request.Writes.Count) } };
         }
 
         if (!await service.ReachesSchemaAsync(request.SchemaIndex, SchemaWait))
@@ -58,7 +70,13 @@ internal sealed class PointCalls(TimeSeriesService service, Action<HybridTime> o
     public async Task<RpcAnswer<PointOutcome>> AdmitAsync(PointWrite write, CancellationToken ended)
     {
         var batch = new PointBatch();
-        if (!batch.TryLoad(write.Points.Span))
+        using var held = TryHold(write, batches: 1);
+        if (held is null)
+        {
+            return new PointOutcome { Status = PointStatus.Busy };
+        }
+
+        if (!batch.TryBorrow(MemoryMarshal.AsMemory(write.Points.Memory)))
         {
             return new PointOutcome { Status = PointStatus.Malformed };
         }
@@ -80,12 +98,16 @@ internal sealed class PointCalls(TimeSeriesService service, Action<HybridTime> o
     public static bool IsAhead(PointWrite write, long nowMs) =>
         HybridTime.Unpack(write.Version, NodeId.None).PhysicalMs > nowMs + MaxAheadMs;
 
-    /// <summary>Decodes a peer's write into <paramref name="batch"/>, or returns why it is refused.
+    /// <summary>Lends a peer's write to <paramref name="batch"/>, or returns why it is refused.
     /// <paramref name="nowMs"/> is the wall clock.</summary>
     public static PointStatus Load(PointWrite write, long nowMs, PointBatch batch) =>
         IsAhead(write, nowMs) ? PointStatus.ClockAhead
         : PointMessages.TryLoad(write, batch) ? PointStatus.Stored
         : PointStatus.Malformed;
+
+    /// <summary>Counts the buffer that a call has come in, and the batches that refer to it.</summary>
+    private MemoryLease? TryHold(IMessage request, int batches) => service.Host.Memory.TryHoldCopy(
+        Buffers.RentedLength(request.CalculateSize()) + ((long)batches * PointBatch.QueuedSize(0)));
 
     private async Task<PointOutcome> StoreGroupsAsync(PointWrite write)
     {

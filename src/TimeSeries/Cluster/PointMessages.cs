@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Trefoil.Replication.Barriers;
 using Trefoil.Replication.Quorums;
@@ -77,10 +78,10 @@ internal static class PointMessages
         return outcome;
     }
 
-    /// <summary>Copies a write's points into a batch; false if they are malformed.</summary>
+    /// <summary>Lends a write's points to a batch, which marks the refused ones. False if they are malformed.</summary>
     public static bool TryLoad(PointWrite write, PointBatch batch)
     {
-        var isLoaded = batch.TryLoad(write.Points.Span);
+        var isLoaded = batch.TryBorrow(MemoryMarshal.AsMemory(write.Points.Memory));
         batch.HasAcceptedTypes = write.HasAcceptedTypes;
         return isLoaded;
     }
@@ -127,7 +128,7 @@ internal static class PointMessages
         PointStatus.Misaddressed => new ReplicationError.ReplicationFailed("another node has its address"),
         PointStatus.NoDatabase => new ReplicationError.ReplicationFailed("it does not know the database yet"),
         PointStatus.NoPolicy => new ReplicationError.ReplicationFailed("it does not know the retention policy yet"),
-        PointStatus.Busy => new ReplicationError.ReplicationFailed("its write queue or its disk is full"),
+        PointStatus.Busy => new ReplicationError.ReplicationFailed("its write queue, its memory or its disk is full"),
         PointStatus.Stopping => new ReplicationError.ReplicationFailed("it is shutting down"),
         PointStatus.ClockAhead => new ReplicationError.ReplicationFailed("the clocks of the nodes are more than ten minutes apart"),
         _ => new ReplicationError.Serialization("it cannot read the points"),

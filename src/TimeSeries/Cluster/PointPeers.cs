@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Trefoil.Http;
 using Trefoil.Primitives;
 using Trefoil.Replication.Quorums;
 using Trefoil.Rpc;
@@ -29,6 +30,9 @@ internal sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, Time
 
     /// <summary>Bytes of points that may wait for one peer.</summary>
     internal long WaitingBytes { get; init; } = Limits.Waiting;
+
+    /// <summary>Lowers <see cref="WaitingBytes"/> when it is short.</summary>
+    internal WorkingMemory Memory { get; init; } = WorkingMemory.Unlimited();
 
     /// <summary>Writes in flight, and those that failed since the last delivery of hints, which stand for older ones.</summary>
     internal PeerBacklog Backlog { get; init; } = new(TimeProvider.System);
@@ -64,7 +68,7 @@ internal sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, Time
     /// <summary>Completes when the node has the points on its disk, or has said or shown that it has not.</summary>
     internal Task<PointAnswer> SendAsync(NodeId node, PointWrite write) => Backlog.TrackAsync(
         node,
-        PeerOf(node).Calls.SendAsync(write, PointBatch.QueuedSize(write.Points.Length)),
+        PeerOf(node).Calls.SendAsync(write, PointBatch.QueuedSize(write.Points.Length), Memory.PeerBytes),
         answer => answer.Error is { IsTransient: true });
 
     /// <summary>How many more series of a database a node had room for when it last answered; 0 if unknown.</summary>

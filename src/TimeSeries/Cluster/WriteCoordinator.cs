@@ -291,8 +291,21 @@ internal sealed class WriteCoordinator
                 HasAcceptedTypes = request.HasAcceptedTypes,
             };
         }).ToArray();
-        Array.ForEach(writes, write => write.Begin());
+        foreach (var write in writes)
+        {
+            write.Begin();
+            _ = CountUntilSettledAsync(write);
+        }
+
         return writes;
+    }
+
+    /// <summary>A client's request counts the points until its answer, but slower owners hold on to them.</summary>
+    private async Task CountUntilSettledAsync(PartWrite write)
+    {
+        await write.Decided;
+        using var held = write.Settled.IsCompleted ? null : Host.Memory.Requests.Lease(write.Part.Batch.HeldBytes);
+        await write.Settled;
     }
 
     /// <summary>The influx shell requests <c>all</c> by default. So that such writes survive a node failure, a managed

@@ -13,6 +13,10 @@ internal sealed class PointLoader
     public const int MaxProblems = 5;
 
     private const int ShownBytes = 100;
+
+    /// <summary>After so much text, the batch gets the size that all of the text is likely to need.</summary>
+    private const int SampleBytes = 2 << 20;
+
     private readonly List<int> _starts = [];
     private readonly List<RefusedLine> _problems = [];
 
@@ -24,6 +28,9 @@ internal sealed class PointLoader
 
     /// <summary>The first of those.</summary>
     public IReadOnlyList<RefusedLine> Problems => _problems;
+
+    /// <summary>The memory of its arrays.</summary>
+    public long HeldBytes => Batch.HeldBytes + ((long)sizeof(int) * _starts.Capacity);
 
     /// <summary>The number of the first line, for a part of a longer text.</summary>
     public long FirstLine { get; set; } = 1;
@@ -39,11 +46,20 @@ internal sealed class PointLoader
         _problems.Clear();
         Dropped = 0;
         var lines = new LineReader(text);
+        var sampleEnd = SampleBytes;
         while (lines.Next())
         {
             if (!Batch.HasRoom)
             {
                 return false;
+            }
+
+            if (lines.Start >= sampleEnd)
+            {
+                // The first lines name the series, so they may take more than the others.
+                var expected = (long)Batch.Bytes.Length * text.Length / lines.Start;
+                Batch.Reserve(Math.Min(expected + (expected / 64), text.Length + (text.Length / 16L)));
+                sampleEnd = int.MaxValue;
             }
 
             var refusal = lines.Problem is null && !Batch.Begin(lines.Series) ? ReadSeries(ref lines) : null;

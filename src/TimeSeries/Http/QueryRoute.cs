@@ -37,7 +37,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
     private readonly SemaphoreSlim _places = new(maxAtOnce);
     private readonly SemaphoreSlim _controlPlaces = new(2);
     private readonly DedicatedThreads _threads = new("query", WorkPriority.Request);
-    private readonly BodyBudget _texts = new();
+    private readonly MemoryShare _texts = service.Host.Memory.ForQueries(HttpLimits.DefaultBodyMemory);
 
     public void Dispose()
     {

@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using System.Numerics;
 using Microsoft.AspNetCore.Http;
 using Snappier;
 using Trefoil.Http;
@@ -8,7 +7,7 @@ using Trefoil.Wire;
 namespace Trefoil.TimeSeries.Http;
 
 /// <summary>The body of a write or a remote read, whole in memory, unpacked. Dispose it.</summary>
-internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
+internal sealed class WriteBody(MemoryShare memory, int maxBytes) : IDisposable
 {
     /// <summary>The default limit, unpacked: 300 000 points of a usual agent. InfluxDB's default is 25 MB.</summary>
     public const int MaxBytes = HttpLimits.DefaultWriteBytes;
@@ -105,7 +104,8 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
     }
 
     private static Refusal Busy => new(
-        StatusCodes.Status503ServiceUnavailable, "too many writes are under way (max_body_memory): retry in a second");
+        StatusCodes.Status503ServiceUnavailable,
+        "too many writes are under way for max_body_memory or the heap limit: nothing was stored, retry in a second");
 
     private Refusal TooLong => new(
         StatusCodes.Status413PayloadTooLarge,
@@ -139,13 +139,12 @@ internal sealed class WriteBody(BodyBudget memory, int maxBytes) : IDisposable
     /// <summary>Returns why there is no such buffer, or null. The request has taken <paramref name="held"/>.</summary>
     private Refusal? Grow(int size, long held)
     {
-        // Taken before it is allocated; the pool's sizes are powers of two.
-        size = (int)BitOperations.RoundUpToPowerOf2((uint)size);
+        size = Buffers.RentedLength(Math.Min(size, maxBytes + 1));
         if (memory.TryAllocate(size, Buffers.Rent) is not { } larger)
         {
             return memory.CanEverHold(held + size)
                 ? Busy
-                : new(StatusCodes.Status413PayloadTooLarge, BodyBudget.NeverFits);
+                : new(StatusCodes.Status413PayloadTooLarge, WorkingMemory.NeverFits);
         }
 
         Text.CopyTo(larger);

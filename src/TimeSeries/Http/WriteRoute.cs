@@ -39,11 +39,15 @@ internal sealed class WriteRoute(
     private static readonly TimeSpan ClockPoll = TimeSpan.FromMilliseconds(50);
     private static readonly Refusal Overloaded =
         new(StatusCodes.Status503ServiceUnavailable, WriteAdmission.Overloaded);
+    private static readonly Refusal Busy = new(StatusCodes.Status503ServiceUnavailable, WorkingMemory.Busy);
+    private static readonly Refusal NeverFits = new(StatusCodes.Status413PayloadTooLarge, WorkingMemory.NeverFits);
 
-    private readonly BodyBudget _memory = new(limits.BodyMemory);
-    private readonly WriteAdmission _admission = new(service.Time);
+    private readonly WorkingMemory _memory = service.Host.Memory;
+    private readonly MemoryShare _bodies = service.Host.Memory.ForBodies(limits.BodyMemory);
+    private readonly WriteAdmission _admission = new(service.Time, service.Host.Memory.Requests);
     private readonly Stack<PointLoader> _idle = []; // also the lock
     private int _unreleased; // loaders that join the idle ones once the slowest owner has their points
+    private long _keptBytes; // of both kinds
 
     /// <summary>Loaders that are kept for later writes, and those whose points an owner may still need.</summary>
     internal (int Idle, int Unreleased) Loaders
@@ -104,6 +108,7 @@ internal sealed class WriteRoute(
     public Task<Refusal?> WriteAsync(HttpContext context, WriteTarget target) => AdmitAsync(
         context,
         body => body.ReadAsync(context.Request, context.RequestAborted),
+        body => WriteCost.Estimate(body.Text, most: _memory.Requests.Limit / 2),
         write => WriteLinesAsync(write, target));
 
     /// <summary>The same for Prometheus' remote write 1.0.</summary>
@@ -118,20 +123,28 @@ internal sealed class WriteRoute(
         return await AdmitAsync(
             context,
             body => body.ReadSnappyAsync(context.Request, context.RequestAborted),
+            body => Math.Min(WriteCost.EstimateSamples(body.Text.Length), _memory.Requests.Limit / 2),
             write => WriteSamplesAsync(write, target));
     }
 
     /// <summary>Reads the body before it waits for its turn, so that a slow upload holds up no other write.</summary>
     private async Task<Refusal?> AdmitAsync(
-        HttpContext context, Func<WriteBody, Task<Refusal?>> read, Func<AdmittedWrite, Task<Refusal?>> write)
+        HttpContext context, Func<WriteBody, Task<Refusal?>> read, Func<WriteBody, long> estimate,
+        Func<AdmittedWrite, Task<Refusal?>> write)
     {
-        using var body = new WriteBody(_memory, limits.MaxWriteBytes);
+        using var body = new WriteBody(_bodies, limits.MaxWriteBytes);
         if ((_admission.IsOverloaded ? Overloaded : await read(body)) is { } unread)
         {
             return unread;
         }
 
-        using var turn = await _admission.EnterAsync(body.Text.Length, Deadline, context.RequestAborted);
+        var needed = estimate(body);
+        if (!_memory.Requests.CanEverHold(body.Text.Length + needed))
+        {
+            return NeverFits;
+        }
+
+        using var turn = await _admission.EnterAsync(body.Text.Length, needed, Deadline, context.RequestAborted);
         return turn is null ? Overloaded : await write(new(context, body, turn));
     }
 
@@ -223,6 +236,11 @@ internal sealed class WriteRoute(
         AdmittedWrite admitted, WriteTarget target, PointLoader loader, Func<WriteResult, Refusal?> account)
     {
         var (context, body, turn) = admitted;
+        if (WriteCost.Of(loader) is var needed && !turn.Memory.TryResize(needed))
+        {
+            return _memory.Requests.CanEverHold(body.Text.Length + needed) ? Busy : NeverFits;
+        }
+
         if (loader.Batch.Count > 0 && !await service.Queries.Lookup.AwaitAsync(target.Database, target.RetentionPolicy))
         {
             return new Refusal(StatusCodes.Status503ServiceUnavailable, SchemaLookup.Unconfirmed);
@@ -292,25 +310,30 @@ internal sealed class WriteRoute(
     /// <summary>For the next write, once nobody needs its points; unless this one was so long that its buffers are more than most will need: one point may have as many bytes as a million.</summary>
     private async Task KeepAsync(PointLoader loader, int textBytes, Task released)
     {
+        var bytes = loader.HeldBytes;
         lock (_idle)
         {
             // A slow owner's queue counts only the points, so nothing else may wait with them.
-            if (_unreleased == MostKept)
+            if (_unreleased == MostKept || textBytes > LongestKept || _keptBytes + bytes > _memory.SpareBytes)
             {
                 loader.Batch.Complete();
                 return;
             }
 
-            _unreleased++;
+            (_unreleased, _keptBytes) = (_unreleased + 1, _keptBytes + bytes);
         }
 
         await released.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_idle)
         {
             _unreleased--;
-            if (released.IsCompletedSuccessfully && textBytes <= LongestKept && _idle.Count < MostKept)
+            if (released.IsCompletedSuccessfully && _idle.Count < MostKept)
             {
                 _idle.Push(loader);
+            }
+            else
+            {
+                _keptBytes -= bytes;
             }
         }
     }
@@ -319,7 +342,8 @@ internal sealed class WriteRoute(
     {
         lock (_idle)
         {
-            return _idle.TryPop(out var loader) ? loader : new PointLoader();
+            _keptBytes -= _idle.TryPop(out var loader) ? loader.HeldBytes : 0;
+            return loader ?? new PointLoader();
         }
     }
 

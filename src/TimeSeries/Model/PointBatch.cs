@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Trefoil.Wire;
 
 namespace Trefoil.TimeSeries.Model;
 
@@ -30,6 +31,7 @@ internal sealed class PointBatch
 
     private const int MaxBytes = 1 << 30;
     private const int KeptBytes = 16 << 20;
+    private const int DoubledBytes = 4 << 20; // A larger buffer grows by a quarter.
     private const int EmptyBytes = 8 << 10; // about
     private SpanTable _spellings = new();
     private readonly SpanTable _shapes = new();
@@ -38,6 +40,7 @@ internal sealed class PointBatch
     private byte[] _texts = new byte[256];
     private ulong[] _values = new ulong[16];
     private byte[] _spelling = new byte[256];
+    private Memory<byte> _borrowed; // stands for _bytes unless it is empty
     private int _length;
     private int _fieldBytes;
     private int _textBytes;
@@ -57,10 +60,19 @@ internal sealed class PointBatch
     public SeriesKeyWriter Series { get; } = new();
 
     /// <summary>The points as they go into the log; the store marks those that it refuses.</summary>
-    internal ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, _length);
+    internal ReadOnlySpan<byte> Bytes => Writable;
 
     /// <summary>The same, for as long as no point is added and the batch is not cleared.</summary>
-    internal ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, _length);
+    internal ReadOnlyMemory<byte> Memory => _borrowed.IsEmpty ? _bytes.AsMemory(0, _length) : _borrowed;
+
+    /// <summary>How many series its points are of, until it is complete.</summary>
+    internal int SeriesCount => _spellings.Count;
+
+    /// <summary>The memory of its own arrays.</summary>
+    internal long HeldBytes => _bytes.Length + _spellings.HeldBytes + _shapes.HeldBytes + _fields.Length + _texts.Length
+        + ((long)sizeof(ulong) * _values.Length) + _spelling.Length;
+
+    private Span<byte> Writable => _borrowed.IsEmpty ? _bytes.AsSpan(0, _length) : _borrowed.Span;
 
     /// <summary>Why the point under way may not be ended; null if it is short enough.</summary>
     internal string? LengthProblem => LengthProblemOf(_fieldBytes + (sizeof(ulong) * _count) + _textBytes);
@@ -79,7 +91,7 @@ internal sealed class PointBatch
     public void Clear()
     {
         (HasAcceptedTypes, IsRestored) = (false, false);
-        (_length, Count, _isLoaded) = (0, 0, false);
+        (_length, Count, _isLoaded, _borrowed) = (0, 0, false, default);
         _spellings.Clear();
         _shapes.Clear();
         if (_bytes.Length > KeptBytes)
@@ -108,13 +120,33 @@ internal sealed class PointBatch
         Grow(ref _bytes, 0, bytes.Length);
         bytes.CopyTo(_bytes);
         (_length, Count, _isLoaded) = (bytes.Length, count, true);
-        var reader = new PointReader(Bytes);
-        while (reader.MoveNext())
+        ForgetRefusals();
+        return true;
+    }
+
+    /// <summary>As <see cref="TryLoad"/>, without a copy: it uses and changes the bytes until it is cleared.</summary>
+    internal bool TryBorrow(Memory<byte> bytes)
+    {
+        Clear();
+        if (bytes.Length > MaxBytes || BatchCheck.Count(bytes.Span) is var count && count < 0)
         {
-            _bytes[reader.Start] &= unchecked((byte)~PointHead.Refused);
+            return false;
         }
 
+        (_borrowed, Count, _isLoaded) = (bytes, count, true);
+        ForgetRefusals();
         return true;
+    }
+
+    /// <summary>Makes room for so many bytes of points in all, where doubling could take twice as many.</summary>
+    internal void Reserve(long bytes)
+    {
+        if (bytes > _bytes.Length)
+        {
+            var larger = Buffers.Allocate((int)Math.Min(bytes, Array.MaxLength));
+            Bytes.CopyTo(larger);
+            _bytes = larger;
+        }
     }
 
     /// <summary>Begins a point; false if this batch does not know yet which series is spelled so.</summary>
@@ -229,7 +261,12 @@ internal sealed class PointBatch
         var head = new PointHead(_count, _series, _shape, newSeries, newShape, hasTexts);
         var key = newSeries ? Series.Key : default;
         var size = HeadSize + (newSeries ? 4 + key.Length : 0) + (newShape ? 4 + shape.Length : 0) + (8 * _count) + (hasTexts ? 4 + _textBytes : 0);
-        Grow(ref _bytes, _length, size);
+        if (_bytes.Length - _length < size)
+        {
+            var step = _bytes.Length < DoubledBytes ? _bytes.Length : _bytes.Length / 4;
+            Reserve(Math.Max((long)_length + size, (long)_bytes.Length + step));
+        }
+
         var to = _bytes.AsSpan(_length, size);
         BinaryPrimitives.WriteUInt64LittleEndian(to, head.Bits);
         BinaryPrimitives.WriteInt64LittleEndian(to[8..], timeNs);
@@ -247,7 +284,16 @@ internal sealed class PointBatch
     }
 
     /// <summary>Marks the point that begins there as refused: the log has it, and a replay skips it.</summary>
-    internal void Refuse(int start) => _bytes[start] |= PointHead.Refused;
+    internal void Refuse(int start) => Writable[start] |= PointHead.Refused;
+
+    private void ForgetRefusals()
+    {
+        var bytes = Writable;
+        for (var reader = new PointReader(bytes); reader.MoveNext();)
+        {
+            bytes[reader.Start] &= unchecked((byte)~PointHead.Refused);
+        }
+    }
 
     private static Span<byte> Part(Span<byte> to, ReadOnlySpan<byte> bytes)
     {

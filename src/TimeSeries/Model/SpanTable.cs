@@ -14,6 +14,9 @@ internal sealed class SpanTable
     /// <summary>How many there are: also the number of the next.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The memory of its arrays.</summary>
+    public long HeldBytes => ((long)sizeof(int) * _slots.Length) + (16L * _entries.Length) + _bytes.Length;
+
     /// <summary>The string of a number; valid until the next <see cref="Add"/>.</summary>
     public ReadOnlySpan<byte> this[int number] => _bytes.AsSpan(_entries[number].Start, _entries[number].Length);
 

@@ -70,11 +70,12 @@ internal sealed class Budget(QueryLimits limits, CancellationToken stop) : IDisp
 
         if (!limits.Memory.TryTake(needed - _reserved, held: _reserved))
         {
+            var others = limits.Memory.Taken - _reserved + limits.Memory.TakenByWrites;
             throw new QueryFailure(string.Create(
                 CultureInfo.InvariantCulture,
                 $"max-select-memory-mb limit exceeded: this query needs more than {needed >> 20} MiB, and others hold "
-                + $"{(limits.Memory.Taken - _reserved) >> 20} of the node's {limits.Memory.Limit >> 20}; ask for "
-                + $"less time or fewer series, or raise max_select_memory_mb"));
+                + $"{others >> 20} of the node's {limits.Memory.Limit >> 20}; ask for "
+                + $"less time or fewer series, or raise max_select_memory_mb and the node's memory"));
         }
 
         _reserved = needed;

@@ -1,3 +1,5 @@
+using Trefoil.Http;
+
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>The memory that all queries of a node share, also those it answers for other nodes. Any thread.</summary>
@@ -5,18 +7,28 @@ namespace Trefoil.TimeSeries.Query;
 /// Of the statements that find it used up, the largest waits and the others fail, which frees memory for it. If all
 /// of them failed, none would finish. If all of them waited, none would free anything.
 /// </remarks>
-internal sealed class QueryMemory(long limit)
+internal sealed class QueryMemory(MemoryShare share)
 {
     /// <summary>A quarter of the memory that the runtime may use, which follows a container's limit.</summary>
     public static readonly QueryMemory Default = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
 
+    /// <summary>Writes give memory back too, and do not wake the waiter.</summary>
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
+
     private readonly object _gate = new();
-    private long _taken;
     private Waiter? _waiter;
 
-    public long Limit => limit;
+    public QueryMemory(long limit)
+        : this(new MemoryShare(limit))
+    {
+    }
 
-    public long Taken => Volatile.Read(ref _taken);
+    public long Limit => share.Limit;
+
+    public long Taken => share.Taken;
+
+    /// <summary>What writes keep the queries from taking now.</summary>
+    public long TakenByWrites => Math.Max(0, Limit - Taken - Math.Max(0, share.Free));
 
     /// <summary>The others may not free anything, for example because their clients do not read.</summary>
     public TimeSpan LongestWait { get; init; } = TimeSpan.FromSeconds(2);
@@ -28,23 +40,23 @@ internal sealed class QueryMemory(long limit)
     /// <param name="held">How many it has.</param>
     public bool TryTake(long bytes, long held = 0)
     {
+        if (bytes <= 0)
+        {
+            share.Return(-bytes);
+        }
+
         lock (_gate)
         {
-            var fits = bytes <= 0 || _taken + bytes + (_waiter?.Bytes ?? 0) <= limit;
-            if (!fits && !WaitForRoom(new(bytes, held)))
-            {
-                return false;
-            }
-
-            _taken += bytes;
+            var leavesRoom = _waiter is null || bytes + _waiter.Bytes <= share.Free;
+            var isTaken = bytes <= 0 || (leavesRoom && share.TryTake(bytes)) || WaitAndTake(new(bytes, held));
             Monitor.PulseAll(_gate);
-            return true;
+            return isTaken;
         }
     }
 
-    private bool WaitForRoom(Waiter waiter)
+    private bool WaitAndTake(Waiter waiter)
     {
-        if (waiter.Held + waiter.Bytes > limit || _waiter?.Held >= waiter.Held)
+        if (waiter.Held + waiter.Bytes > Limit || _waiter?.Held >= waiter.Held)
         {
             return false;
         }
@@ -54,7 +66,7 @@ internal sealed class QueryMemory(long limit)
         var began = TimeProvider.System.GetTimestamp();
         for (var left = LongestWait; IsWaiting() && !Fits() && left > TimeSpan.Zero; left = TimeLeft())
         {
-            Monitor.Wait(_gate, left);
+            Monitor.Wait(_gate, left < Poll ? left : Poll);
         }
 
         if (!IsWaiting())
@@ -63,10 +75,10 @@ internal sealed class QueryMemory(long limit)
         }
 
         _waiter = null;
-        return Fits();
+        return share.TryTake(waiter.Bytes);
 
         bool IsWaiting() => _waiter == waiter;
-        bool Fits() => _taken + waiter.Bytes <= limit;
+        bool Fits() => waiter.Bytes <= share.Free;
         TimeSpan TimeLeft() => LongestWait - TimeProvider.System.GetElapsedTime(began);
     }
 

@@ -16,6 +16,8 @@ internal interface IPointHost
     /// <summary>Closed by the cluster's role alone, because a restore writes as clients do.</summary>
     RoleGate Role { get; }
 
+    WorkingMemory Memory { get; }
+
     /// <summary>Whether the node waits for a peer to confirm its clock.</summary>
     bool IsClockDoubted { get; }
 

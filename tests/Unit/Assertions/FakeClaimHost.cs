@@ -18,6 +18,8 @@ internal sealed class FakeClaimHost(Func<int>? level = null, string? closed = nu
 
     public DiskGate Disk { get; } = new();
 
+    public WorkingMemory Memory { get; init; } = WorkingMemory.Unlimited();
+
     public bool DiskHangs => false;
 
     public string? ClockDoubt => null;

@@ -12,6 +12,8 @@ internal sealed class FakePointHost : IPointHost, IStoreHost, ISchemaCheck
 {
     public ShardRouter Shards => OneNode.Lone;
 
+    public WorkingMemory Memory { get; init; } = WorkingMemory.Unlimited();
+
     public Task Serving { get; set; } = Task.CompletedTask;
 
     public RoleGate Role { get; } = new(writeRefusal: () => null, readRefusal: () => null);

@@ -16,7 +16,7 @@ public class BodyBudgetTests
     [Fact]
     public void What_does_not_fit_takes_nothing_and_fits_once_there_is_room()
     {
-        var budget = new BodyBudget();
+        var budget = new MemoryShare(HttpLimits.DefaultBodyMemory);
         Assert.True(budget.TryTake(HttpLimits.DefaultBodyMemory - 10));
         Assert.False(budget.TryTake(11));
         Assert.True(budget.TryTake(10));
@@ -30,7 +30,7 @@ public class BodyBudgetTests
     [Fact]
     public void A_buffer_that_the_heap_refuses_takes_nothing()
     {
-        var budget = new BodyBudget();
+        var budget = new MemoryShare(HttpLimits.DefaultBodyMemory);
 
         Assert.Null(budget.TryAllocate(1000, _ => throw new InsufficientMemoryException()));
 
@@ -42,7 +42,7 @@ public class BodyBudgetTests
     [InlineData(null)]
     public async Task A_body_takes_what_has_come_and_not_what_was_announced(long? announced)
     {
-        var (budget, pipe) = (new BodyBudget(), new Pipe(Inline));
+        var (budget, pipe) = (new MemoryShare(HttpLimits.DefaultBodyMemory), new Pipe(Inline));
         var exchange = Sending(pipe, announced, budget);
         var reading = exchange.BodyAsync(BatchRoute.MaxBytes, InvalidCodes.BodyTooLarge);
         Assert.Equal(0, budget.Taken);
@@ -61,7 +61,7 @@ public class BodyBudgetTests
     [Fact]
     public async Task A_body_that_finds_no_room_while_it_comes_is_refused_and_gives_back_what_it_took()
     {
-        var (budget, pipe) = (new BodyBudget(), new Pipe(Inline));
+        var (budget, pipe) = (new MemoryShare(HttpLimits.DefaultBodyMemory), new Pipe(Inline));
         Assert.True(budget.TryTake(HttpLimits.DefaultBodyMemory - 2000));
         var exchange = Sending(pipe, 10_000, budget);
         using var answer = new MemoryStream();
@@ -91,7 +91,7 @@ public class BodyBudgetTests
     }
 
     /// <summary>A request whose body comes through a pipe; what reads it goes on inside the writer's call.</summary>
-    private static Exchange Sending(Pipe pipe, long? announced, BodyBudget budget)
+    private static Exchange Sending(Pipe pipe, long? announced, MemoryShare budget)
     {
         var context = new DefaultHttpContext();
         context.Features.Set<Microsoft.AspNetCore.Http.Features.IRequestBodyPipeFeature>(new Body(pipe.Reader));

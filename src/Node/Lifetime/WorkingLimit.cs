@@ -1,0 +1,24 @@
+using Trefoil.KeyValue.Engine.Memory;
+
+namespace Trefoil.Node.Lifetime;
+
+/// <summary>The size of a node's working memory, which follows its keys and its catalog. Any thread.</summary>
+/// <remarks>Every request asks for it, and adding up the keys' memory is slow, so it may be a moment old.</remarks>
+internal sealed class WorkingLimit(Func<long> catalogBytes, TimeProvider time)
+{
+    private static readonly TimeSpan Freshness = TimeSpan.FromMilliseconds(50);
+
+    private long _bytes;
+    private long _measuredAt;
+
+    public long Bytes()
+    {
+        if (Volatile.Read(ref _bytes) == 0 || time.GetElapsedTime(Volatile.Read(ref _measuredAt)) >= Freshness)
+        {
+            Volatile.Write(ref _measuredAt, time.GetTimestamp());
+            Volatile.Write(ref _bytes, MemoryBudget.OfProcess.WorkingBytes(SlabHeap.ResidentBytes, catalogBytes()));
+        }
+
+        return Volatile.Read(ref _bytes);
+    }
+}
