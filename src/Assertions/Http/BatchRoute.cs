@@ -28,7 +28,10 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
 
     private readonly ContentRouting _content = new(cluster);
     private readonly BatchParts _parts = new(cluster);
-    private readonly WriteAdmission _admission = new(TimeProvider.System, service.Host.Memory.Requests);
+
+    /// <summary>Lazy, because the table of routes is first built without a service.</summary>
+    private readonly Lazy<WriteAdmission> _admission =
+        new(() => new(TimeProvider.System, service.Host.Memory.Requests));
 
     public async Task PostAsync(Exchange exchange)
     {
@@ -38,7 +41,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             return;
         }
 
-        if (!exchange.IsPassedOn && _admission.IsOverloaded)
+        if (!exchange.IsPassedOn && _admission.Value.IsOverloaded)
         {
             await exchange.RefuseAsync(ProblemCodes.Busy, WriteAdmission.Overloaded);
             return;
@@ -74,7 +77,8 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             return;
         }
 
-        using var turn = await _admission.EnterAsync(body.Length, needed, exchange.TimeLeft / 2, exchange.Aborted);
+        using var turn =
+            await _admission.Value.EnterAsync(body.Length, needed, exchange.TimeLeft / 2, exchange.Aborted);
         await (turn is null
             ? exchange.RefuseAsync(ProblemCodes.Busy, WriteAdmission.Overloaded)
             : StoreAsync(exchange, level, body, count));
