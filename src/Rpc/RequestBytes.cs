@@ -1,6 +1,7 @@
 using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
+using Trefoil.Wire;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Rpc;
@@ -23,7 +24,7 @@ internal sealed class RequestBytes : IDisposable
                 nameof(request));
         }
 
-        _buffer = ArrayPool<byte>.Shared.Rent(_length);
+        _buffer = Buffers.Rent(_length);
         request.WriteTo(_buffer.AsSpan(0, _length));
     }
 
@@ -47,7 +48,7 @@ internal sealed class RequestBytes : IDisposable
         {
             if (_buffer is not null)
             {
-                ArrayPool<byte>.Shared.Return(_buffer);
+                Buffers.Release(_buffer);
                 _buffer = null;
             }
         }

@@ -2,6 +2,7 @@ using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Trefoil.Wire;
 using Trefoil.Wire.Grpc;
 
 namespace Trefoil.Rpc;
@@ -45,7 +46,7 @@ internal sealed class RpcExchange(
         await endpoint(context);
         if (_borrowed is not null)
         {
-            ArrayPool<byte>.Shared.Return(_borrowed);
+            Buffers.Release(_borrowed);
         }
 
         if (!_hasRequest && !context.Response.HasStarted)
@@ -76,7 +77,7 @@ internal sealed class RpcExchange(
         {
             if (parseInPlace is not null)
             {
-                _borrowed = ArrayPool<byte>.Shared.Rent((int)message.Length);
+                _borrowed = Buffers.Rent((int)message.Length);
                 message.CopyTo(_borrowed);
                 return parseInPlace(new(_borrowed, 0, (int)message.Length));
             }

@@ -46,6 +46,10 @@ internal sealed partial class Wal
     {
         (_handed, IsWriting) = ((_number - 1, _writtenNext - 1), false);
         _spare = write.Buffer.Length > KeptBufferBytes ? null : write.Buffer;
+        if (_length == GroupHeader.Size && _spare?.Length > _buffer.Length)
+        {
+            (_buffer, _spare) = (_spare, _buffer); // A log that appends nothing during a write needs one large buffer.
+        }
     }
 
     /// <summary>Makes what is written now durable; records may be appended and committed meanwhile. Null if it all is.</summary>

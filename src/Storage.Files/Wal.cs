@@ -444,7 +444,9 @@ internal sealed partial class Wal : IDisposable
     {
         if (_buffer.Length - _length < count)
         {
-            Array.Resize(ref _buffer, (int)Math.Min(Math.Max(2L * _buffer.Length, (long)_length + count), Array.MaxLength));
+            var needed = (long)_length + count;
+            var most = needed <= _options.GroupBytes ? _options.GroupBytes : Array.MaxLength;
+            Array.Resize(ref _buffer, (int)Math.Min(Math.Max(2L * _buffer.Length, needed), most));
         }
 
         var span = _buffer.AsSpan(_length, count);

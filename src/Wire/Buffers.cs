@@ -10,6 +10,8 @@ internal static class Buffers
 {
     private const int MaxPooled = 4 << 20;
 
+    private static readonly long MaxKept = Math.Min(MaxPooled, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1024);
+
     public static byte[] Rent(int length) =>
         length <= MaxPooled ? ArrayPool<byte>.Shared.Rent(length) : Allocate(length);
 
@@ -31,6 +33,17 @@ internal static class Buffers
     public static void Return(byte[] buffer)
     {
         if (buffer.Length <= MaxPooled)
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    /// <summary>As <see cref="Return"/>, but in a small heap a large buffer is left to the collector.</summary>
+    /// <remarks>For buffers that pass between threads. The pool would keep 7 MiB for each, which nobody counts. This
+    /// also takes those out of the pool that libraries have put there.</remarks>
+    public static void Release(byte[] buffer)
+    {
+        if (buffer.Length <= MaxKept)
         {
             ArrayPool<byte>.Shared.Return(buffer);
         }

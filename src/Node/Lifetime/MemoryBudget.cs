@@ -16,9 +16,6 @@ internal sealed record MemoryBudget(long Total, long KeyBytes)
     /// <summary>The usual size of a flush of points. One memtable is flushed while the next one fills.</summary>
     public long MemtableBytes => Total / 32;
 
-    /// <summary>The size at which a flush begins however many series its points are of.</summary>
-    public long MostMemtableBytes => Total / 16;
-
     /// <summary>For memtables, flushes, the WALs' buffers, the backlog of keys, the runtime and garbage.</summary>
     private long FixedBytes => Total / 3;
 

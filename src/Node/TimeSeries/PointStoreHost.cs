@@ -21,5 +21,7 @@ internal sealed class PointStoreHost(NodeContext node, Reclaimer reclaimer) : IS
 
     public long CatalogLimit => MemoryBudget.OfProcess.CatalogLimit(SlabHeap.AllocatedBytes);
 
+    public long MemtableLimit => node.Memory.All.Limit / 8;
+
     public bool IsReclaiming => reclaimer.IsBusy;
 }

@@ -322,7 +322,6 @@ internal abstract class TimeSeriesHosting(NodeContext node)
         Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)),
         Hold = _hold,
         SealBytes = Math.Min(_config.PointLimits.Store.SealBytes, MemoryBudget.OfProcess.MemtableBytes),
-        MostSealBytes = MemoryBudget.OfProcess.MostMemtableBytes,
     };
 
     private void ServeBackups(Func<ShardRouter> shards)

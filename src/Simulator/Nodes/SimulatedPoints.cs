@@ -328,6 +328,8 @@ internal sealed class SimulatedPoints
 
         public long CatalogLimit => long.MaxValue;
 
+        public long MemtableLimit => long.MaxValue;
+
         public bool HasPeers => true;
 
         public bool ReportsRivals => true;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Trefoil.Storage.Ordered;
 
@@ -17,6 +18,7 @@ internal sealed class OrderedBatch
     private const int MarkerSize = 1 + 1 + 1 + sizeof(ulong); // a put of eight bytes under the empty key
     private const int Start = MarkerSize + HeaderSize;
     private const int KeptBytes = 16 << 20;
+    private const int DoubledBytes = 4 << 20; // A larger buffer grows by a quarter.
     private byte[] _buffer = new byte[4096];
     private byte[] _sorted = [];
     private Change[] _changes = [];
@@ -27,6 +29,9 @@ internal sealed class OrderedBatch
 
     /// <summary>Bytes that the changes take.</summary>
     public int Bytes => _length - Start;
+
+    /// <summary>The memory of its arrays.</summary>
+    public long HeldBytes => (long)_buffer.Length + _sorted.Length + ((long)Unsafe.SizeOf<Change>() * _changes.Length);
 
     /// <summary>With this batch the store contains the log up to here; not 0 and above the store's, or 0 to leave that as it is.</summary>
     public ulong AppliedLsn { get; set; }
@@ -95,7 +100,7 @@ internal sealed class OrderedBatch
         changes.Sort(new ByKey(_buffer));
         if (_sorted.Length < _length)
         {
-            _sorted = Uncleared<byte>(_buffer.Length);
+            _sorted = Uncleared<byte>((int)Math.Min(_buffer.Length, _length + (_length / 8L)));
         }
 
         at = Start;
@@ -164,7 +169,8 @@ internal sealed class OrderedBatch
         if (_buffer.Length - _length < size)
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThan(_length + size, Array.MaxLength, nameof(size));
-            var larger = Uncleared<byte>((int)Math.Min(Math.Max(2L * _buffer.Length, _length + size), Array.MaxLength));
+            var grown = (long)_buffer.Length + (_buffer.Length < DoubledBytes ? _buffer.Length : _buffer.Length / 4);
+            var larger = Uncleared<byte>((int)Math.Min(Math.Max(grown, _length + size), Array.MaxLength));
             _buffer.AsSpan(0, _length).CopyTo(larger);
             _buffer = larger;
         }

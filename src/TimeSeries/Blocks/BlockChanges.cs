@@ -13,6 +13,8 @@ internal sealed class BlockChanges(BlockStore store, Func<uint, long> retentionO
     /// <summary>The same for expired bytes. The rest will soon expire too, so no more is rewritten than is freed.</summary>
     public const int ExpiredWorth = 2;
 
+    private const int LargeChangeBytes = 1024;
+
     private readonly Dictionary<Partition, long> _worthBytes = [];
     private readonly HashSet<Partition> _shrunk = [];
     private BlockLayout _layout = store.Layout;
@@ -64,7 +66,12 @@ internal sealed class BlockChanges(BlockStore store, Func<uint, long> retentionO
     /// <summary>Writes and clears a batch.</summary>
     public void Write(OrderedBatch batch)
     {
-        batch.Sort();
+        // Sorting pays for many small changes, and takes a copy of the batch.
+        if (batch.Bytes < (long)LargeChangeBytes * batch.Count)
+        {
+            batch.Sort();
+        }
+
         store.Write(batch, _layout);
         batch.Clear();
     }

@@ -19,7 +19,7 @@ internal sealed class Admission(TimeSeriesService service, PointPeers peers)
             ? service.Store.RoomIn(database)
             : Others(part).Select(owner => peers.RoomOn(owner, database)).FirstOrDefault()));
 
-    /// <summary>The refused points, by their places in the write. Null if this node's write queue is full.</summary>
+    /// <summary>The refused points, by their places in the write. Null if the owners are too busy to decide.</summary>
     public async Task<List<PointRefusal>?> DecideAsync(
         NodeId self, string database, string policy, IReadOnlyList<BatchPart> parts, CatalogRoom.Reservation reserved)
     {
@@ -28,7 +28,9 @@ internal sealed class Admission(TimeSeriesService service, PointPeers peers)
         var here = own.Count == 0 ? []
             : await service.Pump.AdmitAsync(database, policy, own.ConvertAll(part => part.Batch), reserved);
         var there = await asked;
-        return here is null ? null : [.. own.Zip(here, InWrite).Concat(there).SelectMany(refusals => refusals)];
+        return here is null || there.Contains(null)
+            ? null
+            : [.. own.Zip(here, InWrite).Concat(there).SelectMany(refusals => refusals!)];
     }
 
     private static IEnumerable<PointRefusal> InWrite(BatchPart part, List<PointRefusal> refusals) =>
@@ -38,19 +40,24 @@ internal sealed class Admission(TimeSeriesService service, PointPeers peers)
     /// <summary>The owners that answered last come first.</summary>
     private IEnumerable<NodeId> Others(BatchPart part) => part.Owners.Owners.OrderBy(owner => !peers.IsThere(owner));
 
-    /// <summary>If no owner answers, nothing is refused here: the write then fails, or is kept as hints.</summary>
-    private async Task<IEnumerable<PointRefusal>> AskAsync(string database, string policy, BatchPart part)
+    /// <summary>If no owner is there, nothing is refused here: the write then fails, or is kept as hints.</summary>
+    /// <returns>Null if one is too busy and no other decides. It may have no memory for the series.</returns>
+    private async Task<IEnumerable<PointRefusal>?> AskAsync(string database, string policy, BatchPart part)
     {
+        var isAnyBusy = false;
         foreach (var owner in Others(part))
         {
             var asking = peers.AdmitAsync(owner, PointMessages.Write(database, policy, 0, part.Batch));
             var isSilent = !await service.Barriers.UnlessSilentAsync(owner, asking);
-            if (!isSilent && await asking is { } refusals)
+            var (refusals, isBusy) = isSilent ? default : await asking;
+            if (refusals is not null)
             {
                 return InWrite(part, refusals);
             }
+
+            isAnyBusy |= isBusy;
         }
 
-        return [];
+        return isAnyBusy ? null : [];
     }
 }

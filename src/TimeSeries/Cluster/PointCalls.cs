@@ -23,6 +23,7 @@ internal sealed class PointCalls(TimeSeriesService service, Action<HybridTime> o
     private const int MostKept = 64;
     private static readonly TimeSpan SchemaWait = TimeSpan.FromSeconds(8); // within the sender's timeout
     private readonly ConcurrentBag<PointBatch> _idle = []; // MostKept, about
+    private readonly PromisedRoom _promised = new(service.Time);
 
     /// <summary>Stores each write independently. Writes that arrive together share a commit.</summary>
     public async Task<RpcAnswer<StorePointsResponse>> StoreAsync(StorePointsRequest request, CancellationToken ended)
@@ -81,9 +82,16 @@ internal sealed class PointCalls(TimeSeriesService service, Action<HybridTime> o
             return new PointOutcome { Status = PointStatus.Malformed };
         }
 
-        if (await service.Pump.AdmitAsync(write.Database, write.RetentionPolicy, [batch]) is not [var refusals])
+        var reserved = service.Store.Memory.Reserve();
+        var admitted = await service.Pump.AdmitAsync(write.Database, write.RetentionPolicy, [batch], reserved);
+        if (admitted is not [var refusals])
         {
             return new PointOutcome { Status = PointStatus.Busy };
+        }
+
+        if (!reserved.IsEmpty)
+        {
+            _ = _promised.KeepAsync(write, reserved);
         }
 
         var first = refusals.Take(TimeSeriesOptions.MaxRefusals);
@@ -130,6 +138,7 @@ internal sealed class PointCalls(TimeSeriesService service, Action<HybridTime> o
 
         observe(HybridTime.Unpack(write.Version, NodeId.None));
         var result = await service.Pump.MergeAsync(write.Database, write.RetentionPolicy, batch, write.Version);
+        _promised.Stored(write);
         if (_idle.Count < MostKept)
         {
             batch.Clear();

@@ -7,6 +7,8 @@ using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Cluster.Messages;
 using Trefoil.TimeSeries.Model;
 using Trefoil.TimeSeries.Store;
+using Trefoil.Wire;
+using Trefoil.Wire.Grpc;
 
 namespace Trefoil.TimeSeries.Cluster;
 
@@ -23,7 +25,7 @@ internal sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, Time
     private static readonly TimeSpan AdmitTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>In bytes. What would wait behind more is kept as a hint instead.</summary>
-    private static readonly SharedCallLimits Limits = new(Calls: 4, OneCall: 3 << 20, Waiting: 64 << 20);
+    private static readonly SharedCallLimits Limits = new(Calls: 4, OneCall: (2 << 20) - (64 << 10), Waiting: 64 << 20);
 
     private readonly ConcurrentDictionary<NodeId, Peer> _peers = new();
     private readonly CancellationTokenSource _stopping = new();
@@ -74,26 +76,35 @@ internal sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, Time
     /// <summary>How many more series of a database a node had room for when it last answered; 0 if unknown.</summary>
     internal long RoomOn(NodeId node, string database) => PeerOf(node).Room.GetValueOrDefault(database);
 
-    /// <summary>The points that exceed a node's limits; null if it does not say.</summary>
-    internal async Task<List<PointRefusal>?> AdmitAsync(NodeId node, PointWrite write)
+    /// <summary>The points that exceed a node's limits; null if it does not say, perhaps because it is busy.</summary>
+    internal async Task<(List<PointRefusal>? Refusals, bool IsBusy)> AdmitAsync(NodeId node, PointWrite write)
     {
         try
         {
-            if (router().Find(node) is not { } found
-                || await calls.CallAsync(found.Rpc, PointMethods.AdmitPoints, write, AdmitTimeout, _stopping.Token)
-                    is not { IsOk: true, Message: { } outcome }
+            if (router().Find(node) is not { } found)
+            {
+                return default;
+            }
+
+            var answer =
+                await calls.CallAsync(found.Rpc, PointMethods.AdmitPoints, write, AdmitTimeout, _stopping.Token);
+            if (answer is not { IsOk: true, Message: { } outcome }
                 || PointMessages.Read(outcome).Stored is not { Refusals: var first }
                 || (first.Count == 0 && outcome.Excess.Count > 0))
             {
-                return null;
+                var isBusy = answer.Message?.Status == PointStatus.Busy
+                    || answer.Status.Code is GrpcCode.DeadlineExceeded or GrpcCode.ResourceExhausted;
+                return (null, isBusy);
             }
 
             PeerOf(node).Room[write.Database] = outcome.Room;
-            return [.. outcome.Excess.Select((point, i) => first[Math.Min(i, first.Count - 1)] with { Point = (int)point })];
+            var excess = outcome.Excess.Select(
+                (point, i) => first[Math.Min(i, first.Count - 1)] with { Point = (int)point });
+            return ([.. excess], IsBusy: false);
         }
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
-            return null;
+            return default;
         }
     }
 
@@ -111,6 +122,9 @@ internal sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, Time
         {
             var request = new StorePointsRequest { Placement = PlacementCodec.Describe(map.Placement), Writes = { writes } };
             request.SchemaIndex = store.VisibleSchemaIndex;
+
+            // The message is in one buffer for its proof, and in another in the gRPC library.
+            using var held = Memory.Requests.Lease(2L * Buffers.RentedLength(request.CalculateSize()));
             var answer = await calls.CallAsync(node.Rpc, PointMethods.StorePoints, request, StoreTimeout, _stopping.Token);
             var error = answer.IsOk ? null : PointMessages.Read(answer.Status);
             peer.IsAway = error is ReplicationError.Network;

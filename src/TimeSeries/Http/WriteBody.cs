@@ -158,7 +158,7 @@ internal sealed class WriteBody(MemoryShare memory, int maxBytes) : IDisposable
         if (bytes.Length > 0)
         {
             memory.Return(bytes.Length);
-            Buffers.Return(bytes);
+            Buffers.Release(bytes);
         }
     }
 }

@@ -15,6 +15,15 @@ internal sealed class ArrayStock<T>(int length)
 
     public void Return(T[] array) => _free.Push(array);
 
+    /// <summary>Leaves all but so many spare arrays to the garbage collector.</summary>
+    public void Keep(long count)
+    {
+        for (var excess = _free.Count - count; excess > 0; excess--)
+        {
+            _free.TryPop(out _);
+        }
+    }
+
     /// <summary>Leaves the spare arrays to the garbage collector.</summary>
     public void Clear() => _free.Clear();
 }

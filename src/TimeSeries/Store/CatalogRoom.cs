@@ -30,6 +30,8 @@ internal sealed class CatalogRoom(Catalog catalog, IStoreHost host)
     {
         private long _bytes;
 
+        public bool IsEmpty => Interlocked.Read(ref _bytes) == 0;
+
         /// <summary>False, and nothing is reserved, if other writes have taken the room meanwhile.</summary>
         public bool TryAdd(long bytes) => bytes == 0 || TryAdd(bytes, weight: 1);
 

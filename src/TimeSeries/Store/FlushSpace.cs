@@ -14,6 +14,16 @@ internal sealed class FlushSpace
 
     public OrderedBatch Last { get; private set; } = new();
 
+    /// <summary>Keeps no more than the next flush may need within its limit. No flush is under way.</summary>
+    public void Limit(long memtableBytes)
+    {
+        Chunks.Keep(memtableBytes / (sizeof(long) * MemtableArena.ChunkWords));
+        if (Ahead.HeldBytes + Last.HeldBytes > memtableBytes / 4)
+        {
+            (Ahead, Last) = (new OrderedBatch(), new OrderedBatch());
+        }
+    }
+
     /// <summary>Lets go of what a burst of writes needed. No flush is under way.</summary>
     public void Trim()
     {

@@ -18,6 +18,9 @@ internal interface IStoreHost
     /// <summary>The memory that series, measurements and fields may take now.</summary>
     long CatalogLimit { get; }
 
+    /// <summary>The size at which a memtable must be flushed now, however many series it has. Cheap.</summary>
+    long MemtableLimit { get; }
+
     /// <summary>Whether a compaction is running or due.</summary>
     bool IsReclaiming { get; }
 }

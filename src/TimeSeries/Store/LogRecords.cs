@@ -69,8 +69,7 @@ internal sealed class LogRecords(StoreParts parts, FlushSpace space)
         {
             var usual = Math.Min(parts.Options.SealBytes, MaxFlushBytes);
             var limit = Math.Clamp(FullGroupBytes * Memtable.Count, usual / 4, usual);
-            var most = Math.Clamp(parts.Options.MostSealBytes, usual, 4 * usual);
-            return Math.Clamp(FewRowsBytes * Memtable.Count, limit, most);
+            return Math.Min(Math.Clamp(FewRowsBytes * Memtable.Count, limit, 4 * usual), parts.Host.MemtableLimit);
         }
     }
 

@@ -33,9 +33,6 @@ internal sealed record TimeSeriesOptions
     /// </summary>
     public long SealBytes { get; init; } = 64 << 20;
 
-    /// <summary>Very many series raise <see cref="SealBytes"/> to no more than this.</summary>
-    internal long MostSealBytes { get; init; } = long.MaxValue;
-
     /// <summary>A flush writes what it changes of older points in batches of so many bytes, about. Larger: more memory, and no other gain.</summary>
     public int SealBatchBytes { get; init; } = 1 << 20;
 

@@ -471,6 +471,7 @@ internal sealed class TimeSeriesStore : IDisposable
         _catalog.Flushed(); // Before the memtable goes: a reader with the old epoch looks for new series only there.
         Volatile.Write(ref _generations, new Generations(_records.Memtable, null));
         task.Memtable.Release();
+        _records.Space.Limit(_stored.Host.MemtableLimit);
         if (emptied.Length > 0)
         {
             Apply([new CatalogRecord.DropSeries(emptied)], at);

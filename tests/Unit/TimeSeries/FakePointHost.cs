@@ -32,6 +32,8 @@ internal sealed class FakePointHost : IPointHost, IStoreHost, ISchemaCheck
 
     public long CatalogLimit { get; set; } = long.MaxValue;
 
+    public long MemtableLimit { get; set; } = long.MaxValue;
+
     public bool HasPeers => true;
 
     public bool MayMigrate { get; set; } = true;
