@@ -153,7 +153,7 @@ internal sealed class WriteAdmission(TimeProvider time, MemoryShare memory)
 
         public long Needed => needed;
 
-        /// <summary>Set when it is admitted, and given back when the ticket is disposed.</summary>
+        /// <summary>Set when it is admitted.</summary>
         public MemoryLease Memory { get; set; } = null!;
 
         public long ArrivedAt => arrivedAt;
@@ -163,10 +163,19 @@ internal sealed class WriteAdmission(TimeProvider time, MemoryShare memory)
         /// <summary>Work that may outlast the answer. The write keeps its place until that has ended too.</summary>
         public Task Remainder { get; set; } = Task.CompletedTask;
 
+        /// <summary>Work that goes on after a timeout. The write keeps its memory until that has ended.</summary>
+        public Task MemoryUser { get; set; } = Task.CompletedTask;
+
         public void Dispose()
         {
-            Memory.Dispose();
+            _ = ReturnMemoryAsync();
             _ = LeaveAsync();
+        }
+
+        private async Task ReturnMemoryAsync()
+        {
+            await MemoryUser.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Memory.Dispose();
         }
 
         private async Task LeaveAsync()

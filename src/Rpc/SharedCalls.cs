@@ -17,20 +17,20 @@ internal sealed class SharedCalls<TItem, TAnswer>(SharedCallLimits limits, TAnsw
     /// <summary>Completes with the peer's answer.</summary>
     /// <param name="item">What to send.</param>
     /// <param name="size">In the unit of the limits.</param>
-    /// <param name="mostWaiting">Lowers <see cref="SharedCallLimits.Waiting"/> for this item.</param>
-    public Task<TAnswer> SendAsync(TItem item, long size, long mostWaiting = long.MaxValue)
+    /// <param name="room">Lowers the limit on what waits, and on calls to a sixth of it.</param>
+    public Task<TAnswer> SendAsync(TItem item, long size, long room = long.MaxValue)
     {
         var post = new Post(item, size);
         lock (_gate)
         {
-            if (_waiting.Count > 0 && _waitingSize + size > Math.Min(limits.Waiting, mostWaiting))
+            if (_waiting.Count > 0 && _waitingSize + size > Math.Min(limits.Waiting, room))
             {
                 return Task.FromResult(whenFull);
             }
 
             _waiting.Enqueue(post);
             _waitingSize += size;
-            if (_calls == limits.Calls)
+            if (_calls == limits.Calls || _calls * limits.OneCall > room / 6)
             {
                 return post.Done.Task;
             }

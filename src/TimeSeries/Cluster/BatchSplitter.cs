@@ -17,8 +17,8 @@ internal sealed record BatchPart(OwnerGroup Owners, PointBatch Batch, List<int>?
 /// <summary>Divides a write by who keeps its points, into parts that fit a message. Nothing is looked at or copied where all nodes keep everything and it fits.</summary>
 internal sealed class BatchSplitter(OwnerGroups groups)
 {
-    /// <summary>Of a part, about: with what else is in a message it stays below what gRPC takes.</summary>
-    public const int MaxBytes = PointBatch.MaxFieldBytes;
+    /// <summary>Of a part, about: with what else is in a message it fits a buffer of 2 MiB.</summary>
+    public const int MaxBytes = PointBatch.MaxFieldBytes - (16 << 10);
 
     private readonly List<(int KeyAt, int KeyLength, ulong Measurement, ulong Id)> _series = [];
     private readonly List<(int At, int Length)> _shapes = [];

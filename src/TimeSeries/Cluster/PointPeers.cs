@@ -25,7 +25,7 @@ internal sealed class PointPeers(RpcClient calls, Func<ShardRouter> router, Time
     private static readonly TimeSpan AdmitTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>In bytes. What would wait behind more is kept as a hint instead.</summary>
-    private static readonly SharedCallLimits Limits = new(Calls: 4, OneCall: (2 << 20) - (64 << 10), Waiting: 64 << 20);
+    private static readonly SharedCallLimits Limits = new(Calls: 4, OneCall: BatchSplitter.MaxBytes, Waiting: 64 << 20);
 
     private readonly ConcurrentDictionary<NodeId, Peer> _peers = new();
     private readonly CancellationTokenSource _stopping = new();

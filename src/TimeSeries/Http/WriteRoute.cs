@@ -248,6 +248,7 @@ internal sealed class WriteRoute(
 
         var write = Write(target, loader.Batch);
         turn.Remainder = write.StoredHere.WaitAsync(Deadline, service.Time); // The disk may hang.
+        turn.MemoryUser = write.Done;
         try
         {
             var result = await write.Done.WaitAsync(Deadline, CancellationToken.None);
