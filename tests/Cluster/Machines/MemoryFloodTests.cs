@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
@@ -12,8 +13,19 @@ namespace Trefoil.Cluster.Machines;
 public sealed class MemoryFloodTests
 {
     private static readonly TimeSpan Duration = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan LongestFilling = TimeSpan.FromMinutes(8), WhileFull = TimeSpan.FromMinutes(1);
+    private static readonly string[] Outcomes =
+        ["claims are stored", "keys are refused", "series are refused", "texts are stored"];
+
     private static readonly string Value = new('x', 200_000);
     private readonly ConcurrentDictionary<string, bool> _seen = [];
+    private readonly Stopwatch _flooding = new();
+    private TimeSpan _lastNews;
+
+    /// <summary>A slow machine takes longer to fill the nodes, and they must be flooded while they are full.</summary>
+    private bool GoesOn => _seen.Count < Outcomes.Length
+        ? _flooding.Elapsed < LongestFilling
+        : _flooding.Elapsed < Duration || _flooding.Elapsed < _lastNews + WhileFull;
 
     [Theory]
     [InlineData(1, 5000)]
@@ -29,7 +41,7 @@ public sealed class MemoryFloodTests
             answer => answer.Status == 200, Deadline);
         Assert.Equal(204, await WriteAsync(nodes.All[0], ["known v=1 1"]));
 
-        using var flood = new CancellationTokenSource(Duration);
+        _flooding.Start();
         Func<SeededNode, int, Task>[] floods =
         [
             SetAsync,
@@ -43,7 +55,10 @@ public sealed class MemoryFloodTests
         await Task.WhenAll(floods.Select(RepeatAsync));
 
         nodes.All.ForEach(node => Assert.False(node.HasExited, node.Log));
-        Assert.Equal(["claims are stored", "keys are refused", "series are refused"], _seen.Keys.Order());
+        Assert.Equal(Outcomes, _seen.Keys.Order());
+        await Eventually.See(
+            "a write of texts", "204", () => WriteTextsAsync(nodes.All[0], turn: 0, textsPerWrite),
+            status => status == 204, Duration);
         foreach (var node in nodes.All)
         {
             node.Dispose();
@@ -56,7 +71,7 @@ public sealed class MemoryFloodTests
 
         async Task RepeatAsync(Func<SeededNode, int, Task> request)
         {
-            for (var turn = 1; !flood.IsCancellationRequested && !nodes.All.Exists(node => node.HasExited); turn++)
+            for (var turn = 1; GoesOn && !nodes.All.Exists(node => node.HasExited); turn++)
             {
                 // Under overload a request may fail in any way.
                 await request(nodes.All[turn % 3], turn).ConfigureAwait(
@@ -69,9 +84,9 @@ public sealed class MemoryFloodTests
 
     private void See(string outcome, bool hasHappened)
     {
-        if (hasHappened)
+        if (hasHappened && _seen.TryAdd(outcome, true))
         {
-            _seen[outcome] = true;
+            _lastNews = _flooding.Elapsed;
         }
     }
 
@@ -81,8 +96,13 @@ public sealed class MemoryFloodTests
         See("keys are refused", reply.StartsWith("OOM", StringComparison.Ordinal));
     }
 
-    private Task<int> WriteTextsAsync(SeededNode node, int turn, int count) =>
-        WriteAsync(node, Range(count).Select(n => $"texts,n={n % 10} s=\"{n}{Value[..1000]}\" {turn}{n:00000}"));
+    private async Task<int> WriteTextsAsync(SeededNode node, int turn, int count)
+    {
+        var lines = Range(count).Select(n => $"texts,n={n % 10} s=\"{n}{Value[..1000]}\" {turn}{n:00000}");
+        var status = await WriteAsync(node, lines);
+        See("texts are stored", status == 204);
+        return status;
+    }
 
     private async Task ClaimAsync(SeededNode node, int turn)
     {
