@@ -59,25 +59,33 @@ internal sealed class MemoryShare
     }
 
     /// <summary>Counts memory that is in use already. If that exceeds the limit, others get none meanwhile.</summary>
+    /// <remarks>A negative number gives bytes back.</remarks>
     public void Take(long bytes)
     {
         lock (_gate)
         {
             Add(bytes);
         }
-    }
 
-    public void Return(long bytes)
-    {
-        Take(-bytes);
-        for (var share = this; share is not null && bytes > 0; share = share._whole)
+        for (var share = this; share is not null && bytes < 0; share = share._whole)
         {
             share.Returned?.Invoke();
         }
     }
 
+    public void Return(long bytes) => Take(-bytes);
+
     /// <summary>As <see cref="TryTake"/>, until the result is disposed. Null if the bytes do not fit.</summary>
     public MemoryLease? TryLease(long bytes) => TryTake(bytes) ? new(this, bytes) : null;
+
+    /// <summary>As <see cref="TryLease"/>, but the only user of this share is never refused.</summary>
+    public MemoryLease? TryLeaseOrOnly(long bytes)
+    {
+        lock (_gate)
+        {
+            return _taken == 0 ? Lease(bytes) : TryLease(bytes);
+        }
+    }
 
     /// <summary>As <see cref="Take"/>, until the result is disposed.</summary>
     public MemoryLease Lease(long bytes)

@@ -14,7 +14,13 @@ internal sealed class WorkingMemory
     public const string NeverFits = "the body needs more memory than max_body_memory allows, or than keys and series "
         + "leave of the heap limit: send it in parts, or give the node more memory";
 
+    /// <summary>What a read for repair takes, if it decompresses the largest groups of texts.</summary>
+    private const int RepairBytes = 16 << 20;
+
+    private static readonly TimeSpan RepairPoll = TimeSpan.FromMilliseconds(20);
+
     private readonly MemoryShare _copies;
+    private readonly MemoryShare _repairs;
 
     /// <param name="limit">What stored data leaves now. It must be cheap.</param>
     public WorkingMemory(Func<long> limit)
@@ -22,8 +28,10 @@ internal sealed class WorkingMemory
         All = new(limit) { FavorsSmall = true };
         Requests = new(() => limit() / 4 * 3, All) { FavorsSmall = true };
         _copies = new(() => limit() / 2, All);
+        _repairs = new(() => limit() / 4, All);
     }
 
+    /// <summary>Memtables take from it directly, and are never refused.</summary>
     public MemoryShare All { get; }
 
     /// <summary>For clients' bodies, their parsed writes until every owner has them, and queries.</summary>
@@ -40,7 +48,19 @@ internal sealed class WorkingMemory
 
     /// <summary>Counts a write that another node has accepted, or a hint. Null if it does not fit.</summary>
     /// <remarks>A single one always fits, so that whatever was accepted can be delivered.</remarks>
-    public MemoryLease? TryHoldCopy(long bytes) => _copies.Taken == 0 ? _copies.Lease(bytes) : _copies.TryLease(bytes);
+    public MemoryLease? TryHoldCopy(long bytes) => _copies.TryLeaseOrOnly(bytes);
+
+    /// <summary>Waits for the memory of one read for anti-entropy repair. A single one always fits.</summary>
+    public async Task<MemoryLease> HoldRepairAsync(TimeProvider time, CancellationToken ended)
+    {
+        MemoryLease? lease;
+        while ((lease = _repairs.TryLeaseOrOnly(RepairBytes)) is null)
+        {
+            await Task.Delay(RepairPoll, time, ended);
+        }
+
+        return lease;
+    }
 
     /// <summary>A share for the bodies of one port. It leaves as much again for parsing them.</summary>
     public MemoryShare ForBodies(long most) => new(() => Math.Min(most, Requests.Limit / 2), Requests);

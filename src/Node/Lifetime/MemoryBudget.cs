@@ -16,8 +16,8 @@ internal sealed record MemoryBudget(long Total, long KeyBytes)
     /// <summary>The usual size of a flush of points. One memtable is flushed while the next one fills.</summary>
     public long MemtableBytes => Total / 32;
 
-    /// <summary>For memtables, flushes, the WALs' buffers, the backlog of keys, the runtime and garbage.</summary>
-    private long FixedBytes => Total / 3;
+    /// <summary>For a flush, the WALs' buffers, the backlog of keys, Raft, spare buffers and garbage.</summary>
+    private long FixedBytes => Total / 32 * 9;
 
     /// <summary>The catalog always has so much, because a cache of keys is always full.</summary>
     private long CatalogFloor => Total / 16;
@@ -30,7 +30,7 @@ internal sealed record MemoryBudget(long Total, long KeyBytes)
 
     /// <summary>The working memory. It is at most half, because keys and series may grow while it is taken.</summary>
     public long WorkingBytes(long keyBytes, long catalogBytes) =>
-        Math.Clamp(Total - FixedBytes - keyBytes - (long)(catalogBytes * CatalogWeight), Total / 8, Total / 2);
+        Math.Clamp(Total - FixedBytes - keyBytes - catalogBytes - (catalogBytes / 8), Total / 12, Total / 2);
 
     /// <summary>What a catalog takes from <see cref="KeyBytes"/>.</summary>
     public long TakenBy(long catalogBytes) =>

@@ -24,4 +24,6 @@ internal sealed class PointStoreHost(NodeContext node, Reclaimer reclaimer) : IS
     public long MemtableLimit => node.Memory.All.Limit / 8;
 
     public bool IsReclaiming => reclaimer.IsBusy;
+
+    public void CountMemtable(long bytes) => node.Memory.All.Take(bytes);
 }

@@ -330,6 +330,10 @@ internal sealed class SimulatedPoints
 
         public long MemtableLimit => long.MaxValue;
 
+        public void CountMemtable(long bytes)
+        {
+        }
+
         public bool HasPeers => true;
 
         public bool ReportsRivals => true;

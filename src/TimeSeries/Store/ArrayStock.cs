@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 
 namespace Trefoil.TimeSeries.Store;
 
@@ -7,18 +8,34 @@ namespace Trefoil.TimeSeries.Store;
 /// Memtables live long enough to reach the oldest generation, where several flushes' garbage would pile up before it is
 /// collected. <see cref="System.Buffers.ArrayPool{T}.Shared"/> keeps too few arrays of a size.
 /// </remarks>
-internal sealed class ArrayStock<T>(int length)
+/// <param name="length">Of the arrays that are kept.</param>
+/// <param name="count">Is told the bytes of each array that is taken, and their negative when it is returned.</param>
+internal sealed class ArrayStock<T>(int length, Action<long>? count)
 {
     private readonly ConcurrentStack<T[]> _free = new();
 
-    public T[] Take() => _free.TryPop(out var array) ? array : new T[length];
+    public T[] Take() => Take(length);
 
-    public void Return(T[] array) => _free.Push(array);
+    /// <summary>One of any length. Only those of the usual one are reused.</summary>
+    public T[] Take(int items)
+    {
+        count?.Invoke((long)Unsafe.SizeOf<T>() * items);
+        return items == length && _free.TryPop(out var array) ? array : new T[items];
+    }
+
+    public void Return(T[] array)
+    {
+        count?.Invoke(-(long)Unsafe.SizeOf<T>() * array.Length);
+        if (array.Length == length)
+        {
+            _free.Push(array);
+        }
+    }
 
     /// <summary>Leaves all but so many spare arrays to the garbage collector.</summary>
-    public void Keep(long count)
+    public void Keep(long arrays)
     {
-        for (var excess = _free.Count - count; excess > 0; excess--)
+        for (var excess = _free.Count - arrays; excess > 0; excess--)
         {
             _free.TryPop(out _);
         }

@@ -3,11 +3,12 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>The memory that a store reuses from one flush to the next.</summary>
-internal sealed class FlushSpace
+/// <param name="count">See <see cref="IStoreHost.CountMemtable"/>.</param>
+internal sealed class FlushSpace(Action<long>? count = null)
 {
-    public ArrayStock<long> Chunks { get; } = new(MemtableArena.ChunkWords);
+    public ArrayStock<long> Chunks { get; } = new(MemtableArena.ChunkWords, count);
 
-    public ArrayStock<Memtable.Slot> Pages { get; } = new(Memtable.PageSlots);
+    public ArrayStock<Memtable.Slot> Pages { get; } = new(Memtable.PageSlots, count);
 
     /// <summary>See <see cref="SealTask"/>. Both batches are empty between flushes.</summary>
     public OrderedBatch Ahead { get; private set; } = new();

@@ -23,4 +23,7 @@ internal interface IStoreHost
 
     /// <summary>Whether a compaction is running or due.</summary>
     bool IsReclaiming { get; }
+
+    /// <summary>Memtables take so many more bytes, or fewer. A flushed one lives on while a reader holds it.</summary>
+    void CountMemtable(long bytes);
 }

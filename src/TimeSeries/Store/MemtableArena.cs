@@ -27,7 +27,7 @@ internal sealed class MemtableArena(ArrayStock<long> stock)
         Bytes += sizeof(long) * (long)words;
         if (words >= ChunkWords)
         {
-            return Add(new long[words + 1]);
+            return Add(stock.Take(words + 1));
         }
 
         if (words >= _free)
@@ -43,7 +43,7 @@ internal sealed class MemtableArena(ArrayStock<long> stock)
     /// <summary>Gives the chunks back. Nobody reads them any more.</summary>
     public void Recycle()
     {
-        foreach (var chunk in _chunks.Where(chunk => chunk is { Length: ChunkWords }))
+        foreach (var chunk in _chunks.Where(chunk => chunk is not null))
         {
             stock.Return(chunk);
         }

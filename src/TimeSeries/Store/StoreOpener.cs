@@ -28,7 +28,8 @@ internal sealed record StoreReport(ulong SealedLsn, long Replayed, long Replayed
 /// <summary>Opens a time-series store: loads the catalog, replays the WAL and checks the placement.</summary>
 internal sealed class StoreOpener(IOrderedStore ordered, TimeSeriesOptions options, IStoreHost host)
 {
-    private readonly LogRecords _records = new(new StoreParts(ordered, options, host), new FlushSpace());
+    private readonly LogRecords _records =
+        new(new StoreParts(ordered, options, host), new FlushSpace(host.CountMemtable));
 
     private ShardSums Sums => _records.Stored.Sums;
 

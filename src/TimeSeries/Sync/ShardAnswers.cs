@@ -21,9 +21,13 @@ internal sealed class ShardAnswers(TimeSeriesService service, Action<HybridTime>
         try
         {
             ended.ThrowIfCancellationRequested();
-            return request is ShardRequest.StorePoints points
-                ? await StoreAsync(points, ended)
-                : await DedicatedThreads.Background.ComputeAsync(() => _contents.Answer(request, ended));
+            if (request is ShardRequest.StorePoints points)
+            {
+                return await StoreAsync(points, ended);
+            }
+
+            using var held = await service.Host.Memory.HoldRepairAsync(service.Time, ended);
+            return await DedicatedThreads.Background.ComputeAsync(() => _contents.Answer(request, ended));
         }
         catch (OrderedStoreFailure failure)
         {

@@ -57,7 +57,7 @@ public sealed class MemoryFloodTests
         nodes.All.ForEach(node => Assert.False(node.HasExited, node.Log));
         Assert.Equal(Outcomes, _seen.Keys.Order());
         await Eventually.See(
-            "a write of texts", "204", () => WriteTextsAsync(nodes.All[0], turn: 0, textsPerWrite),
+            "a write of texts", "204", () => WriteTextsAsync(nodes.All[0], turn: 0, count: 5000),
             status => status == 204, Duration);
         foreach (var node in nodes.All)
         {

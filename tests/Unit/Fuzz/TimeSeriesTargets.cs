@@ -116,7 +116,7 @@ internal static class TimeSeriesTargets
         ];
         return new(input =>
         {
-            using var body = new WriteBody(new(), WriteBody.MaxBytes);
+            using var body = new WriteBody(new(long.MaxValue), WriteBody.MaxBytes);
             body.Unpack(input);
             var batch = new PointBatch();
             try

@@ -10,9 +10,10 @@ public sealed class WriteAdmissionTests
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private readonly FakeClock _clock = new();
-    private WriteAdmission _admission;
+    private readonly MemoryShare _memory = new(100);
+    private readonly WriteAdmission _admission;
 
-    public WriteAdmissionTests() => _admission = new(_clock) { MaxBytes = long.MaxValue };
+    public WriteAdmissionTests() => _admission = new(_clock, _memory);
 
     [Fact]
     public void Many_small_writes_and_a_few_large_ones_never_wait()
@@ -27,13 +28,37 @@ public sealed class WriteAdmissionTests
     [Fact]
     public async Task Writes_that_a_small_heap_cannot_hold_together_take_turns()
     {
-        _admission = new(_clock) { MaxBytes = 6 * Large };
-        var writes = Enter(3, 10 * Large);
+        var writes = Enter(3, 10 * Large, needed: 60);
         Assert.Equal([true, false, false], writes.Select(write => write.IsCompleted));
 
         End(writes[0]);
         Assert.NotNull(await writes[1]);
         Assert.False(writes[2].IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_write_that_waits_for_memory_is_passed_by_smaller_ones_and_begins_when_it_comes_back()
+    {
+        var query = _memory.Lease(50);
+        var (large, small) = (Enter(1, Large, needed: 60)[0], Enter(1, Large, needed: 10)[0]);
+        Assert.Equal((false, true), (large.IsCompleted, small.IsCompleted));
+
+        query.Dispose();
+        Assert.NotNull(await large);
+        Assert.Equal(70, _memory.Taken);
+    }
+
+    [Fact]
+    public async Task A_write_that_goes_on_after_its_answer_keeps_its_memory()
+    {
+        var (ticket, work) = ((await Enter(1, Large, needed: 60)[0])!, new TaskCompletionSource());
+        ticket.MemoryUser = work.Task;
+        ticket.Dispose();
+        var next = Enter(1, Large, needed: 60)[0];
+        Assert.False(next.IsCompleted);
+
+        work.SetResult();
+        Assert.NotNull(await next);
     }
 
     [Fact]
@@ -89,8 +114,8 @@ public sealed class WriteAdmissionTests
     public async Task A_client_that_has_gone_or_has_no_time_left_takes_no_place()
     {
         var begun = Enter(WriteAdmission.MinWrites, Large);
-        Assert.Null(await _admission.EnterAsync(Large, Patience, new(canceled: true)));
-        Assert.Null(await _admission.EnterAsync(Large, TimeSpan.Zero, TestContext.Current.CancellationToken));
+        Assert.Null(await _admission.EnterAsync(Large, 0, Patience, new(canceled: true)));
+        Assert.Null(await _admission.EnterAsync(Large, 0, TimeSpan.Zero, TestContext.Current.CancellationToken));
 
         End(begun[0]);
         Assert.True(Enter(1, Large)[0].IsCompleted);
@@ -98,9 +123,9 @@ public sealed class WriteAdmissionTests
 
     private static void End(Task<WriteAdmission.Ticket?> write) => write.Result!.Dispose();
 
-    private List<Task<WriteAdmission.Ticket?>> Enter(int count, int bytes) =>
+    private List<Task<WriteAdmission.Ticket?>> Enter(int count, int bytes, int needed = 0) =>
     [
-        .. Enumerable.Range(0, count)
-            .Select(_ => _admission.EnterAsync(bytes, Patience, TestContext.Current.CancellationToken).AsTask()),
+        .. Enumerable.Range(0, count).Select(_ =>
+            _admission.EnterAsync(bytes, needed, Patience, TestContext.Current.CancellationToken).AsTask()),
     ];
 }

@@ -58,6 +58,20 @@ public sealed class HintKeeperTests
         Assert.Equal(16, keeper.Bytes);
     }
 
+    [Fact]
+    public async Task A_hint_that_does_not_fit_into_memory_is_no_copy()
+    {
+        await using var keeper = Start(new HintLimits(), _ => false, _ => Task.FromResult(false));
+
+        using (keeper.Memory.TryHoldCopy(long.MaxValue / 2))
+        {
+            Assert.False(await keeper.KeepAsync(Ann, [new byte[8]]));
+        }
+
+        Assert.True(await keeper.KeepAsync(Ann, [new byte[8]]));
+        Assert.Equal(0, keeper.Memory.All.Taken);
+    }
+
     private IEnumerable<byte> Of(NodeId target) => _delivered.Where(each => each.Target == target).Select(each => each.Hint);
 
     private HintKeeper Start(HintLimits limits, Func<NodeId, bool> isThere, Func<NodeId, Task<bool>> takes)

@@ -34,6 +34,10 @@ internal sealed class FakePointHost : IPointHost, IStoreHost, ISchemaCheck
 
     public long MemtableLimit { get; set; } = long.MaxValue;
 
+    public MemoryShare Memtables { get; } = new(long.MaxValue);
+
+    public void CountMemtable(long bytes) => Memtables.Take(bytes);
+
     public bool HasPeers => true;
 
     public bool MayMigrate { get; set; } = true;

@@ -1,5 +1,6 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Assertions.Rpc;
+using Trefoil.Http;
 using Trefoil.Wire.Grpc;
 using Xunit;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;
@@ -22,7 +23,7 @@ public sealed class RecordSenderTests
                 begun.Release();
                 return calls[^1].Answer.Task;
             }
-        });
+        }, WorkingMemory.Unlimited());
         var first = new List<Task<ulong?>>();
         for (var i = 0; i < 4; i++)
         {
@@ -42,6 +43,21 @@ public sealed class RecordSenderTests
         calls[2].Answer.SetResult(Refusing());
         calls[3].Answer.SetResult(Refusing());
         Assert.Single(await Task.WhenAll(first), version => version is null);
+    }
+
+    [Fact]
+    public async Task A_peer_that_does_not_answer_holds_only_a_part_of_the_memory()
+    {
+        var (memory, answer) = (new WorkingMemory(() => 1 << 20), new TaskCompletionSource<StoreOutcome?>());
+        var sender = new RecordSender((_, _) => answer.Task, memory);
+
+        var sent = Enumerable.Range(0, 100).Select(i => sender.SendAsync(Records(20, i), null)).ToList();
+        Assert.Null(await sent[^1]);
+        Assert.InRange(memory.All.Taken, memory.PeerBytes / 2, memory.PeerBytes);
+
+        answer.SetResult(Refusing());
+        await Task.WhenAll(sent);
+        Assert.Equal(0, memory.All.Taken);
     }
 
     private static StoreOutcome Refusing(params int[] places) =>

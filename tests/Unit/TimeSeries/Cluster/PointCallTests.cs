@@ -22,6 +22,8 @@ public sealed class PointCallTests : IDisposable
 {
     private const string Placement = "sharding_strategy = \"BySeries\" and shard_count = 4";
     private readonly SeriesWorld _sender = SeriesWorld.Open();
+    private readonly FakePointHost _host = new() { Memory = new(() => 1 << 20) };
+    private readonly FakeClock _clock = new();
     private readonly TimeSeriesService _service;
     private readonly PointCalls _calls;
     private readonly List<HybridTime> _observed = [];
@@ -31,9 +33,9 @@ public sealed class PointCallTests : IDisposable
         var placement = new ShardPlacement(new ShardingStrategy.BySeries(), 4);
         var opened = (StoreOpenResult.Opened)TimeSeriesStore.Open(
             new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = placement },
-            new FakePointHost());
+            _host);
         _service = new TimeSeriesService(
-            opened.Store, new FakePointHost(), () => new HybridTime(1, 0, default), new FakeClock(), new QueryLimits(),
+            opened.Store, _host, () => new HybridTime(1, 0, default), _clock, new QueryLimits(),
             error => throw error, OneNode.Links(TimeProvider.System));
         _calls = new PointCalls(_service, _observed.Add);
     }
@@ -61,6 +63,42 @@ public sealed class PointCallTests : IDisposable
         Assert.Equal((1u, (uint)RefusalKind.FieldType), (refusal.Point, refusal.Reason));
         Assert.Equal(2, _observed.Count);
         Assert.Equal(1, _service.Store.SeriesCount);
+    }
+
+    [Fact]
+    public async Task Copies_that_do_not_fit_into_memory_are_refused_as_by_a_full_queue()
+    {
+        await _service.Pump.ChangeAsync(new StoreChange.CreateDatabase("db"));
+        var write = Write("db", Now, "m v=1 1");
+
+        using (_host.Memory.TryHoldCopy(1 << 20))
+        {
+            Assert.Equal([PointStatus.Busy, PointStatus.Busy], (await StoreAsync(write, write)).Select(o => o.Status));
+            Assert.Equal(0, _service.Store.SeriesCount);
+        }
+
+        Assert.Equal(PointStatus.Stored, (await StoreAsync(write))[0].Status);
+        Assert.Equal(0, _host.Memory.All.Taken);
+    }
+
+    [Fact]
+    public async Task Series_that_were_admitted_for_a_peer_keep_their_room_until_they_come_or_cannot_any_more()
+    {
+        await _service.Pump.ChangeAsync(new StoreChange.CreateDatabase("db"));
+        var (room, stop) = (_service.Store.Memory, TestContext.Current.CancellationToken);
+        _host.CatalogLimit = 1 << 20;
+
+        await _calls.AdmitAsync(Write("db", 0, "m v=1 1"), stop);
+        Assert.InRange(Reserved(), 100, 2000);
+        await StoreAsync(Write("db", Now, "m v=1 1"));
+        Assert.Equal(0, Reserved());
+
+        await _calls.AdmitAsync(Write("db", 0, "lost v=1 1"), stop);
+        Assert.InRange(Reserved(), 100, 2000);
+        _clock.Advance(PromisedRoom.Patience);
+        await Eventually.True("the room is free", () => Reserved() == 0, TimeSpan.FromSeconds(30));
+
+        long Reserved() => room.Limit - room.Used - room.Free;
     }
 
     [Fact]

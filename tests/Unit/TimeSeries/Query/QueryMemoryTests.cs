@@ -1,7 +1,9 @@
+using Trefoil.Http;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Routing;
 using Trefoil.TimeSeries.Gather;
 using Trefoil.TimeSeries.Query;
+using Trefoil.Unit.Testing;
 using Trefoil.Unit.TimeSeries.Gather;
 using Xunit;
 
@@ -53,6 +55,22 @@ public sealed class QueryMemoryTests
             Enumerable.Range(0, count).Select(i => (long)first + (i * step)),
             pieces.Select(piece => piece.Series[0])
                 .SelectMany(series => Enumerable.Range(0, series.Count).Select(row => series[row][0].Integer)));
+    }
+
+    [Fact]
+    public async Task A_query_gets_the_memory_that_writes_give_back_while_it_waits()
+    {
+        var node = new WorkingMemory(() => 64 << 20);
+        var memory = new QueryMemory(node.ForQueries(long.MaxValue)) { LongestWait = TimeSpan.FromMinutes(1) };
+        var writes = node.Requests.Lease(node.Requests.Limit);
+
+        var taking = Task.Run(() => memory.TryTake(1 << 20));
+        await Eventually.True("it waits", () => memory.HasWaiter, TimeSpan.FromSeconds(30));
+        Assert.Equal(memory.Limit, memory.TakenByWrites);
+        writes.Dispose();
+
+        Assert.True(await taking);
+        Assert.Equal(1 << 20, node.All.Taken);
     }
 
     [Fact]

@@ -80,6 +80,30 @@ public sealed class MemtableMemoryTests
     }
 
     [Fact]
+    public void A_flushed_memtable_is_counted_until_its_last_reader_has_ended()
+    {
+        using var world = SeriesWorld.Open();
+        world.Write("m f=1 1", $"m s=\"{new string('x', 1 << 20)}\" 2");
+        var reader = world.Store.Read();
+        world.Seal();
+        Assert.InRange(world.Host.Memtables.Taken, 1 << 20, 2 << 20);
+
+        reader.Dispose();
+        Assert.Equal(0, world.Host.Memtables.Taken);
+    }
+
+    [Fact]
+    public void A_flush_is_due_sooner_when_memory_is_short()
+    {
+        using var world = SeriesWorld.Open();
+        world.Write($"m s=\"{new string('x', 10_000)}\" 1");
+        Assert.False(world.Store.WantsSeal);
+
+        world.Host.MemtableLimit = 10_000;
+        Assert.True(world.Store.WantsSeal);
+    }
+
+    [Fact]
     public void Released_heads_give_their_memory_to_the_next()
     {
         var space = new FlushSpace();

@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Trefoil.Unit.Assertions.Http;
 
-public class BodyBudgetTests
+public class RequestBodyTests
 {
     private static readonly PipeOptions Inline = new(readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 0, useSynchronizationContext: false);
 
