@@ -15,7 +15,7 @@ public sealed class MemoryFloodTests
     private static readonly TimeSpan Duration = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan LongestFilling = TimeSpan.FromMinutes(8), WhileFull = TimeSpan.FromMinutes(1);
     private static readonly string[] Outcomes =
-        ["claims are stored", "keys are refused", "series are refused", "texts are stored"];
+        ["claims are stored", "keys are refused", "points are stored by full nodes", "series are refused"];
 
     private static readonly string Value = new('x', 200_000);
     private readonly ConcurrentDictionary<string, bool> _seen = [];
@@ -40,6 +40,7 @@ public sealed class MemoryFloodTests
             "a database", "200", () => NodeCalls.PostAsync($"{nodes.All[0].Influx}/query?q=CREATE+DATABASE+d", ""),
             answer => answer.Status == 200, Deadline);
         Assert.Equal(204, await WriteAsync(nodes.All[0], ["known v=1 1"]));
+        Assert.Equal(204, await WriteTextsAsync(nodes.All[0], turn: 0, textsPerWrite));
 
         _flooding.Start();
         Func<SeededNode, int, Task>[] floods =
@@ -49,6 +50,7 @@ public sealed class MemoryFloodTests
             (node, turn) => WriteAsync(node, Range(20_000).Select(n => $"m{turn}x{n} v=1 1")),
             .. Enumerable.Repeat<Func<SeededNode, int, Task>>(
                 (node, turn) => WriteTextsAsync(node, turn, textsPerWrite), textWriters),
+            WriteKnownAsync,
             ClaimAsync,
             (node, turn) => NodeCalls.GetAsync($"{node.Influx}/query?db=d&q=SELECT+count(v)+FROM+/pods/+GROUP+BY+*"),
         ];
@@ -57,7 +59,7 @@ public sealed class MemoryFloodTests
         nodes.All.ForEach(node => Assert.False(node.HasExited, node.Log));
         Assert.Equal(Outcomes, _seen.Keys.Order());
         await Eventually.See(
-            "a write of texts", "204", () => WriteTextsAsync(nodes.All[0], turn: 0, count: 5000),
+            "a write of texts", "204", () => WriteTextsAsync(nodes.All[0], turn: 1, count: 5000),
             status => status == 204, Duration);
         foreach (var node in nodes.All)
         {
@@ -96,12 +98,14 @@ public sealed class MemoryFloodTests
         See("keys are refused", reply.StartsWith("OOM", StringComparison.Ordinal));
     }
 
-    private async Task<int> WriteTextsAsync(SeededNode node, int turn, int count)
+    private Task<int> WriteTextsAsync(SeededNode node, int turn, int count) =>
+        WriteAsync(node, Range(count).Select(n => $"texts,n={n % 10} s=\"{n}{Value[..1000]}\" {turn}{n:00000}"));
+
+    private async Task WriteKnownAsync(SeededNode node, int turn)
     {
-        var lines = Range(count).Select(n => $"texts,n={n % 10} s=\"{n}{Value[..1000]}\" {turn}{n:00000}");
-        var status = await WriteAsync(node, lines);
-        See("texts are stored", status == 204);
-        return status;
+        var isFull = _seen.ContainsKey("keys are refused") && _seen.ContainsKey("series are refused");
+        var status = await WriteAsync(node, Range(1000).Select(n => $"known v={n} {turn}{n:000}"));
+        See("points are stored by full nodes", isFull && status == 204);
     }
 
     private async Task ClaimAsync(SeededNode node, int turn)

@@ -4,6 +4,7 @@ using Trefoil.Http;
 using Trefoil.TimeSeries.Http;
 using Trefoil.TimeSeries.Query;
 using Trefoil.TimeSeries.Service;
+using Trefoil.TimeSeries.Store;
 using Trefoil.Unit.Testing;
 using Trefoil.Unit.TimeSeries.Store;
 using Trefoil.Wire.LineProtocol;
@@ -27,7 +28,7 @@ public sealed class WriteMemoryTests : IDisposable
         ["measurements"] = (10_000, n => $"m{n} v=1 1"),
     };
 
-    private readonly SeriesWorld _world = SeriesWorld.Open(OneNode.Placement);
+    private readonly SeriesWorld _world = new() { Options = new() { Placement = OneNode.Placement } };
     private readonly TaskCompletionSource _goOn = new();
     private readonly WorkingMemory _memory;
     private readonly TimeSeriesService _service;
@@ -36,6 +37,8 @@ public sealed class WriteMemoryTests : IDisposable
 
     public WriteMemoryTests()
     {
+        _world.Start();
+        _world.Change(new StoreChange.CreateDatabase(SeriesWorld.Database));
         _memory = new(() => _limit);
         _service = new(
             _world.Store, new FakePointHost { Memory = _memory }, () => SeriesWorld.At(1), TimeProvider.System,

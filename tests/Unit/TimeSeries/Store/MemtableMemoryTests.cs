@@ -96,10 +96,10 @@ public sealed class MemtableMemoryTests
     public void A_flush_is_due_sooner_when_memory_is_short()
     {
         using var world = SeriesWorld.Open();
-        world.Write($"m s=\"{new string('x', 10_000)}\" 1");
+        world.Write("m f=1 1");
         Assert.False(world.Store.WantsSeal);
 
-        world.Host.MemtableLimit = 10_000;
+        world.Host.MemtableLimit = 10;
         Assert.True(world.Store.WantsSeal);
     }
 
