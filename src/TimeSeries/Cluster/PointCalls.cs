@@ -91,7 +91,7 @@ internal sealed class PointCalls(TimeSeriesService service, Action<HybridTime> o
 
         if (!reserved.IsEmpty)
         {
-            _ = _promised.KeepAsync(write, reserved);
+            _ = _promised.KeepAsync(write.Database, write.Points.Length, reserved);
         }
 
         var first = refusals.Take(TimeSeriesOptions.MaxRefusals);

@@ -13,9 +13,9 @@ internal sealed class PromisedRoom(TimeProvider time)
     private readonly List<Promise> _open = []; // also the lock
 
     /// <summary>Takes a reservation over, and disposes it once the write is stored.</summary>
-    public async Task KeepAsync(PointWrite write, CatalogRoom.Reservation reserved)
+    public async Task KeepAsync(string database, int length, CatalogRoom.Reservation reserved)
     {
-        var promise = new Promise(write.Database, write.Points.Length, reserved, new());
+        var promise = new Promise(database, length, reserved, new());
         lock (_open)
         {
             _open.Add(promise);
