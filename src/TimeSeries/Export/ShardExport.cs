@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 using Trefoil.Primitives;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;

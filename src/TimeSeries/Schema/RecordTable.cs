@@ -86,11 +86,11 @@ internal sealed class RecordTable
         }
     }
 
-    private static SchemaRecord FieldOf(SchemaKey key, ReadOnlySpan<byte> value)
+    private static SchemaRecord.KeepField FieldOf(SchemaKey key, ReadOnlySpan<byte> value)
     {
         var reader = new ByteReader(value);
         var (type, since, at) = ((FieldType)reader.Byte(), reader.UInt64(), HybridTime.Read(ref reader));
-        return new SchemaRecord.KeepField(key.Database, key.Policy, key.Measurement, key.Field, type, since, at);
+        return new(key.Database, key.Policy, key.Measurement, key.Field, type, since, at);
     }
 
     private static long CostOf(SchemaKey key, SchemaRecord record)

@@ -1,4 +1,3 @@
-using System.Text;
 using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 
