@@ -6,8 +6,8 @@ namespace Trefoil.Node.Lifetime;
 /// <param name="KeyBytes">The most that keys may take, if the catalog is small.</param>
 internal sealed record MemoryBudget(long Total, long KeyBytes)
 {
-    /// <summary>A catalog is in the collected heap, which needs room for garbage beside it.</summary>
-    private const double CatalogWeight = 1.5;
+    /// <summary>A catalog needs room for a copy of its series, with which it frees the removed ones.</summary>
+    private const double CatalogWeight = 2;
 
     public static MemoryBudget OfProcess { get; } = HeapLimit.Given > 0
         ? new(HeapLimit.Given, HeapLimit.KeyRoom / 4 * 3)

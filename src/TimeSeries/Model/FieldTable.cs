@@ -1,6 +1,6 @@
 namespace Trefoil.TimeSeries.Model;
 
-/// <summary>What <see cref="Field"/>s refer to, without an object for each. One thread changes it, any thread reads.</summary>
+/// <summary>What <see cref="Field"/>s refer to. One thread changes it, any thread reads.</summary>
 internal sealed class FieldTable
 {
     private FieldState[] _states = [];

@@ -3,7 +3,7 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Schema;
 
-/// <summary>Schema records in the order of their keys. Those of fields, which may be millions, are packed. One owner.</summary>
+/// <summary>Schema records in the order of their keys. Those of fields are packed. One owner.</summary>
 internal sealed class RecordTable
 {
     /// <summary>A field's type, <see cref="SchemaRecord.KeepField.Since"/> and time.</summary>
@@ -96,6 +96,7 @@ internal sealed class RecordTable
     private static long CostOf(SchemaKey key, SchemaRecord record)
     {
         var text = (record as SchemaRecord.DeletePoints)?.Series ?? (record as SchemaRecord.KeepQuery)?.Text ?? "";
-        return 420 + (2L * (key.Database.Length + key.Policy.Length + key.Measurement.Length + key.Field.Length + text.Length));
+        var names = key.Database.Length + key.Policy.Length + key.Measurement.Length + key.Field.Length;
+        return 420 + (2L * (names + text.Length));
     }
 }

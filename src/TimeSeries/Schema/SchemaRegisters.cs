@@ -221,7 +221,8 @@ internal sealed class SchemaRegisters
         Bytes = _records.Bytes + (_leaves?.Bytes ?? 0);
     }
 
-    private byte[] PlaceOf(SetDigest digest, SchemaKey key) => [.. BitConverter.GetBytes(LeafOf(digest)), .. _keys.Of(key)];
+    private byte[] PlaceOf(SetDigest digest, SchemaKey key) =>
+        [.. BitConverter.GetBytes(LeafOf(digest)), .. _keys.Of(key)];
 
     private SetDigest DigestOf(SchemaRecord record)
     {

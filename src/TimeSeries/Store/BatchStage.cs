@@ -123,7 +123,8 @@ internal sealed class BatchStage(Catalog catalog)
             Follow(ref reader, ref named, intake.Policy);
         }
 
-        if ((shape.Of is null || named.Series?.Measurement != shape.Of) && !Resolve(ref reader, ref named, ref shape, intake))
+        var isResolved = shape.Of is not null && named.Series?.Measurement == shape.Of;
+        if (!isResolved && !Resolve(ref reader, ref named, ref shape, intake))
         {
             return false;
         }

@@ -1,7 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Sharding.Routing;
 using Trefoil.Storage.Ordered;
-using Trefoil.TimeSeries.Blocks;
 using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
@@ -316,7 +315,7 @@ internal sealed partial class Catalog(IOrderedReader stored, Func<bool> isPartit
         return isInMemory;
     }
 
-    /// <summary>So many series have left memory. The index forgets them once they are more than those that stay.</summary>
+    /// <summary>So many series have left memory. The index forgets them once they are the majority.</summary>
     private void Forget(Measurement measurement, int count)
     {
         measurement.LiveSeries -= count;

@@ -14,7 +14,7 @@ internal sealed class CatalogRoom(Catalog catalog, IStoreHost host)
     /// <remarks>Reservations are read first, because a write gives its own back after it has become used.</remarks>
     public long Free => Math.Max(0, -Interlocked.Read(ref _reserved) + Limit - Used);
 
-    /// <summary>Whether removed series take a third of the memory of all, or less when room is short. For the writer.</summary>
+    /// <summary>Whether removed series take a third of the table, or less when room is short. For the writer.</summary>
     public bool IsWorthCompacting => catalog.Series is { DeadBytes: var dead, Bytes: var all }
         && dead > all / (Free < dead ? 16 : 3);
 

@@ -18,7 +18,8 @@ internal sealed class KeyChunks
         if (key.Length > _last.Length - _used)
         {
             // Keys of equal length fill a chunk, however long they are.
-            (_last, _used) = (GC.AllocateArray<byte>(ChunkBytes / key.Length * key.Length, pinned: _chunks.Count > 0), 0);
+            _last = GC.AllocateArray<byte>(ChunkBytes / key.Length * key.Length, pinned: _chunks.Count > 0);
+            _used = 0;
             _chunks.Add(_last);
         }
 

@@ -131,7 +131,8 @@ internal readonly record struct Measurement(MeasurementPage Page, int Slot)
         if (Find(name) is { } loser && loser.Type == type)
         {
             var self = this;
-            Page.Rename(loser, Encoding.UTF8.GetBytes(ConflictNames.First(name, type, other => self.Find(other) is null)));
+            var free = ConflictNames.First(name, type, other => self.Find(other) is null);
+            Page.Rename(loser, Encoding.UTF8.GetBytes(free));
             loser.IsAgreed = false;
             NoteName(loser);
         }

@@ -3,7 +3,7 @@ using Trefoil.TimeSeries.Model;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Some measurements of a policy and their fields, in a few arrays. One thread changes it, any thread reads.</summary>
+/// <summary>Some measurements of a policy and their fields. One thread changes it, any thread reads.</summary>
 /// <remarks>No slot is used twice. The garbage collector frees the page once all of its measurements are gone.</remarks>
 /// <param name="policy">Whose measurements they are.</param>
 /// <param name="number">Its place in the policy's <see cref="MeasurementTable"/>.</param>
@@ -74,7 +74,8 @@ internal sealed class MeasurementPage(Policy policy, int number)
         ref var measurement = ref this[slot];
         var index = Fields.Add(measurement.FieldCount, name, type);
         Fields[index].Owner = (ushort)slot;
-        ref var link = ref measurement.FieldCount == 0 ? ref measurement.FirstField : ref Fields[measurement.LastField].Next;
+        var isFirst = measurement.FieldCount == 0;
+        ref var link = ref isFirst ? ref measurement.FirstField : ref Fields[measurement.LastField].Next;
         link = measurement.LastField = index;
         Volatile.Write(ref measurement.FieldCount, measurement.FieldCount + 1);
         _fieldsByName.Add(HashOf(slot, name), index);

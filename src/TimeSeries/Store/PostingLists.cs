@@ -1,6 +1,6 @@
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Many lists of numbers in shared pages. One thread adds, any thread reads what was there when it began.</summary>
+/// <summary>Many lists of numbers in shared pages. One thread adds, any thread reads.</summary>
 /// <remarks>
 /// A list's first number is in its <see cref="Postings"/>. The others are in a chain of blocks, each of which is half as
 /// long as the list before it, and ends with the address of the next.

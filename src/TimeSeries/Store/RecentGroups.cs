@@ -32,7 +32,9 @@ internal sealed class RecentGroups
 
     /// <summary>The group of a series that spans a time; null if it is not cached.</summary>
     public RowGroup? Find(Series series, long timeNs) =>
-        _groups.TryGetValue(series.Number, out var rows) && timeNs >= rows.Times[0] && timeNs <= rows.Times[^1] ? rows : null;
+        _groups.TryGetValue(series.Number, out var rows) && timeNs >= rows.Times[0] && timeNs <= rows.Times[^1]
+            ? rows
+            : null;
 
     /// <summary>The caller must not change the rows afterwards.</summary>
     public void Keep(Series series, RowGroup rows)

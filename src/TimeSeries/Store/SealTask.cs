@@ -69,6 +69,9 @@ internal sealed class SealTask
     /// <summary>What is flushed; nobody adds to it any more.</summary>
     internal Memtable Memtable => _state.Memtable;
 
+    /// <summary>The memory of a table of series that was compacted, and which the memtable keeps alive.</summary>
+    internal long RetiredBytes { get; set; }
+
     private IOrderedStore Ordered => _stored.Blocks.Ordered;
 
     /// <summary>Writes it, and waits until it is on disk.</summary>

@@ -7,7 +7,7 @@ namespace Trefoil.TimeSeries.Store;
 
 /// <summary>A measurement and tags that have points: what is written and read as one line through time. Any thread may read it.</summary>
 /// <remarks>There may be millions, so it is only a handle of a <see cref="SeriesState"/>, and the tags are kept only in
-/// the key. One that is read from the cold index, or stands for a key, is in no table and has an object of its own.</remarks>
+/// the key. One that is read from the cold index, or stands for a key, is detached: it is in no table.</remarks>
 internal readonly struct Series : IEquatable<Series>
 {
     private const int Detached = -1;
@@ -101,7 +101,8 @@ internal readonly struct Series : IEquatable<Series>
         get
         {
             ref var state = ref State;
-            return state.LastGroupRows < 0 ? null : new(state.LastGroupStartNs, state.LastGroupEndNs, state.LastGroupRows);
+            return state.LastGroupRows < 0 ? null
+                : new(state.LastGroupStartNs, state.LastGroupEndNs, state.LastGroupRows);
         }
 
         set

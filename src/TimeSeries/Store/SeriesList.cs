@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Trefoil.TimeSeries.Store;
 
-/// <summary>Series of a <see cref="TagIndex"/> in the order in which they came. The default is empty. Any thread.</summary>
+/// <summary>Series of a <see cref="TagIndex"/> as they came. The default is empty. Any thread.</summary>
 /// <remarks>Dropped ones are among them until their measurement is indexed anew.</remarks>
 internal readonly record struct SeriesList(TagTree? Tree, int Node) : IEnumerable<Series>
 {

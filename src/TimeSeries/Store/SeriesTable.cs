@@ -1,7 +1,7 @@
 namespace Trefoil.TimeSeries.Store;
 
 /// <summary>The series in memory, by key, by number and by tags. For the writer, except <see cref="IndexOf"/>.</summary>
-/// <remarks>It only grows. Removed series count as <see cref="DeadBytes"/> until it is <see cref="Compacted"/>.</remarks>
+/// <remarks>Removed series count as <see cref="DeadBytes"/> until it is <see cref="Compacted"/>.</remarks>
 internal sealed class SeriesTable
 {
     private const int AnyShard = -1;
@@ -98,7 +98,7 @@ internal sealed class SeriesTable
         Volatile.Write(ref _indexes[place].Root, rebuilt.Root);
     }
 
-    /// <summary>A table of the live series, to which those of this one forward. Nobody may change one meanwhile.</summary>
+    /// <summary>A table of the live series, to which these forward. Nobody may change one meanwhile.</summary>
     public SeriesTable Compacted()
     {
         var (table, ordinals) = (new SeriesTable(), new int[_pages.Count]);

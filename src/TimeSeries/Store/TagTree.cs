@@ -75,7 +75,7 @@ internal sealed class TagTree
         return mostValues;
     }
 
-    /// <summary>A node's list in the order that it is always asked for in. Only what came since last time is sorted.</summary>
+    /// <summary>A node's list sorted, always by the same order. Only what came since last time is sorted.</summary>
     public int[] Sorted(int node, Comparison<int> order)
     {
         var (list, known) = (ListOf(node), _sorted.GetValueOrDefault(node, []));

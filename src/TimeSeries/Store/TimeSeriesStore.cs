@@ -439,6 +439,8 @@ internal sealed class TimeSeriesStore : IDisposable
         var task = new SealTask(_records, _visible, upkeep);
         if (upkeep is not null && Memory.IsWorthCompacting)
         {
+            task.RetiredBytes = _catalog.Series.Bytes;
+            _stored.Host.CountMemtable(task.RetiredBytes);
             _catalog.Compact();
         }
 
@@ -471,6 +473,7 @@ internal sealed class TimeSeriesStore : IDisposable
         _catalog.Flushed(); // Before the memtable goes: a reader with the old epoch looks for new series only there.
         Volatile.Write(ref _generations, new Generations(_records.Memtable, null));
         task.Memtable.Release();
+        _stored.Host.CountMemtable(-task.RetiredBytes);
         _records.Space.Limit(_stored.Host.MemtableLimit);
         if (emptied.Length > 0)
         {
