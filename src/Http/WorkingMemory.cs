@@ -65,6 +65,9 @@ internal sealed class WorkingMemory
     /// <summary>A share for the bodies of one port. It leaves as much again for parsing them.</summary>
     public MemoryShare ForBodies(long most) => new(() => Math.Min(most, Requests.Limit / 2), Requests);
 
+    /// <summary>A share for what requests for claims read and answer. Slow readers leave room for small answers.</summary>
+    public MemoryShare ForClaimReads() => new(() => Requests.Limit / 4 * 3, Requests) { FavorsSmall = true };
+
     /// <summary>A share for queries. They may run for minutes, so they always leave some room for writes.</summary>
     public MemoryShare ForQueries(long most) => new(() => Math.Min(most, Requests.Limit / 4 * 3), Requests);
 }

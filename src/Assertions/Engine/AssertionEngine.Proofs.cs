@@ -91,6 +91,7 @@ internal static partial class AssertionEngine
                 seen.Add(parent.Id);
                 var traced = find(parent.Id);
                 bytes += traced is null ? 0 : PageLimits.SizeOf(traced);
+                limits.Hold?.Invoke(traced is null ? 0 : PageLimits.MemoryOf(traced));
                 found.Add(new TracedClaim(parent.Id, found[i].Depth + 1, traced));
             }
         }

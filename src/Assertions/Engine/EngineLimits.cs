@@ -45,8 +45,11 @@ internal sealed record EngineLimits
     /// <summary>Agents whose votes on one assertion are taken.</summary>
     public int Voters { get; init; } = 10_000;
 
+    /// <inheritdoc cref="PageLimits.Hold"/>
+    internal Action<long>? Hold { get; init; }
+
     internal PageLimits Page(int keys) =>
-        new(keys, Candidates) { Bytes = Bytes, Passed = Passed, Scope = ClaimScope.Current };
+        new(keys, Candidates) { Bytes = Bytes, Passed = Passed, Scope = ClaimScope.Current, Hold = Hold };
 
     internal PageLimits Place => new(KeysOfPlace, ClaimsOfPlace) { Bytes = BytesOfPlace, Scope = ClaimScope.Current };
 }

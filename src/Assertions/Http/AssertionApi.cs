@@ -50,6 +50,9 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
     /// <summary>What the bodies of all requests may take together.</summary>
     internal MemoryShare Bodies { get; init; } = new(HttpLimits.DefaultBodyMemory);
 
+    /// <summary>What all requests may take together for what they read and answer.</summary>
+    internal MemoryShare Answers { get; init; } = new(long.MaxValue);
+
     internal HttpGuard Guard { get; init; } = HttpGuard.Open();
 
     /// <summary>Handlers of the routes about the whole node, by pattern. The node adds each when it can serve it.</summary>
@@ -114,6 +117,7 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
         {
             Visible = service is null ? null : () => service.Visible,
             Bodies = Bodies,
+            Memory = new(Answers),
             Limits = _limits,
             Within = within,
         };
@@ -142,11 +146,18 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
         }
 
         refusal ??= ClaimRights.OnTarget(exchange, route!);
+        exchange.Memory.MayRefuse = route is { IsRead: true };
         try
         {
             await (refusal is not null ? exchange.RefuseAsync(refusal)
                 : service is null ? route!.Handle(exchange)
                 : _routing!.RunAsync(exchange, route!));
+        }
+        catch (InsufficientMemoryException lack) when (exchange.Memory.MayRefuse && !context.Response.HasStarted)
+        {
+            exchange.Memory.Release();
+            context.Response.Headers.ETag = default;
+            await exchange.RefuseAsync(ProblemCodes.Busy, lack.Message);
         }
         finally
         {

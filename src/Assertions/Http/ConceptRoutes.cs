@@ -30,7 +30,8 @@ internal sealed class ConceptRoutes(AssertionService service)
         ConceptPage page;
         using (var reader = service.Read(exchange.Only))
         {
-            page = AssertionEngine.Browse(reader, path, after, (int)limit, service.NowMs, exchange.Aborted);
+            page = AssertionEngine.Browse(
+                reader, path, after, (int)limit, service.NowMs, exchange.Aborted, exchange.Reads);
         }
 
         exchange.Context.Response.Headers.CacheControl = "no-cache";

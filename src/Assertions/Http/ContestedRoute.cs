@@ -47,7 +47,7 @@ internal sealed class ContestedRoute(AssertionService service)
         {
             page = ContestedPage.Read(
                 reader, selection, after, withLatent, service.NowMs,
-                new(null, (int)limit, exchange.Aborted) { Limits = exchange.Limits.Reads });
+                new(null, (int)limit, exchange.Aborted) { Limits = exchange.Reads });
         }
 
         exchange.Context.Response.Headers.CacheControl = "no-cache";

@@ -32,7 +32,7 @@ internal sealed class DiffRoute(AssertionService service)
             using var reader = service.Read(exchange.Only);
             var wanted = new PageRequest(after, (int)limit, exchange.Aborted)
             {
-                Limits = exchange.Limits.Reads,
+                Limits = exchange.Reads,
                 Models = service.Models,
             };
             invalid = AssertionEngine.Compare(reader, selection, options, times, wanted, out page);

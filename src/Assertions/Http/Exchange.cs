@@ -27,6 +27,9 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
 {
     public const string SessionHeader = "X-Trefoil-Min-Hlc";
 
+    /// <summary>The server copies what it is given to send, so a long answer is given in pieces.</summary>
+    private const int SendBytes = 64 << 10;
+
     private long _began = TimeProvider.System.GetTimestamp();
     private RequestBody? _body;
 
@@ -48,7 +51,13 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
     /// <summary>The memory budget shared by all request bodies.</summary>
     public MemoryShare Bodies { get; init; } = new(HttpLimits.DefaultBodyMemory);
 
+    /// <summary>Counts the claims that it reads, and its answer.</summary>
+    public RequestMemory Memory { get; init; } = new(new(long.MaxValue));
+
     public ApiLimits Limits { get; init; } = ApiLimits.Default;
+
+    /// <summary>The limits of a read that keeps its claims until it answers.</summary>
+    public EngineLimits Reads => Limits.Reads with { Hold = Memory.Hold };
 
     /// <summary>The cluster map as of the request's arrival.</summary>
     public ClusterMap Map { get; set; } = null!;
@@ -160,8 +169,12 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         }
     }
 
-    /// <summary>Ends the request and releases its body's memory for reuse.</summary>
-    public void End() => _body?.Release();
+    /// <summary>Ends the request and releases its memory.</summary>
+    public void End()
+    {
+        _body?.Release();
+        Memory.Release();
+    }
 
     public Task AnswerAsync(int status, Action<Utf8JsonWriter> write) => AnswerAsync(status, "application/json", write);
 
@@ -227,6 +240,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
             return;
         }
 
+        Memory.Hold(answer.Body.Length);
         context.Response.StatusCode = answer.Status;
         foreach (var (name, value) in answer.Headers)
         {
@@ -256,6 +270,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
             Identity = Identity,
             Visible = Visible,
             Bodies = Bodies,
+            Memory = Memory,
             Limits = Limits,
             Within = TimeLeft,
             Map = Map,
@@ -263,15 +278,14 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
             Variable = instead is not null && route.Matches(instead.Path, out var variable) ? variable : Variable,
         });
         await inner.Response.BodyWriter.FlushAsync(Aborted);
-        return new PeerAnswer(inner.Response.StatusCode, [.. inner.Response.Headers.Select(header => KeyValuePair.Create(header.Key, header.Value.ToString()))], body.ToArray());
+        Memory.Hold(body.Capacity);
+        return new PeerAnswer(inner.Response.StatusCode, [.. inner.Response.Headers.Select(header => KeyValuePair.Create(header.Key, header.Value.ToString()))], body.GetBuffer().AsMemory(0, (int)body.Length));
     }
 
-    public async Task AnswerAsync(int status, string type, ReadOnlyMemory<byte> bytes)
+    public Task AnswerAsync(int status, string type, ReadOnlyMemory<byte> bytes)
     {
-        WriteToken();
-        context.Response.StatusCode = status;
-        context.Response.ContentType = type;
-        await WriteAsync(bytes);
+        Memory.Hold(bytes.Length);
+        return SendAsync(status, type, bytes);
     }
 
     /// <summary>Sets the session token. Called last, so that the token covers this request's writes.</summary>
@@ -288,7 +302,7 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
 
     private Task AnswerAsync(int status, string type, Action<Utf8JsonWriter> write)
     {
-        var buffer = new ArrayBufferWriter<byte>(512);
+        var buffer = new RequestMemory.Buffer(Memory);
         using (var json = Json(buffer))
         {
             json.WriteStartObject();
@@ -297,13 +311,26 @@ internal sealed class Exchange(HttpContext context, RequestTarget target)
         }
 
         buffer.Write("\n"u8);
-        return AnswerAsync(status, type, buffer.WrittenMemory);
+        return SendAsync(status, type, buffer.Written);
+    }
+
+    private async Task SendAsync(int status, string type, ReadOnlyMemory<byte> bytes)
+    {
+        WriteToken();
+        context.Response.StatusCode = status;
+        context.Response.ContentType = type;
+        await WriteAsync(bytes);
     }
 
     private async ValueTask WriteAsync(ReadOnlyMemory<byte> body)
     {
         body = MarkedAnswer.Of(context.Response, body);
         context.Response.ContentLength = body.Length;
+        for (; body.Length > SendBytes; body = body[SendBytes..])
+        {
+            await context.Response.BodyWriter.WriteAsync(body[..SendBytes], Aborted);
+        }
+
         await context.Response.BodyWriter.WriteAsync(body, Aborted);
     }
 

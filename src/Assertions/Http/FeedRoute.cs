@@ -12,6 +12,9 @@ namespace Trefoil.Assertions.Http;
 internal sealed class FeedRoute(AssertionService service, AssertionCluster cluster, EventStreams streams)
 {
     /// <summary>Something is sent this often: proxies close what is silent, and a client that is gone is noticed.</summary>
+    /// <summary>While a client is slow, a page is also in a buffer and in the server, and the peers' next ones wait.</summary>
+    private const int CopiesOfPage = 6;
+
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(15);
 
     private readonly PrefixArrivals _listed = new();
@@ -100,7 +103,7 @@ internal sealed class FeedRoute(AssertionService service, AssertionCluster clust
                 return;
             }
 
-            events.ResetWrittenCount();
+            events = new(); // A waiting feed keeps no long page's buffer.
             left = WritePage(events, feed, page, left);
 
             // Another node's next page may take that much longer.
@@ -111,6 +114,12 @@ internal sealed class FeedRoute(AssertionService service, AssertionCluster clust
 
             if (events.WrittenCount > 0)
             {
+                using var held = exchange.Memory.Share.TryLease((long)CopiesOfPage * events.WrittenCount);
+                if (held is null)
+                {
+                    return;
+                }
+
                 await body.WriteAsync(events.WrittenMemory, ended);
                 said = service.Time.GetTimestamp();
             }

@@ -81,6 +81,7 @@ internal sealed class MergedReads(AssertionCluster cluster)
 
     private static Task WriteAsync(Exchange exchange, IReadOnlyList<PeerAnswer> answers)
     {
+        exchange.Memory.Hold(2 * answers.Sum(answer => (long)answer.Body.Length)); // with their parsed form
         var pages = answers.Select(answer => JsonDocument.Parse(answer.Body).RootElement).ToList();
         var list = pages[0].TryGetProperty("changes", out _) ? "changes" : "answers";
         var fingerprint = QueryRoutes.FingerprintOf(exchange);

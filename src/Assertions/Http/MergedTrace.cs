@@ -36,7 +36,7 @@ internal sealed class MergedTrace(AssertionCluster cluster)
             return;
         }
 
-        var limits = exchange.Limits.Reads;
+        var limits = exchange.Reads;
         while (true)
         {
             var (claims, isCut) = AssertionEngine.Ancestors(id, state, (int)depth, limits, known.GetValueOrDefault);

@@ -20,7 +20,7 @@ internal sealed class ProvenanceRoutes(AssertionService service)
         {
             using var reader = service.Read();
             invalid = ClaimRights.OnClaim(exchange, id, reader)
-                ?? AssertionEngine.Prove(reader, id, out proof, exchange.Limits.Reads);
+                ?? AssertionEngine.Prove(reader, id, out proof, exchange.Reads);
         }
 
         exchange.Context.Response.Headers.CacheControl = "no-cache";
@@ -60,7 +60,7 @@ internal sealed class ProvenanceRoutes(AssertionService service)
             using var reader = service.Read();
             SubjectRule? shown = ClaimRights.May(exchange, []) ? null : subject => ClaimRights.May(exchange, subject);
             invalid = ClaimRights.OnClaim(exchange, id, reader)
-                ?? AssertionEngine.Trace(reader, id, (int)depth, shown, out trace, exchange.Limits.Reads);
+                ?? AssertionEngine.Trace(reader, id, (int)depth, shown, out trace, exchange.Reads);
         }
 
         return invalid is not null ? exchange.RefuseAsync(invalid) : WriteAsync(exchange, trace!);

@@ -113,7 +113,7 @@ internal sealed class QueryRoutes(AssertionService service)
             using var reader = service.Read(exchange.Only);
             var wanted = new PageRequest(after, (int)limit, exchange.Aborted)
             {
-                Limits = exchange.Limits.Reads,
+                Limits = exchange.Reads,
                 Models = service.Models,
             };
             invalid = AssertionEngine.Ask(

@@ -164,6 +164,7 @@ internal sealed class KeyRead(AssertionReader reader, ClaimKey key, PageLimits l
         {
             _claims.Add(claim);
             Bytes += PageLimits.SizeOf(claim);
+            limits.Hold?.Invoke(PageLimits.MemoryOf(claim));
         }
     }
 

@@ -34,10 +34,17 @@ internal sealed record PageLimits
     /// <summary>Which claims of a key are read. Null reads its whole history.</summary>
     internal ClaimScope? Scope { get; init; }
 
+    /// <summary>Is told the memory of each claim that is read. It may throw to end the read.</summary>
+    internal Action<long>? Hold { get; init; }
+
+    /// <summary>The memory of a claim that was read.</summary>
+    internal static int MemoryOf(ClaimState claim) => SizeOf(claim) + PerClaim;
+
     /// <summary>What a claim counts for: the texts of its body, and its votes and signatures, which nodes merge without a limit.</summary>
     internal static int SizeOf(ClaimState claim) =>
         claim.Assertion.Subject.Span.Length + claim.Assertion.Predicate.Length + claim.Assertion.Object.Canonical.Length + claim.Assertion.SourceUri.Length
         + (PerVote * (claim.Votes.Count + claim.Signers.Count));
 
+    private const int PerClaim = 800; // its objects, and its part of an answer
     private const int PerVote = 128; // a record in memory
 }

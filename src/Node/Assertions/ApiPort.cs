@@ -32,6 +32,7 @@ internal sealed class ApiPort(AssertionApi api, AssertionListener listener) : IA
             })
         {
             Bodies = node.HttpLimits.NewBodyShare(),
+            Answers = node.Memory.ForClaimReads(),
             Guard = node.Guard,
             InfluxQl = node.Queries.Enter,
             Queries = node.Probes.Assertions.Queries,

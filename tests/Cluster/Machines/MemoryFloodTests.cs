@@ -41,6 +41,7 @@ public sealed class MemoryFloodTests
             answer => answer.Status == 200, Deadline);
         Assert.Equal(204, await WriteAsync(nodes.All[0], ["known v=1 1"]));
         Assert.Equal(204, await WriteTextsAsync(nodes.All[0], turn: 0, textsPerWrite));
+        await PostLongClaimsAsync(nodes.All[0]);
 
         _flooding.Start();
         Func<SeededNode, int, Task>[] floods =
@@ -52,6 +53,7 @@ public sealed class MemoryFloodTests
                 (node, turn) => WriteTextsAsync(node, turn, textsPerWrite), textWriters),
             WriteKnownAsync,
             ClaimAsync,
+            .. Enumerable.Repeat<Func<SeededNode, int, Task>>(ReadClaimsSlowlyAsync, 4),
             (node, turn) => NodeCalls.GetAsync($"{node.Influx}/query?db=d&q=SELECT+count(v)+FROM+/pods/+GROUP+BY+*"),
         ];
         await Task.WhenAll(floods.Select(RepeatAsync));
@@ -83,6 +85,24 @@ public sealed class MemoryFloodTests
     }
 
     private static IEnumerable<int> Range(int count) => Enumerable.Range(0, count);
+
+    private static async Task PostLongClaimsAsync(SeededNode node)
+    {
+        var text = Value[..50_000];
+        var claims = Range(200).Select(n =>
+            $$"""{"subject":"long/{{n}}","predicate":"is","object":{"Text":"{{text}}"},"confidence":0.9}""");
+        var (status, _) = await NodeCalls.PostAsync($"{node.Api}/v1/assertions:batch", string.Join('\n', claims));
+        Assert.Equal(200, status);
+    }
+
+    /// <summary>Asks for 20 MB, and leaves without reading them.</summary>
+    private static async Task ReadClaimsSlowlyAsync(SeededNode node, int turn)
+    {
+        using var client = new HttpClient();
+        using var answer = await client.GetAsync(
+            new Uri($"{node.Api}/v1/query?prefix=long&lens=all&limit=1000"), HttpCompletionOption.ResponseHeadersRead);
+        await Task.Delay(TimeSpan.FromSeconds(3));
+    }
 
     private void See(string outcome, bool hasHappened)
     {

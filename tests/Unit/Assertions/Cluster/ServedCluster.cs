@@ -54,6 +54,9 @@ internal sealed class ServedCluster : IAsyncDisposable
     /// <summary>Called when a node is about to store another node's records. It may block.</summary>
     public Action? Storing { get; set; }
 
+    /// <summary>What the requests of all nodes read and answer.</summary>
+    public Trefoil.Http.MemoryShare Answers { get; } = new(1L << 40);
+
     /// <summary>Sent with each request. The first ones wait for the JIT, while other tests use the cores.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
@@ -172,7 +175,10 @@ internal sealed class ServedCluster : IAsyncDisposable
             _time);
         await ServeBarriersAsync(node);
         var api = new AssertionApi(
-            () => new ClusterView("test", "", 1, [], []), () => [], Limits, (_, fault) => Faults.Add(fault));
+            () => new ClusterView("test", "", 1, [], []), () => [], Limits, (_, fault) => Faults.Add(fault))
+        {
+            Answers = Answers,
+        };
         api.Open(service, node.Cluster);
         node.Port = Ranges.Topology.Find(self)!.Endpoints.ApiPort;
         node.Listener = await AssertionListener.StartAsync(api, new IPEndPoint(IPAddress.Loopback, node.Port), CancellationToken.None);
