@@ -25,6 +25,12 @@ internal sealed class MemberGroup
     /// <summary>The part of the keys' memory that the catalog of time series has taken.</summary>
     public long LentBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>What the catalog really holds of that memory. The rest is its reserve.</summary>
+    public long CatalogBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The keys and the catalog together, in the memory that is meant for keys.</summary>
+    public long StoredBytes => KeyBytes + CatalogBytes;
+
     /// <summary>The bytes of all members' keys.</summary>
     public long KeyBytes
     {

@@ -58,7 +58,7 @@ internal static class TransactionLimits
             return false;
         }
 
-        var keys = context.Member.Group.KeyBytes;
+        var keys = context.Member.Group.StoredBytes;
         return keys > room / 8 * 7 || keys + effects > room;
     }
 

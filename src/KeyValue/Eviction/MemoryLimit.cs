@@ -54,11 +54,12 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     }
 
     /// <summary>A replica stays below the available memory, so that its keys can be loaded again at the next start.</summary>
-    public bool IsTooFullToCopy => member.Settings.MemoryRoom is > 0 and var room && member.Group.KeyBytes > room / 8 * 7;
+    public bool IsTooFullToCopy =>
+        member.Settings.MemoryRoom is > 0 and var room && member.Group.StoredBytes > room / 8 * 7;
 
     /// <summary>While a link that is faster than the writes copies the keys, fewer bytes than theirs are written.</summary>
     public long SpareForBacklog => member.Settings.MemoryRoom is > 0 and var room
-        ? Math.Min(member.Store.Bytes, (room - member.Group.KeyBytes) / 2 / member.Group.Count)
+        ? Math.Min(member.Store.Bytes, Math.Max(0, room - member.Group.StoredBytes) / 2 / member.Group.Count)
         : member.Store.Bytes;
 
     /// <summary>The query buffers of all clients together take more than the process can spare.</summary>
@@ -162,9 +163,9 @@ internal sealed class MemoryLimit(ShardMember member, ClientRegistry clients, Sl
     public static long CountedBuffersOf(Connection client) =>
         client.QueryCapacity + (client.Output.Capacity is <= OutputAccount.FreeBytes and var small ? small : 0L);
 
-    /// <summary>Half of what the keys leave free. The rest is for garbage and growing buffers.</summary>
+    /// <summary>Half of what keys and series leave free. The rest is for garbage and growing buffers.</summary>
     private long OutputBound => member.Settings.MemoryRoom is > 0 and var room
-        ? Math.Min(Math.Max((room - member.Group.KeyBytes) / 2, room / 8), OutputBudget.DefaultLimit)
+        ? Math.Min(Math.Max((room - member.Group.StoredBytes) / 2, room / 8), OutputBudget.DefaultLimit)
         : OutputBudget.DefaultLimit;
 
     private bool CanEvict =>

@@ -56,7 +56,9 @@ internal sealed record NodeContext(
     public HttpLimits HttpLimits => field ??= Config.Limits.Http with { Drain = new(), Memory = Memory };
 
     /// <summary>What all models take their work in progress from.</summary>
-    public WorkingMemory Memory => field ??= new(new WorkingLimit(() => Points?.CatalogBytes ?? 0, Time).Bytes);
+    public WorkingMemory Memory => field ??= new(new WorkingLimit(
+        () => Points?.CatalogBytes ?? 0,
+        () => Probes.Keys?.Member.Group is { } keys ? keys.QueryBytes + keys.Output.Bytes : 0, Time).Bytes);
 
     /// <summary>The API port. Add metrics to its <c>Metrics</c> and route handlers to its <c>NodeRoutes</c>.</summary>
     public AssertionApi Api { get; set; } = null!;

@@ -129,6 +129,10 @@ internal sealed class KeyHosting(NodeContext node, MemberStart start, Action sto
     }
 
     /// <summary>Lowers the limit of the keys by what the catalog of time series has taken of their memory.</summary>
-    private void Lend() => node.Probes.Keys?.Member.Group.LentBytes =
-        MemoryBudget.OfProcess.TakenBy(node.Points?.CatalogBytes ?? 0);
+    private void Lend()
+    {
+        var (group, catalogBytes) = (node.Probes.Keys?.Member.Group, node.Points?.CatalogBytes ?? 0);
+        group?.LentBytes = MemoryBudget.OfProcess.TakenBy(catalogBytes);
+        group?.CatalogBytes = MemoryBudget.OfProcess.BeyondFloor(catalogBytes);
+    }
 }

@@ -16,7 +16,10 @@ internal sealed record MemoryBudget(long Total, long KeyBytes)
     /// <summary>The usual size of a flush of points. One memtable is flushed while the next one fills.</summary>
     public long MemtableBytes => Total / 32;
 
-    /// <summary>For a flush, the WALs' buffers, the backlog of keys, Raft, spare buffers and garbage.</summary>
+    /// <summary>The most commits of points that are kept for an archiver.</summary>
+    public long BacklogBytes => Math.Min(64 << 20, Total / 32);
+
+    /// <summary>For a flush, the WALs' buffers, the backlogs, Raft, spare buffers and garbage.</summary>
     private long FixedBytes => Total / 32 * 9;
 
     /// <summary>The catalog always has so much, because a cache of keys is always full.</summary>
@@ -32,7 +35,10 @@ internal sealed record MemoryBudget(long Total, long KeyBytes)
     public long WorkingBytes(long keyBytes, long catalogBytes) =>
         Math.Clamp(Total - FixedBytes - keyBytes - catalogBytes - (catalogBytes / 8), Total / 12, Total / 2);
 
+    /// <summary>What a catalog holds beyond the memory that is always its own.</summary>
+    public long BeyondFloor(long catalogBytes) => Math.Max(0, catalogBytes - CatalogFloor);
+
     /// <summary>What a catalog takes from <see cref="KeyBytes"/>.</summary>
     public long TakenBy(long catalogBytes) =>
-        Math.Clamp((long)((catalogBytes - CatalogFloor) * CatalogWeight), 0, KeyBytes - KeyFloor);
+        Math.Min((long)(BeyondFloor(catalogBytes) * CatalogWeight), KeyBytes - KeyFloor);
 }

@@ -2,9 +2,9 @@ using Trefoil.KeyValue.Engine.Memory;
 
 namespace Trefoil.Node.Lifetime;
 
-/// <summary>The size of a node's working memory, which follows its keys and its catalog. Any thread.</summary>
+/// <summary>The size of a node's working memory, which follows its keys, their clients and its catalog. Any thread.</summary>
 /// <remarks>Every request asks for it, and adding up the keys' memory is slow, so it may be a moment old.</remarks>
-internal sealed class WorkingLimit(Func<long> catalogBytes, TimeProvider time)
+internal sealed class WorkingLimit(Func<long> catalogBytes, Func<long> clientBytes, TimeProvider time)
 {
     private static readonly TimeSpan Freshness = TimeSpan.FromMilliseconds(50);
 
@@ -16,7 +16,8 @@ internal sealed class WorkingLimit(Func<long> catalogBytes, TimeProvider time)
         if (Volatile.Read(ref _bytes) == 0 || time.GetElapsedTime(Volatile.Read(ref _measuredAt)) >= Freshness)
         {
             Volatile.Write(ref _measuredAt, time.GetTimestamp());
-            Volatile.Write(ref _bytes, MemoryBudget.OfProcess.WorkingBytes(SlabHeap.ResidentBytes, catalogBytes()));
+            var keyBytes = SlabHeap.ResidentBytes + clientBytes();
+            Volatile.Write(ref _bytes, MemoryBudget.OfProcess.WorkingBytes(keyBytes, catalogBytes()));
         }
 
         return Volatile.Read(ref _bytes);

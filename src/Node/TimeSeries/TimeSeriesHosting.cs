@@ -284,7 +284,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
     private TimeSeriesService NewService(TimeSeriesStore store, PeerLinks links, ClockFile clock)
     {
         var time = node.Time;
-        store.Backlog = new ChangeBacklog(time);
+        store.Backlog = new ChangeBacklog(time, MemoryBudget.OfProcess.BacklogBytes);
         store.Removed = _reclaimer!.Request;
         var service = new TimeSeriesService(
             store, new PointHost(node, this), clock.Read, time, QueryLimits, node.DiskFailed, links,

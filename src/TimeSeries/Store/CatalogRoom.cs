@@ -16,7 +16,7 @@ internal sealed class CatalogRoom(Catalog catalog, IStoreHost host)
 
     /// <summary>Whether removed series take a third of the table, or less when room is short. For the writer.</summary>
     public bool IsWorthCompacting => catalog.Series is { DeadBytes: var dead, Bytes: var all }
-        && dead > all / (Free < dead ? 16 : 3);
+        && dead > all / (Free < dead ? 16 : 3) && HasRoomToCopy(all - dead);
 
     /// <summary>Why a point is refused that does not fit.</summary>
     public string Refusal =>
@@ -24,6 +24,9 @@ internal sealed class CatalogRoom(Catalog catalog, IStoreHost host)
         + "and this write would add too many. Drop series, delete keys, or give the nodes more memory";
 
     public Reservation Reserve() => new(this);
+
+    /// <summary>As much again as the limit is kept free for a copy. Peers may have sent series that take it.</summary>
+    private bool HasRoomToCopy(long bytes) => bytes - Limit <= Limit - Used || bytes <= Limit / 4;
 
     /// <summary>What one write has reserved. Disposing gives it back.</summary>
     internal sealed class Reservation(CatalogRoom room) : IDisposable

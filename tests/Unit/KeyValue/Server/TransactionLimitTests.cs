@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Server;
 
-/// <summary>Transactions on a node that has 8 MiB for its keys.</summary>
+/// <summary>Transactions and copies on a node that has 8 MiB for its keys.</summary>
 public sealed class TransactionLimitTests
 {
     private const int Room = 8 << 20;
@@ -26,6 +26,18 @@ public sealed class TransactionLimitTests
     [Fact]
     public void A_transaction_that_stores_what_it_was_sent_runs_whole() =>
         Assert.DoesNotContain("-OOM", Exec($"SET {{k}}# {Value}").Reply);
+
+    [Fact]
+    public void The_catalog_of_time_series_takes_from_the_room_of_a_replica()
+    {
+        using var node = new KeyValueServer(
+            new Keyspace(), RespSession.Whole(), TimeProvider.System, new() { MemoryRoom = Room }, new Prng(1));
+        Assert.False(node.Memory.IsTooFullToCopy);
+
+        node.Member.Group.CatalogBytes = Room;
+
+        Assert.True(node.Memory.IsTooFullToCopy);
+    }
 
     /// <summary>Runs the command for 100 keys. Gives the reply, and the size of all keys.</summary>
     private static (string Reply, long Bytes) Exec(string command)
