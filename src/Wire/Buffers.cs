@@ -9,11 +9,15 @@ namespace Trefoil.Wire;
 internal static class Buffers
 {
     private const int MaxPooled = 4 << 20;
+    private const int MinChecked = 1 << 20;
 
     private static readonly long MaxKept = Math.Min(MaxPooled, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1024);
 
-    public static byte[] Rent(int length) =>
-        length <= MaxPooled ? ArrayPool<byte>.Shared.Rent(length) : Allocate(length);
+    public static byte[] Rent(int length)
+    {
+        KeepHeadroom(length);
+        return length <= MaxPooled ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
+    }
 
     /// <summary>The length of the buffer that <see cref="Rent"/> returns. Pooled ones are powers of two.</summary>
     public static int RentedLength(int length) =>
@@ -22,11 +26,7 @@ internal static class Buffers
     /// <summary>A buffer that is never pooled. It is not cleared.</summary>
     public static byte[] Allocate(int length)
     {
-        if (length > MaxPooled)
-        {
-            KeepHeadroom(length);
-        }
-
+        KeepHeadroom(length);
         return GC.AllocateUninitializedArray<byte>(length);
     }
 
@@ -55,6 +55,11 @@ internal static class Buffers
     /// </remarks>
     private static void KeepHeadroom(int length)
     {
+        if (length < MinChecked)
+        {
+            return;
+        }
+
         var last = GC.GetGCMemoryInfo();
         var limit = last.TotalAvailableMemoryBytes;
         var freed = last.TotalCommittedBytes - last.HeapSizeBytes + last.FragmentedBytes;

@@ -20,7 +20,7 @@ internal sealed record MemoryBudget(long Total, long KeyBytes)
     public long BacklogBytes => Math.Min(64 << 20, Total / 32);
 
     /// <summary>For a flush, the WALs' buffers, the backlogs, Raft, spare buffers and garbage.</summary>
-    private long FixedBytes => Total / 32 * 9;
+    private long FixedBytes => Total / 32 * 11;
 
     /// <summary>The catalog always has so much, because a cache of keys is always full.</summary>
     private long CatalogFloor => Total / 16;

@@ -3,61 +3,79 @@ using System.Runtime.CompilerServices;
 namespace Trefoil.TimeSeries.Query;
 
 /// <summary>Arrays of one size that queries reuse, so that their rows cause no garbage collections. Any thread.</summary>
-/// <remarks>The pages are pinned, so no collection copies them. Those that lie unused for a while are given up.</remarks>
-internal static class PagePool<T>
+/// <remarks>Free pages belong to no query, so they are bounded here. Those that lie unused for a while are given up.
+/// </remarks>
+internal sealed class PagePool<T>
 {
     public const int PageItems = 512;
 
     private const long WorthACollection = 32 << 20;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-    private static readonly List<T[]> Free = []; // Also the lock. The longest unused come first.
-    private static readonly ITimer Trimming = TimeProvider.System.CreateTimer(
-        _ => Trim(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    private static readonly long PageBytes = (long)PageItems * Unsafe.SizeOf<T>();
 
-    private static int s_unused; // So many have been free since the last trim.
-    private static bool s_isTrimDue;
+    private readonly List<T[]> _free = []; // Also the lock. The longest unused come first.
+    private readonly long _mostFreeBytes;
+    private readonly ITimer _trimming;
+    private int _unused; // So many have been free since the last trim.
+    private bool _isTrimDue;
+
+    public PagePool(TimeProvider time, long mostFreeBytes)
+    {
+        _mostFreeBytes = mostFreeBytes;
+        _trimming = time.CreateTimer(_ => Trim(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    public static PagePool<T> Shared { get; } =
+        new(TimeProvider.System, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 128);
+
+    /// <summary>No collection copies pinned pages, but a small heap cannot afford the holes between them.</summary>
+    private bool Pins => _mostFreeBytes >= WorthACollection;
 
     /// <summary>All its items are the default.</summary>
-    public static T[] Rent()
+    public T[] Rent()
     {
-        lock (Free)
+        lock (_free)
         {
-            if (Free is [.., var page])
+            if (_free is [.., var page])
             {
-                Free.RemoveAt(Free.Count - 1);
-                s_unused = Math.Min(s_unused, Free.Count);
+                _free.RemoveAt(_free.Count - 1);
+                _unused = Math.Min(_unused, _free.Count);
                 return page;
             }
         }
 
-        return GC.AllocateArray<T>(PageItems, pinned: true);
+        return GC.AllocateArray<T>(PageItems, Pins);
     }
 
-    public static void Return(T[] page)
+    public void Return(T[] page)
     {
         Array.Clear(page);
-        lock (Free)
+        lock (_free)
         {
-            Free.Add(page);
-            if (!s_isTrimDue)
+            if (_free.Count * PageBytes >= _mostFreeBytes)
+            {
+                return;
+            }
+
+            _free.Add(page);
+            if (!_isTrimDue)
             {
                 ScheduleTrim();
             }
         }
     }
 
-    private static void ScheduleTrim() =>
-        s_isTrimDue = Free.Count > 0 && Trimming.Change(Patience, Timeout.InfiniteTimeSpan);
+    private void ScheduleTrim() => _isTrimDue = _free.Count > 0 && _trimming.Change(Patience, Timeout.InfiniteTimeSpan);
 
-    private static void Trim()
+    private void Trim()
     {
         long bytes;
-        lock (Free)
+        lock (_free)
         {
-            bytes = (long)s_unused * PageItems * Unsafe.SizeOf<T>();
-            Free.RemoveRange(0, s_unused);
-            s_unused = Free.Count;
+            bytes = _unused * PageBytes;
+            _free.RemoveRange(0, _unused);
+            _unused = _free.Count;
             ScheduleTrim();
         }
 

@@ -41,7 +41,7 @@ internal struct PagedRows<T>(int width)
         var smaller = _pages[place] ?? [];
         var bytes = (items - smaller.Length) * Unsafe.SizeOf<T>();
         memory?.Take(bytes);
-        _pages[place] = isPooled ? PagePool<T>.Rent() : new T[items];
+        _pages[place] = isPooled ? PagePool<T>.Shared.Rent() : new T[items];
         smaller.CopyTo(_pages[place], 0);
         (Capacity, Bytes) = ((place << _pageBits) + (int)rows, Bytes + bytes);
     }
@@ -62,7 +62,7 @@ internal struct PagedRows<T>(int width)
         {
             if (page?.Length == PageItems)
             {
-                PagePool<T>.Return(page);
+                PagePool<T>.Shared.Return(page);
             }
         }
 

@@ -100,10 +100,10 @@ public sealed class WorkingMemoryTests
 
     [Theory]
     [InlineData(0, 0, 384)]
-    [InlineData(200, 0, 352)]
-    [InlineData(200, 80, 262)]
-    [InlineData(432, 48, 66)]
-    [InlineData(48, 304, 162)]
+    [InlineData(200, 0, 304)]
+    [InlineData(200, 80, 214)]
+    [InlineData(432, 48, 64)]
+    [InlineData(48, 304, 114)]
     [InlineData(500, 48, 64)]
     public void Work_has_what_keys_and_the_catalog_leave_of_768_mib(long keys, long catalog, long working) =>
         Assert.Equal(working * MiB, new MemoryBudget(768 * MiB, 432 * MiB).WorkingBytes(keys * MiB, catalog * MiB));
