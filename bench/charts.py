@@ -39,7 +39,7 @@ CHARTS = (
     Chart("images/bench-failover.svg", "Median pause of writes in ms, by the primary's fault (shorter is better)",
           ("Trefoil", "Valkey with Sentinel", "etcd")),
     Chart("images/bench-points.svg", "Thousand points written per second (longer is better)",
-          ("Trefoil, three nodes", "InfluxDB, one", "VictoriaMetrics, one")),
+          ("Trefoil, three nodes", "InfluxDB, one", "VictoriaMetrics, one", "VictoriaMetrics, three")),
 )
 
 

@@ -65,7 +65,7 @@ internal sealed class WorkingMemory
     /// <summary>A share for the bodies of one port. It leaves as much again for parsing them.</summary>
     public MemoryShare ForBodies(long most) => new(() => Math.Min(most, Requests.Limit / 2), Requests);
 
-    /// <summary>A share for what requests for claims read and answer. Slow readers leave room for small answers.</summary>
+    /// <summary>A share for reads of claims and their answers. Slow readers leave room for small ones.</summary>
     public MemoryShare ForClaimReads() => new(() => Requests.Limit / 4 * 3, Requests) { FavorsSmall = true };
 
     /// <summary>A share for queries. They may run for minutes, so they always leave some room for writes.</summary>

@@ -12,7 +12,7 @@ namespace Trefoil.Assertions.Http;
 internal sealed class FeedRoute(AssertionService service, AssertionCluster cluster, EventStreams streams)
 {
     /// <summary>Something is sent this often: proxies close what is silent, and a client that is gone is noticed.</summary>
-    /// <summary>While a client is slow, a page is also in a buffer and in the server, and the peers' next ones wait.</summary>
+    /// <summary>A slow client's page is also in a buffer and in the server, and the peers' next ones wait.</summary>
     private const int CopiesOfPage = 6;
 
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(15);

@@ -34,9 +34,10 @@ internal sealed class RequestMemory(MemoryShare share)
         }
         else if (!share.TryTake(more))
         {
+            var freeMib = Math.Max(0, share.Free + _taken) >> 20;
             throw new InsufficientMemoryException(
                 $"this read needs more than {_used >> 20} MiB, and of the {share.Limit >> 20} MiB for reads of claims "
-                + $"{Math.Max(0, share.Free + _taken) >> 20} are free: retry, ask for less, or give the node more memory");
+                + $"{freeMib} are free: retry, ask for less, or give the node more memory");
         }
 
         _taken += more;

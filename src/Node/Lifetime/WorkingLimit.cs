@@ -2,7 +2,7 @@ using Trefoil.KeyValue.Engine.Memory;
 
 namespace Trefoil.Node.Lifetime;
 
-/// <summary>The size of a node's working memory, which follows its keys, their clients and its catalog. Any thread.</summary>
+/// <summary>The size of the working memory, which follows the keys, their clients and the catalog. Any thread.</summary>
 /// <remarks>Every request asks for it, and adding up the keys' memory is slow, so it may be a moment old.</remarks>
 internal sealed class WorkingLimit(Func<long> catalogBytes, Func<long> clientBytes, TimeProvider time)
 {
