@@ -28,9 +28,10 @@ public sealed class MemoryFloodTests
         : _flooding.Elapsed < Duration || _flooding.Elapsed < _lastNews + WhileFull;
 
     [Theory]
-    [InlineData(1, 5000)]
-    [InlineData(3, 20_000)]
-    public async Task No_node_ends_and_all_start_again(int textWriters, int textsPerWrite)
+    [InlineData(1, 5000, false)]
+    [InlineData(3, 20_000, false)]
+    [InlineData(3, 10_000, true)]
+    public async Task No_node_ends_and_all_start_again(int textWriters, int textsPerWrite, bool keysFillFirst)
     {
         using var nodes = new SeededNodes("start", 3, seeds: 3);
         nodes.All.ForEach(node => node.Variables["DOTNET_GCHeapHardLimit"] = "0x30000000");
@@ -42,6 +43,10 @@ public sealed class MemoryFloodTests
         Assert.Equal(204, await WriteAsync(nodes.All[0], ["known v=1 1"]));
         Assert.Equal(204, await WriteTextsAsync(nodes.All[0], turn: 0, textsPerWrite));
         await PostLongClaimsAsync(nodes.All[0]);
+        for (var turn = -1; keysFillFirst && _seen.IsEmpty; turn--)
+        {
+            await SetAsync(nodes.All[0], turn);
+        }
 
         _flooding.Start();
         Func<SeededNode, int, Task>[] floods =
@@ -101,7 +106,7 @@ public sealed class MemoryFloodTests
         using var client = new HttpClient();
         using var answer = await client.GetAsync(
             new Uri($"{node.Api}/v1/query?prefix=long&lens=all&limit=1000"), HttpCompletionOption.ResponseHeadersRead);
-        await Task.Delay(TimeSpan.FromSeconds(3));
+        await Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System);
     }
 
     private void See(string outcome, bool hasHappened)
