@@ -12,6 +12,8 @@ namespace Trefoil.Cluster.Machines;
 [Trait(Soak.Trait, Soak.Only)]
 public sealed class MemoryFloodTests
 {
+    private const int RequestsWhileUnread = 100;
+
     private static readonly TimeSpan Duration = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan LongestFilling = TimeSpan.FromMinutes(8), WhileFull = TimeSpan.FromMinutes(1);
     private static readonly string[] Outcomes =
@@ -21,6 +23,7 @@ public sealed class MemoryFloodTests
     private readonly ConcurrentDictionary<string, bool> _seen = [];
     private readonly Stopwatch _flooding = new();
     private TimeSpan _lastNews;
+    private int _endedRequests;
 
     /// <summary>A slow machine takes longer to fill the nodes, and they must be flooded while they are full.</summary>
     private bool GoesOn => _seen.Count < Outcomes.Length
@@ -85,6 +88,7 @@ public sealed class MemoryFloodTests
                 // Under overload a request may fail in any way.
                 await request(nodes.All[turn % 3], turn).ConfigureAwait(
                     ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                Interlocked.Increment(ref _endedRequests);
             }
         }
     }
@@ -100,13 +104,16 @@ public sealed class MemoryFloodTests
         Assert.Equal(200, status);
     }
 
-    /// <summary>Asks for 20 MB, and leaves without reading them.</summary>
-    private static async Task ReadClaimsSlowlyAsync(SeededNode node, int turn)
+    /// <summary>Asks for 20 MB, lets other clients go on, and leaves without reading them.</summary>
+    private async Task ReadClaimsSlowlyAsync(SeededNode node, int turn)
     {
         using var client = new HttpClient();
         using var answer = await client.GetAsync(
             new Uri($"{node.Api}/v1/query?prefix=long&lens=all&limit=1000"), HttpCompletionOption.ResponseHeadersRead);
-        await Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System);
+        var until = Volatile.Read(ref _endedRequests) + RequestsWhileUnread;
+        await Eventually.See(
+            "requests of other clients", $"{until}", () => Task.FromResult(Volatile.Read(ref _endedRequests)),
+            ended => ended >= until || !GoesOn, Deadline);
     }
 
     private void See(string outcome, bool hasHappened)
