@@ -11,10 +11,10 @@ namespace Trefoil.Assertions.Http;
 /// <remarks>A client that takes nothing is closed by Kestrel's least rate.</remarks>
 internal sealed class FeedRoute(AssertionService service, AssertionCluster cluster, EventStreams streams)
 {
-    /// <summary>Something is sent this often: proxies close what is silent, and a client that is gone is noticed.</summary>
     /// <summary>A slow client's page is also in a buffer and in the server, and the peers' next ones wait.</summary>
     private const int CopiesOfPage = 6;
 
+    /// <summary>Something is sent this often: proxies close what is silent, and a client that is gone is noticed.</summary>
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(15);
 
     private readonly PrefixArrivals _listed = new();
