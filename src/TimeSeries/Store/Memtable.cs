@@ -117,7 +117,8 @@ internal sealed class Memtable(FlushSpace space)
             space.Pages.Return(page);
         }
 
-        (_pages, _series) = ([], null);
+        (_pages, _series, _shapes) = ([], null, []);
+        _owners.Clear();
         Removals.Clear();
     }
 

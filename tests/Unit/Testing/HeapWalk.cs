@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace Trefoil.Unit.Testing;
 
@@ -9,7 +10,7 @@ internal static class HeapWalk
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     /// <summary>The objects that can be reached from one, through those that <paramref name="follows"/> accepts.</summary>
-    public static int Count(object root, Func<object, bool> follows)
+    public static IReadOnlyCollection<object> From(object root, Func<object, bool> follows)
     {
         var seen = new HashSet<object>(ReferenceEqualityComparer.Instance);
         for (var pending = new Stack<object>([root]); pending.TryPop(out var next);)
@@ -20,8 +21,24 @@ internal static class HeapWalk
             }
         }
 
-        return seen.Count;
+        return seen;
     }
+
+    /// <summary>What the heap takes for these objects. Each is measured by allocating its like on this thread.</summary>
+    public static long BytesOf(IEnumerable<object> objects) => objects.Sum(found =>
+    {
+        AllocateLike(found); // The first time, the runtime also fills its caches.
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        GC.KeepAlive(AllocateLike(found));
+        return GC.GetAllocatedBytesForCurrentThread() - before;
+    });
+
+    private static object AllocateLike(object found) => found switch
+    {
+        string text => new string(' ', text.Length),
+        Array array => Array.CreateInstanceFromArrayType(array.GetType(), array.Length),
+        _ => RuntimeHelpers.GetUninitializedObject(found.GetType()),
+    };
 
     private static IEnumerable<object?> PartsOf(object whole)
     {

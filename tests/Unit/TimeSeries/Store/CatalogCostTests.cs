@@ -10,7 +10,6 @@ using Xunit;
 namespace Trefoil.Unit.TimeSeries.Store;
 
 /// <summary>What a catalog counts is what it takes of the heap.</summary>
-[Collection(nameof(Exclusive))]
 public sealed class CatalogCostTests
 {
     private const int FewItems = 2000;
@@ -87,15 +86,18 @@ public sealed class CatalogCostTests
     public void A_hundred_thousand_add_few_objects(string pattern, int most)
     {
         using var world = Started();
-        var before = CountObjects();
+        var before = ObjectsOf(world.Store.Memory).Count;
 
         Fill(world, n => string.Format(null, pattern, n / 300, n % 300), 100_000);
         world.Seal();
 
-        Assert.InRange(CountObjects() - before, 100, most);
-
-        int CountObjects() => HeapWalk.Count(world.Store.Memory, found => found is not (IOrderedReader or Delegate));
+        Assert.InRange(ObjectsOf(world.Store.Memory).Count - before, 100, most);
+        Assert.Empty(ObjectsOf(world.Store).OfType<RowShape>());
     }
+
+    /// <summary>The heap of the whole process is no measure, since a collection also frees what other tests left.</summary>
+    private static IReadOnlyCollection<object> ObjectsOf(object root) =>
+        HeapWalk.From(root, found => found is not (IOrderedReader or Delegate));
 
     private static SeriesWorld Started()
     {
@@ -118,10 +120,7 @@ public sealed class CatalogCostTests
         var (reserved, before) = (Fill(world, point, count), world.Store.Memory.Used);
         world.Restart(cleanly: true);
         Assert.Equal(before, world.Store.Memory.Used);
-        var full = GC.GetTotalMemory(forceFullCollection: true);
-        world.Store.Dispose();
-        world.Forget();
-        return (reserved, before, full - GC.GetTotalMemory(forceFullCollection: true));
+        return (reserved, before, HeapWalk.BytesOf(ObjectsOf(world.Store)));
     }
 
     /// <summary>Writes as a coordinator does, and returns what it would have reserved.</summary>
