@@ -25,6 +25,9 @@ internal sealed class EpollLoop : IDisposable
     private const int Asleep = 1;
     private const int AwaitsLog = 2;
 
+    /// <summary>After so many flushes, a round leaves backlogs of messages to the next, and polls its clients.</summary>
+    private const int MaxFlushes = 256;
+
     private readonly KeyValueServer _server;
     private readonly int _index;
     private readonly EpollAcceptor? _acceptor;
@@ -82,6 +85,8 @@ internal sealed class EpollLoop : IDisposable
     public RelayDialer DialRelay { get; }
 
     public MuxAcceptor Muxes { get; }
+
+    private bool HasPosts => !_posted.IsEmpty || !_afterRound.IsEmpty;
 
     private IEnumerable<EpollConnection> Clients => _connections.OfType<EpollConnection>().Concat(Muxes.Clients);
 
@@ -365,8 +370,7 @@ internal sealed class EpollLoop : IDisposable
         var hasUncommitted = _server.Store.Log is { IsFollowing: false } log && log.CommittedLsn != log.LastLsn;
         var awaitsLog = _held.Count > 0 || (_acceptor is not null && (hasUncommitted || _server.Member.Messages.Any));
         Interlocked.Exchange(ref _sleep, awaitsLog ? AwaitsLog : Asleep);
-        var hasPosts = !_posted.IsEmpty || !_afterRound.IsEmpty || _postponed.Count > 0;
-        var hasWork = hasPosts || (awaitsLog && Volatile.Read(ref _released) != 0);
+        var hasWork = HasPosts || _postponed.Count > 0 || (awaitsLog && Volatile.Read(ref _released) != 0);
         _held.Lend();
         var ready = _epoll.Wait(hasWork ? 0 : timeoutMs);
         _held.Reclaim();
@@ -505,7 +509,7 @@ internal sealed class EpollLoop : IDisposable
 
     private void FinishRound()
     {
-        // Sending replies may resume held-back input, which may post again, so repeat until nothing is left.
+        // Sending replies may resume held-back input, which may post again, so repeat.
         Unhold();
         if (_postponed.Count > 0 && !Loan.IsBorrowed)
         {
@@ -513,7 +517,8 @@ internal sealed class EpollLoop : IDisposable
             _postponed.Clear();
         }
 
-        while (_dirty.Count > 0 || !_posted.IsEmpty || !_afterRound.IsEmpty)
+        var flushes = 0;
+        while (_dirty.Count > 0 || (HasPosts && (flushes < MaxFlushes || _stopping)))
         {
             while (_afterRound.TryDequeue(out var action))
             {
@@ -539,6 +544,7 @@ internal sealed class EpollLoop : IDisposable
                 Guarded(_dirty[i], 0, static (connection, _) => connection.Flush());
             }
 
+            flushes += _dirty.Count;
             _dirty.Clear();
             Muxes.Flush();
         }
