@@ -155,9 +155,10 @@ internal sealed class AssertionApi : IDisposable, IHttpApi
         }
         catch (InsufficientMemoryException lack) when (exchange.Memory.MayRefuse && !context.Response.HasStarted)
         {
+            var code = exchange.Memory.CanEverFit ? ProblemCodes.Busy : RefusalCodes.TooManyClaims;
             exchange.Memory.Release();
             context.Response.Headers.ETag = default;
-            await exchange.RefuseAsync(ProblemCodes.Busy, lack.Message);
+            await exchange.RefuseAsync(code, lack.Message);
         }
         finally
         {

@@ -17,6 +17,9 @@ internal sealed class FeedRoute(AssertionService service, AssertionCluster clust
     /// <summary>Something is sent this often: proxies close what is silent, and a client that is gone is noticed.</summary>
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(15);
 
+    private static readonly byte[] LacksMemory =
+        [.. ": the node's memory is taken by other reads: reconnect with the last id\n\n"u8];
+
     private readonly PrefixArrivals _listed = new();
 
     public async Task FollowAsync(Exchange exchange)
@@ -114,9 +117,11 @@ internal sealed class FeedRoute(AssertionService service, AssertionCluster clust
 
             if (events.WrittenCount > 0)
             {
-                using var held = exchange.Memory.Share.TryLease((long)CopiesOfPage * events.WrittenCount);
+                var bytes = (long)CopiesOfPage * events.WrittenCount;
+                using var held = exchange.Memory.Share.TryLeaseOrOnly(bytes);
                 if (held is null)
                 {
+                    await body.WriteAsync(LacksMemory, ended);
                     return;
                 }
 

@@ -17,6 +17,12 @@ internal sealed class RequestMemory(MemoryShare share)
     /// <summary>Only a read may be refused midway. Other requests are counted beyond the limit.</summary>
     public bool MayRefuse { get; set; }
 
+    /// <summary>Whether a retry could help a request that was refused.</summary>
+    public bool CanEverFit => share.CanEverHold(Wanted);
+
+    /// <summary>An eighth more than is used, so that the share is seldom asked.</summary>
+    private long Wanted => _used + (_used / 8);
+
     /// <summary>Counts so many more bytes.</summary>
     /// <exception cref="InsufficientMemoryException">They do not fit, and the request may be refused.</exception>
     public void Hold(long bytes)
@@ -27,7 +33,7 @@ internal sealed class RequestMemory(MemoryShare share)
             return;
         }
 
-        var more = _used - _taken + (_used / 8);
+        var more = Wanted - _taken;
         if (!MayRefuse)
         {
             share.Take(more);
@@ -37,7 +43,7 @@ internal sealed class RequestMemory(MemoryShare share)
             var freeMib = Math.Max(0, share.Free + _taken) >> 20;
             throw new InsufficientMemoryException(
                 $"this read needs more than {_used >> 20} MiB, and of the {share.Limit >> 20} MiB for reads of claims "
-                + $"{freeMib} are free: retry, ask for less, or give the node more memory");
+                + $"{freeMib} are free: {(CanEverFit ? "retry, " : "")}ask for less, or give the node more memory");
         }
 
         _taken += more;

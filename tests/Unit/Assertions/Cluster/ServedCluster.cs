@@ -55,7 +55,9 @@ internal sealed class ServedCluster : IAsyncDisposable
     public Action? Storing { get; set; }
 
     /// <summary>What the requests of all nodes read and answer.</summary>
-    public Trefoil.Http.MemoryShare Answers { get; } = new(1L << 40);
+    public Trefoil.Http.MemoryShare Answers => field ??= new(() => AnswerBytes);
+
+    public long AnswerBytes { get; set; } = 1L << 40;
 
     /// <summary>Sent with each request. The first ones wait for the JIT, while other tests use the cores.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromMinutes(1);

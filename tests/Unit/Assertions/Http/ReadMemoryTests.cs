@@ -16,16 +16,18 @@ namespace Trefoil.Unit.Assertions.Http;
 public sealed class ReadMemoryTests
 {
     private const string Large = "/v1/query?prefix=s&lens=all&limit=1000";
+    private const string Feed = "/v1/feed?position=start&follow=false";
+
+    private static readonly string Batch = string.Join('\n', Enumerable.Range(0, 1000).Select(n =>
+        $$"""{"subject":"s/{{n}}","predicate":"is","object":{"Text":"x"},"confidence":1}"""));
 
     [Fact]
     public async Task Without_memory_large_reads_are_refused_and_small_ones_and_writes_go_on()
     {
         await using var cluster = await ServedCluster.StartAsync(new RangeCluster(1));
-        var batch = string.Join('\n', Enumerable.Range(0, 1000).Select(n =>
-            $$"""{"subject":"s/{{n}}","predicate":"is","object":{"Text":"x"},"confidence":1}"""));
         using (cluster.Answers.Lease(cluster.Answers.Limit))
         {
-            Assert.Equal(HttpStatusCode.OK, (await cluster.AskAsync(1, "/v1/assertions:batch", batch)).Status);
+            Assert.Equal(HttpStatusCode.OK, (await cluster.AskAsync(1, "/v1/assertions:batch", Batch)).Status);
             Assert.Equal(HttpStatusCode.OK, (await cluster.AskAsync(1, "/v1/query?subject=s/1")).Status);
 
             var (status, body) = await cluster.AskAsync(1, Large);
@@ -35,6 +37,34 @@ public sealed class ReadMemoryTests
 
         Assert.Equal(HttpStatusCode.OK, (await cluster.AskAsync(1, Large)).Status);
         await Eventually.True("all is given back", () => cluster.Answers.Taken == 0, TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
+    public async Task A_read_that_can_never_fit_is_not_to_be_retried()
+    {
+        await using var cluster = await ServedCluster.StartAsync(new RangeCluster(1));
+        await cluster.AskAsync(1, "/v1/assertions:batch", Batch);
+        cluster.AnswerBytes = 100_000;
+
+        var (status, body) = await cluster.AskAsync(1, Large);
+
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, status);
+        Assert.Contains("are free: ask for less, or give the node more memory", body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_feed_says_why_it_ends_and_goes_on_when_it_is_the_only_read()
+    {
+        await using var cluster = await ServedCluster.StartAsync(new RangeCluster(1));
+        await cluster.AskAsync(1, "/v1/assertions:batch", Batch);
+        cluster.AnswerBytes = 100_000;
+        await Eventually.True("all is given back", () => cluster.Answers.Taken == 0, TimeSpan.FromSeconds(30));
+        using (cluster.Answers.Lease(1))
+        {
+            Assert.EndsWith("reconnect with the last id\n\n", (await cluster.AskAsync(1, Feed)).Body);
+        }
+
+        Assert.Equal(1000, (await cluster.AskAsync(1, Feed)).Body.Split("event: claim").Length - 1);
     }
 
     [Theory]
