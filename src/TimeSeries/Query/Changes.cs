@@ -6,6 +6,9 @@ namespace Trefoil.TimeSeries.Query;
 /// <summary>What a statement that changes something asks of the store.</summary>
 internal static class Changes
 {
+    /// <summary>No timeout can end a deletion, since all nodes must apply it. So its cost has a limit.</summary>
+    private const int MaxComparisons = 1000;
+
     public static StoreChange Of(Statement statement, SchemaQueries schema, long nowNs)
     {
         switch (statement)
@@ -35,6 +38,13 @@ internal static class Changes
         }
 
         var series = SeriesSelector.Of(delete.Sources, condition);
+        var patterns = delete.Sources.Count(source => source is Source.Measurement { Pattern: not null });
+        if (patterns + (series.Where?.Comparisons ?? 0) > MaxComparisons)
+        {
+            throw new QueryFailure($"a deletion may have {MaxComparisons} patterns and comparisons, of which a list of "
+                + "values of one tag is one: delete in parts");
+        }
+
         if (SeriesSelector.TryParse(series.Text) is null)
         {
             throw new QueryFailure("the deletion is too long or too deeply nested to be stored: delete in parts");

@@ -43,6 +43,8 @@ internal abstract record TagPredicate
     public sealed record Not(TagPredicate Inner) : TagPredicate
     {
         internal override bool Holds(Series series) => !Inner.Holds(series);
+
+        internal override int Comparisons => Inner.Comparisons;
     }
 
     /// <summary>Both hold.</summary>
@@ -51,6 +53,8 @@ internal abstract record TagPredicate
         internal override IEnumerable<Tag> Required => Left.Required.Concat(Right.Required);
 
         internal override bool Holds(Series series) => Left.Holds(series) && Right.Holds(series);
+
+        internal override int Comparisons => Left.Comparisons + Right.Comparisons;
 
         internal override SeriesList Narrow(TagIndex index)
         {
@@ -63,6 +67,8 @@ internal abstract record TagPredicate
     public sealed record Or(TagPredicate Left, TagPredicate Right) : TagPredicate
     {
         internal override bool Holds(Series series) => Left.Holds(series) || Right.Holds(series);
+
+        internal override int Comparisons => Left.Comparisons + Right.Comparisons;
     }
 
     /// <summary>A pattern of a query is found in the tag's value.</summary>
@@ -79,6 +85,9 @@ internal abstract record TagPredicate
 
     /// <summary>Tags that every series has that is meant.</summary>
     internal virtual IEnumerable<Tag> Required => [];
+
+    /// <summary>The most comparisons that <see cref="Holds"/> makes for one series.</summary>
+    internal virtual int Comparisons => 1;
 
     /// <summary>Whether the series is meant. One thread at a time: patterns remember what they were asked.</summary>
     internal abstract bool Holds(Series series);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Trefoil.Http;
 using Trefoil.Node.Configuration;
 using Trefoil.Node.TimeSeries;
 using Trefoil.Primitives;
@@ -82,6 +83,8 @@ internal sealed class PointCluster : IAsyncDisposable
     public void SetClock(int node, long ms) => _members[node].Observe(new(ms, 0, NodeId.None));
 
     public TimeSeriesService Service(int node) => _members[node].Service;
+
+    public WorkingMemory Memory(int node) => _members[node].Memory;
 
     public WriteCoordinator Coordinator(int node) => _members[node].Replication.Coordinator;
 
@@ -181,7 +184,7 @@ internal sealed class PointCluster : IAsyncDisposable
                 new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = Placement },
                 new FakePointHost());
             Service = new TimeSeriesService(
-                opened.Store, new FakePointHost(), Read, TimeProvider.System, new QueryLimits(), error => throw error,
+                opened.Store, new FakePointHost { Memory = Memory }, Read, TimeProvider.System, new QueryLimits(), error => throw error,
                 OneNode.Links(TimeProvider.System) with { Barriers = barriers, Schema = _peers });
             Service.Queries.Sink = (database, policy, batch) =>
                 Replication.Coordinator.Write(database, policy, batch, level: null, Timeout.InfiniteTimeSpan).Done;
@@ -195,6 +198,8 @@ internal sealed class PointCluster : IAsyncDisposable
         public TimeSeriesService Service { get; }
 
         public RpcClient Calls { get; } = RpcWorld.NewClient();
+
+        public WorkingMemory Memory { get; } = new(() => 1L << 40);
 
         public SchemaAnswers Agreed { get; }
 

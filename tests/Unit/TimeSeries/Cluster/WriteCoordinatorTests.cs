@@ -32,6 +32,21 @@ public sealed class WriteCoordinatorTests
     }
 
     [Fact]
+    public async Task Nothing_is_stored_while_an_owner_is_too_busy_to_check_new_series()
+    {
+        await using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 1);
+        string[] points = [.. Enumerable.Range(0, 20).Select(i => $"m,host=h{i} v=1 1")];
+
+        using (cluster.Memory(1).TryHoldCopy(cluster.Memory(1).All.Limit))
+        {
+            Assert.IsType<WriteResult.Full>(await cluster.WriteAsync(0, null, points));
+            Assert.Equal("", cluster.Show(0) + cluster.Show(1));
+        }
+
+        Assert.Equal(20, Assert.IsType<WriteResult.Stored>(await cluster.WriteAsync(0, null, points)).Written);
+    }
+
+    [Fact]
     public async Task A_later_write_wins_although_its_coordinators_clock_is_behind()
     {
         await using var cluster = await PointCluster.StartAsync(nodes: 2, copies: 1);
