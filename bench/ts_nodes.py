@@ -73,8 +73,8 @@ def rate(server: Server) -> float:
     return requests_per_second(f"http://127.0.0.1:{server.port}/query?db=bench&epoch=ns&q={urllib.parse.quote(NEWEST)}")
 
 
-def requests_per_second(address: str) -> float:
-    report = subprocess.run(["wrk", "-t1", f"-c{RATE_CLIENTS}", f"-d{RATE_SECONDS}s", address],
+def requests_per_second(address: str, *flags: str) -> float:
+    report = subprocess.run(["wrk", "-t1", f"-c{RATE_CLIENTS}", f"-d{RATE_SECONDS}s", *flags, address],
                             capture_output=True, text=True, check=True).stdout
     if "Non-2xx" in report or "errors" in report:
         sys.exit(f"{address}: {report}")

@@ -1,0 +1,163 @@
+"""Claims on three default nodes, beside a table in three copies of PostgreSQL.
+
+Both sync two copies before they answer, and get the same claims in batches over four connections. Each subject has ten
+claims, which arrive far apart. The table has a hash as its primary key, and indexes on (subject, predicate, time) and
+on time. CPU time includes the work that follows the last write: Trefoil's index of conflicts and its compactions, and
+PostgreSQL's VACUUM and checkpoint. A read gets the newest claim of each predicate of a random subject.
+"""
+import hashlib
+import json
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from argparse import ArgumentParser, Namespace
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict
+from pathlib import Path
+
+from kv import positive, without_paths
+from kv_report import Row, Runs, interleaved, medians, show
+from postgres import Postgres, three_copies
+from sizing import BATCH, LAUNCHED, Figures, Node, cluster, wait
+from ts import beside
+from ts_nodes import RATE_CLIENTS, RATE_SECONDS, requests_per_second
+
+CLAIMS_EACH, CONNECTIONS, READ_ROUNDS = 10, 4, 5
+FIRST_SUBJECT = 10_000_000  # All subjects then have the same length.
+QUIET_SECONDS, QUIET_CPU_SECONDS, LONGEST_SETTLING = 8, 1, 3600
+MOST_BYTES = 150
+
+LINE = (b'{"subject":"drug/d%d/safety","predicate":"causes","object":{"Text":"effect number %d"},"confidence":0.%d,'
+        b'"sourceClass":%d,"sourceUri":"https://example.org/study/%09d"}')
+ROW = b"('\\x%s','drug/d%d/safety','causes','effect number %d',0.%d,%d,'https://example.org/study/%09d')"
+INSERT = b"INSERT INTO claims VALUES %s ON CONFLICT DO NOTHING;\n"
+TABLE = b"""
+CREATE TABLE claims (
+    id bytea PRIMARY KEY, subject text, predicate text, object text, confidence real, source_class smallint,
+    source_uri text, time timestamptz DEFAULT clock_timestamp());
+CREATE INDEX ON claims (subject, predicate, time);
+CREATE INDEX ON claims (time);
+"""
+SELECT = """\\set n random({first}, {last})
+SELECT DISTINCT ON (predicate) * FROM claims WHERE subject = 'drug/d' || :n || '/safety'
+ORDER BY predicate DESC, time DESC;
+"""
+RANDOM_READS = """
+request = function() return wrk.format(nil, "/v1/query?subject=drug/d" .. math.random({first}, {last}) .. "/safety") end
+"""
+
+
+def batches(options: Namespace) -> tuple[list[bytes], list[bytes]]:
+    """The same claims as JSON lines and as statements."""
+    subjects, bodies, statements = options.claims // CLAIMS_EACH, [], []
+    for first in range(0, options.claims, BATCH):
+        claims = [(FIRST_SUBJECT + n % subjects, (n % subjects + (0 if options.agree else n // subjects)) % 7,
+                   50 + n % 50, n % 6, n) for n in range(first, first + BATCH)]
+        bodies.append(b"\n".join(LINE % claim for claim in claims))
+        statements.append(INSERT % b",".join(
+            ROW % (hashlib.sha256(LINE % claim).hexdigest().encode(), *claim) for claim in claims))
+    return bodies, statements
+
+
+def writes_per_second(write: Callable[[list[bytes]], object], parts: list[bytes]) -> float:
+    began = time.perf_counter()
+    with ThreadPoolExecutor(CONNECTIONS) as clients:
+        list(clients.map(write, [parts[client::CONNECTIONS] for client in range(CONNECTIONS)]))
+    return len(parts) * BATCH / (time.perf_counter() - began)
+
+
+def settled(cpu_seconds: Callable[[], float]) -> float:
+    """The CPU time of some servers at the end of their first quiet period."""
+    readings: list[float] = []
+
+    def is_quiet() -> bool:
+        readings.append(cpu_seconds())
+        return len(readings) > QUIET_SECONDS and readings[-1] - readings[-1 - QUIET_SECONDS] < QUIET_CPU_SECONDS
+
+    wait("the end of the background work", is_quiet, LONGEST_SETTLING, pause=1)
+    return readings[-1]
+
+
+def load_trefoil(nodes: list[Node], bodies: list[bytes]) -> Figures:
+    def cpu_seconds() -> float:
+        return sum(node.cpu_seconds() for node in nodes)
+
+    def write(own: list[bytes]) -> None:
+        for body in own:
+            if (answer := nodes[0].post("api", "/v1/assertions:batch", body)).count(b'"id"') != BATCH:
+                sys.exit(f"claims were refused: {answer[:300]!r}")
+
+    before, claims = cpu_seconds(), len(bodies) * BATCH
+    figures = {"rate": writes_per_second(write, bodies), "cpu": (settled(cpu_seconds) - before) / claims}
+    if any(b"trefoil_assertions_claims %d\n" % claims not in node.call("api", "/metrics")[1] for node in nodes):
+        sys.exit("a node lacks claims")
+    return figures | {"disk": max(node.disk("db/assertions") for node in nodes) / claims}
+
+
+def load_postgres(server: Postgres, statements: list[bytes]) -> Figures:
+    server.ask(TABLE)
+    before, claims = server.cpu_seconds(), len(statements) * BATCH
+    rate = writes_per_second(lambda own: server.ask(b"".join(own)), statements)
+    server.ask(b"VACUUM ANALYZE claims; CHECKPOINT;")
+    figures = {"rate": rate, "cpu": (settled(server.cpu_seconds) - before) / claims}
+    if server.ask(b"SELECT count(*) FROM claims") != str(claims):
+        sys.exit("PostgreSQL lacks claims")
+    return figures | {"disk": int(server.ask(b"SELECT pg_total_relation_size('claims')")) / claims}
+
+
+def read(nodes: list[Node], server: Postgres, subjects: int) -> Runs:
+    span = {"first": FIRST_SUBJECT, "last": FIRST_SUBJECT + subjects - 1}
+    if b"effect number" not in nodes[0].call("api", f"/v1/query?subject=drug/d{span['last']}/safety")[1]:
+        sys.exit("a read has found no claim")
+    with tempfile.NamedTemporaryFile("w", suffix=".lua") as script:
+        print(RANDOM_READS.format_map(span), file=script, flush=True)
+        address = f"http://127.0.0.1:{nodes[0].ports['api']}"
+        clients: dict[str, Callable[[], float]] = {
+            "trefoil": lambda: requests_per_second(address, "--script", script.name),
+            "postgres": lambda: server.rate(SELECT.format_map(span), RATE_CLIENTS, RATE_SECONDS),
+        }
+        runs: Runs = {name: [] for name in clients}
+        for turn in range(READ_ROUNDS):
+            for name in interleaved(list(clients), turn):
+                runs[name].append({"rate": clients[name]()})
+    return runs
+
+
+def measure(options: Namespace) -> list[Row]:
+    bodies, statements = batches(options)
+    with three_copies() as server, cluster(options.program) as nodes:
+        loads = {"trefoil": [load_trefoil(nodes, bodies)], "postgres": [load_postgres(server, statements)]}
+        reads = read(nodes, server, options.claims // CLAIMS_EACH)
+    disk = medians(loads, "disk")
+    return [
+        beside("postgres", "claims written per second", medians(loads, "rate"), least=1.5),
+        beside("postgres", "CPU for a claim on all copies, microseconds", medians(loads, "cpu", 1e-6), most=1),
+        beside("postgres", f"reads by subject per second, {RATE_CLIENTS} clients", medians(reads, "rate"), least=0.7),
+        Row("disk for one copy of a claim, bytes", disk, disk["trefoil"] / disk["postgres"], f"<= {MOST_BYTES}",
+            disk["trefoil"] <= MOST_BYTES),
+    ]
+
+
+def main() -> None:
+    parser = ArgumentParser(prog="./build.sh bench claims-peers", description=__doc__)
+    parser.add_argument("claims", nargs="?", type=positive, default=400_000, help=f"a multiple of {BATCH} (400000)")
+    parser.add_argument("--agree", action="store_true", help="the claims of a subject agree, instead of conflicting")
+    parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
+    options = parser.parse_args()
+    if options.claims % BATCH:
+        parser.error(f"claims must be a multiple of {BATCH}")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stops the servers, as Ctrl-C does.
+    if options.program == LAUNCHED:
+        subprocess.run(["./trefoil", "--version"], stdout=subprocess.DEVNULL, check=True)  # Builds on first use.
+    rows = measure(options)
+    show(f"{options.claims} claims that {'agree' if options.agree else 'conflict'}", rows)
+    path = Path(time.strftime("bench/results/claims-peers-%Y%m%d-%H%M%S.json"))
+    path.write_text(json.dumps({"options": without_paths(options), "rows": list(map(asdict, rows))}, indent=1) + "\n")
+    print(f"raw numbers in {path}")
+
+
+if __name__ == "__main__":
+    main()
