@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.InteropServices;
 
@@ -6,14 +7,23 @@ namespace Trefoil.Primitives;
 /// <summary>CRC32C (Castagnoli), the checksum of everything on disk and between nodes; one instruction per eight bytes where there is one.</summary>
 internal static class Crc32C
 {
+    /// <summary>From this length on, three parts are worth the cost of joining their checksums.</summary>
+    private const int InterleavedBytes = 32 << 10;
+
     /// <summary>The checksum of <paramref name="bytes"/>; "123456789" gives 0xE3069283 without a salt.</summary>
     public static uint Of(ReadOnlySpan<byte> bytes, uint salt = 0)
     {
+        if (bytes.Length >= InterleavedBytes)
+        {
+            var third = bytes.Length / (3 * sizeof(ulong)) * sizeof(ulong);
+            return Of(bytes[(3 * third)..], OfThirds(bytes, third, salt));
+        }
+
         var crc = ~salt;
         var words = MemoryMarshal.Cast<byte, ulong>(bytes);
         foreach (var word in words)
         {
-            crc = BitOperations.Crc32C(crc, BitConverter.IsLittleEndian ? word : System.Buffers.Binary.BinaryPrimitives.ReverseEndianness(word));
+            crc = Add(crc, word);
         }
 
         foreach (var rest in bytes[(words.Length * sizeof(ulong))..])
@@ -35,6 +45,24 @@ internal static class Crc32C
 
         return first ^ second;
     }
+
+    /// <summary>The instruction takes three cycles, and the processor can begin one in each.</summary>
+    private static uint OfThirds(ReadOnlySpan<byte> bytes, int third, uint salt)
+    {
+        var first = MemoryMarshal.Cast<byte, ulong>(bytes[..third]);
+        var second = MemoryMarshal.Cast<byte, ulong>(bytes.Slice(third, third));
+        var last = MemoryMarshal.Cast<byte, ulong>(bytes.Slice(2 * third, third));
+        var (ofFirst, ofSecond, ofLast) = (~salt, ~0u, ~0u);
+        for (var i = 0; i < first.Length; i++)
+        {
+            (ofFirst, ofSecond, ofLast) = (Add(ofFirst, first[i]), Add(ofSecond, second[i]), Add(ofLast, last[i]));
+        }
+
+        return Concatenate(Concatenate(~ofFirst, ~ofSecond, third), ~ofLast, third);
+    }
+
+    private static uint Add(uint crc, ulong word) =>
+        BitOperations.Crc32C(crc, BitConverter.IsLittleEndian ? word : BinaryPrimitives.ReverseEndianness(word));
 
     private static uint Multiply(uint left, uint right)
     {

@@ -241,6 +241,17 @@ public class WalTests
     [Fact]
     public void The_checksum_is_crc32c() => Assert.Equal(0xE3069283u, Crc32C.Of("123456789"u8));
 
+    [Theory]
+    [InlineData(32_768)]
+    [InlineData(32_791)]
+    [InlineData(1_000_003)]
+    public void A_long_record_has_the_checksum_of_its_short_pieces(int length)
+    {
+        byte[] bytes = [.. Enumerable.Range(0, length).Select(n => (byte)(n * n >> 3))];
+
+        Assert.Equal(bytes.Chunk(1000).Aggregate(7u, (crc, piece) => Crc32C.Of(piece, crc)), Crc32C.Of(bytes, salt: 7));
+    }
+
     [Fact]
     public void The_log_works_on_the_real_disk()
     {
