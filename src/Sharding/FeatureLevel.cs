@@ -69,6 +69,9 @@ internal static class FeatureLevel
     /// <summary>A query with LIMIT asks other nodes only for the first intervals of each series.</summary>
     public const int LimitedWindows = 6;
 
+    /// <summary>The polls of read barriers are frames of the peer transport.</summary>
+    public const int PollFrames = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

@@ -11,8 +11,7 @@ namespace Trefoil.Hosting.Peers;
 /// <summary>Carries sealed frames between processes over TCP: best effort, and in order per connection.</summary>
 /// <remarks>
 /// It uses blocking sockets and a thread per connection, so an exhausted thread pool costs no lease or leadership
-/// (correctness.md, 8). Each connection carries one direction. Bulk traffic has a second one to each peer, so that no
-/// heartbeat waits behind it.
+/// (correctness.md, 8). Each connection carries one direction of one <see cref="PeerLane"/>.
 /// </remarks>
 internal sealed class FrameTransport : IDisposable
 {
@@ -25,8 +24,7 @@ internal sealed class FrameTransport : IDisposable
     private readonly PeerSecurity _security;
     private readonly PacketSeal _seal;
     private readonly Socket _listener;
-    private readonly ConcurrentDictionary<HostPort, PeerLink> _links = new();
-    private readonly ConcurrentDictionary<HostPort, PeerLink> _bulkLinks = new();
+    private readonly ConcurrentDictionary<(HostPort To, PeerLane Lane), PeerLink> _links = new();
     private readonly ConcurrentDictionary<Socket, bool> _inbound = new();
     private readonly ConcurrentDictionary<string, bool> _reported = new(); // at most 256 versions and 256 kinds
     private Func<IFrameReader>? _readers;
@@ -43,6 +41,9 @@ internal sealed class FrameTransport : IDisposable
 
     /// <summary>Called, from a transport thread, when a peer cannot be reached.</summary>
     public Action<HostPort>? Unreachable { get; set; }
+
+    /// <summary>The same, and the only one that is told of failures in <see cref="PeerLane.Polls"/>.</summary>
+    public Action<HostPort>? UnreachableForPolls { get; set; }
 
     /// <summary>Takes over connections that begin with HTTP/2, unread; null closes them.</summary>
     public Action<Socket>? Http2Accepted { get; set; }
@@ -94,11 +95,11 @@ internal sealed class FrameTransport : IDisposable
     }
 
     /// <summary>Sends the frame if the peer can be reached soon, and drops it otherwise.</summary>
-    public void Send(HostPort to, ByteWriter frame, bool isBulk = false)
+    public void Send(HostPort to, ByteWriter frame, PeerLane lane = PeerLane.Control)
     {
         _seal.End(frame, sizeof(uint));
         frame.PatchUInt32(0, (uint)(frame.Length - sizeof(uint)));
-        LinkTo(to, isBulk ? _bulkLinks : _links).Send(frame.Written);
+        _links.GetOrAdd((to, lane), static (key, self) => self.NewLink(key.To, key.Lane), this).Send(frame.Written);
         if (frame.Length <= FrameBuffer.KeptBytes / 2)
         {
             Volatile.Write(ref _spare, frame);
@@ -110,7 +111,7 @@ internal sealed class FrameTransport : IDisposable
     {
         _stopped = true;
         _listener.Dispose();
-        foreach (var link in _links.Values.Concat(_bulkLinks.Values))
+        foreach (var link in _links.Values)
         {
             link.Dispose();
         }
@@ -121,16 +122,20 @@ internal sealed class FrameTransport : IDisposable
         }
     }
 
-    private void OnUnreachable(HostPort address) => Unreachable?.Invoke(address);
+    private PeerLink NewLink(HostPort to, PeerLane lane)
+    {
+        return new(to, Dns.GetHostAddresses, Counters, Report)
+        {
+            Security = _security,
+            PausesAfterFailure = lane != PeerLane.Polls,
+        };
 
-    private PeerLink LinkTo(HostPort to, ConcurrentDictionary<HostPort, PeerLink> links) =>
-        links.TryGetValue(to, out var link)
-            ? link
-            : links.GetOrAdd(
-                to,
-                static (address, self) =>
-                    new(address, Dns.GetHostAddresses, self.Counters, self.OnUnreachable) { Security = self._security },
-                this);
+        void Report(HostPort address)
+        {
+            (lane == PeerLane.Polls ? null : Unreachable)?.Invoke(address);
+            UnreachableForPolls?.Invoke(address);
+        }
+    }
 
     private void Accept()
     {
@@ -211,10 +216,10 @@ internal sealed class FrameTransport : IDisposable
         }
 
         // Only a peer that this node sends to is dialed, not any address that a frame names.
-        if (!_stopped && sender is { } address
-            && (_links.TryGetValue(address, out var link) || _bulkLinks.TryGetValue(address, out link)))
+        if (!_stopped && sender is { } address)
         {
-            link.Probe();
+            Enum.GetValues<PeerLane>().Select(lane => _links.GetValueOrDefault((address, lane)))
+                .FirstOrDefault(link => link is not null)?.Probe();
         }
     }
 

@@ -36,6 +36,9 @@ internal sealed class PeerLink(
 
     public PeerSecurity? Security { get; init; }
 
+    /// <summary>Whether frames are dropped, without a report, for a moment after the peer was unreachable.</summary>
+    public bool PausesAfterFailure { get; init; } = true;
+
     /// <summary>Sends now if the connection takes it, else queues, else drops. Copies only what has to wait.</summary>
     public void Send(ReadOnlySpan<byte> frame)
     {
@@ -58,7 +61,7 @@ internal sealed class PeerLink(
                 return;
             }
 
-            if (!_working && TimeProvider.System.GetTimestamp() < _notBefore)
+            if (!_working && PausesAfterFailure && TimeProvider.System.GetTimestamp() < _notBefore)
             {
                 Interlocked.Increment(ref counters.DroppedFrames);
                 return;

@@ -158,7 +158,7 @@ internal sealed class MachineDriver : IFrameReader, IDisposable
             case MachineEffect.Send send:
                 var frame = _transport.Begin(_envelope with { Cluster = send.Group });
                 MachineCodec.Write(frame, send.Message);
-                _transport.Send(send.To, frame, isBulk: send.Message.IsBulk);
+                _transport.Send(send.To, frame, send.Message.IsBulk ? PeerLane.Bulk : PeerLane.Control);
                 break;
             case MachineWork work: Run(work); break;
             case MachineEffect.Release release: _writing.Post(release.File.Dispose); break;

@@ -5,6 +5,7 @@ using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Rpc;
 using Trefoil.Rpc.Barriers;
+using Trefoil.Sharding;
 using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Node.Context;
@@ -23,6 +24,7 @@ internal static class PeerCalls
         node.Stops.Push(server.DisposeAsync);
         server.Add([.. node.Barriers.Handlers, conditions]);
         transport.Http2Accepted = server.Accept;
+        node.Polls = new PeerPolls(node, transport).Start();
         return server;
     }
 
@@ -37,7 +39,11 @@ internal static class PeerCalls
         Func<NodeId, HostPort?> addressOf)
     {
         var random = new Prng(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
-        return new(map, schema, new BarrierClient(model, NewClient(node), addressOf), random, node.Time)
+        var peers = new BarrierClient(model, NewClient(node), addressOf)
+        {
+            Frames = () => node.Level >= FeatureLevel.PollFrames ? node.Polls : null,
+        };
+        return new(map, schema, peers, random, node.Time)
         {
             DefaultWait = TimeSpan.FromMilliseconds(Math.Max(node.Config.LeaseMs, ClusterLease.DefaultMs)),
             AllowsStaleReads = node.Config.AllowsStaleReads,

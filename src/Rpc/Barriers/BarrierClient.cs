@@ -23,10 +23,19 @@ internal sealed class BarrierClient(RangeKind model, RpcClient calls, Func<NodeI
 
     private readonly ConcurrentDictionary<HostPort, RpcDialogue<PollRequest, PollResponse>> _idle = [];
 
+    /// <summary>Gives null while some members may not read frames. Polls are then calls.</summary>
+    public Func<PollFrames?> Frames { get; init; } = static () => null;
+
+    /// <summary>It does not block, and may end on a thread of the peer transport.</summary>
     public async Task<JournalPage?> PollAsync(BarrierEffect.Poll poll, TimeSpan within)
     {
         var request = BarrierCodec.Write(model, poll.Request);
-        var answer = await CallAsync(poll.Peer, address => PollAsync(address, request, within));
+        if (Frames() is { } frames && addressOf(poll.Peer) is { Port: > 0 } peer)
+        {
+            return await frames.PollAsync(peer, request, within) is { } page ? BarrierCodec.Read(page) : null;
+        }
+
+        var answer = await Task.Run(() => CallAsync(poll.Peer, address => PollAsync(address, request, within)));
         return answer.IsOk ? BarrierCodec.Read(answer.Message) : null;
     }
 

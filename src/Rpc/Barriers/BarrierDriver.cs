@@ -4,7 +4,7 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Rpc.Barriers;
 
-/// <summary>Runs one data model's <see cref="BarrierRound"/> with a lock, a timer and gRPC. Thread-safe.</summary>
+/// <summary>Runs one data model's <see cref="BarrierRound"/> with a lock, a timer and the network. Thread-safe.</summary>
 internal sealed class BarrierDriver : IDisposable
 {
     /// <summary>How long a read that must not be marked waits for its owners to catch up.</summary>
@@ -144,12 +144,7 @@ internal sealed class BarrierDriver : IDisposable
         }
     }
 
-    public Task<BarrierResult> PassHereAsync(BarrierRequest request) => Run(round =>
-    {
-        var released = new TaskCompletionSource<BarrierResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        round.Begin(request, released);
-        return released.Task;
-    });
+    public Task<BarrierResult> PassHereAsync(BarrierRequest request) => Run(round => Begin(round, request));
 
     /// <summary>True once this node has every change of an ordered schema that was acknowledged before this call.</summary>
     public async Task<bool> PassSchemaAsync(TimeSpan within) =>
@@ -166,18 +161,28 @@ internal sealed class BarrierDriver : IDisposable
         _peers.Dispose();
     }
 
+    private static Task<BarrierResult> Begin(BarrierRound round, BarrierRequest request)
+    {
+        var released = new TaskCompletionSource<BarrierResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        round.Begin(request, released);
+        return released.Task;
+    }
+
     private async Task<ReaderSearch> SearchAsync(ReadScope scope, TimeSpan within, CancellationToken ended)
     {
         var search = new ReaderSearch(scope, Now, within);
         List<(BarrierRequest Request, Task<BarrierResult> Result)> asked = [];
         while (!search.IsDone)
         {
-            var (requests, self) = Run(round => (search.Step(round, Now), round.Map.Self));
-            foreach (var request in requests)
+            Run(round =>
             {
-                asked.Add((request, request.Owner == self ? PassHereAsync(request) : PassThereAsync(request)));
-            }
+                foreach (var request in search.Step(round, Now))
+                {
+                    asked.Add((request, request.Owner == round.Map.Self ? Begin(round, request) : PassThereAsync(request)));
+                }
 
+                return true;
+            });
             if (search.IsDone)
             {
                 break;
@@ -198,17 +203,19 @@ internal sealed class BarrierDriver : IDisposable
 
     private Task<BarrierResult> PassThereAsync(BarrierRequest request) => Task.Run(() => _peers.PassAsync(request));
 
-    /// <summary>Gives the round one input, and starts its effects on the thread pool.</summary>
+    /// <summary>Gives the round one input, and performs its effects. Polls are sent outside the gate.</summary>
     private T Run<T>(Func<BarrierRound, T> input)
     {
+        T result;
+        List<BarrierEffect.Poll>? polls = null;
         lock (Gate)
         {
             Round.Follow(_map(), Now);
-            var result = input(Round);
+            result = input(Round);
             Round.TakeEffects(_effects);
             foreach (var effect in _effects)
             {
-                Perform(effect);
+                Perform(effect, ref polls);
             }
 
             _effects.Clear();
@@ -218,17 +225,18 @@ internal sealed class BarrierDriver : IDisposable
                 _armedFor = Round.NextTick;
                 _timer.Change(Until(_armedFor), Timeout.InfiniteTimeSpan);
             }
-
-            return result;
         }
+
+        polls?.ForEach(Send);
+        return result;
     }
 
-    private void Perform(BarrierEffect effect)
+    private void Perform(BarrierEffect effect, ref List<BarrierEffect.Poll>? polls)
     {
         switch (effect)
         {
             case BarrierEffect.Poll poll when !_isStopped:
-                ThreadPool.UnsafeQueueUserWorkItem(each => _ = PollAsync(each), poll, preferLocal: true);
+                (polls ??= []).Add(poll);
                 break;
             case BarrierEffect.Release(var token, var result):
                 ((TaskCompletionSource<BarrierResult>)token).SetResult(result);
@@ -238,6 +246,10 @@ internal sealed class BarrierDriver : IDisposable
                 break;
         }
     }
+
+    /// <summary>A poll may end at once. That must not change the round under a caller that holds the gate.</summary>
+    private void Send(BarrierEffect.Poll poll) =>
+        _ = Gate.IsHeldByCurrentThread ? Task.Run(() => PollAsync(poll)) : PollAsync(poll);
 
     private async Task PollAsync(BarrierEffect.Poll poll)
     {

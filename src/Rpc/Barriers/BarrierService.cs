@@ -21,7 +21,7 @@ internal sealed class BarrierService
 
     public void Open(RangeKind model, BarrierDriver driver) => _models[(uint)model] = driver;
 
-    private RpcAnswer<PollResponse> Poll(PollRequest request)
+    public RpcAnswer<PollResponse> Poll(PollRequest request)
     {
         if (!_models.TryGetValue(request.Model, out var driver))
         {

@@ -7,6 +7,7 @@ using Trefoil.Hosting.Peers;
 using Trefoil.Node.Drivers.Peers;
 using Trefoil.Primitives;
 using Trefoil.Replication;
+using Trefoil.Rpc.Barriers.Messages;
 using Trefoil.Unit.Testing;
 using Trefoil.Wire.Peer;
 using Xunit;
@@ -236,6 +237,28 @@ public sealed class PeerTransportTests : IDisposable
         transport.Send(nobody, Envelope("a"), new ControlMessage.Pull(1));
 
         await Eventually.True("the peer was reported unreachable", () => reported.Contains(nobody), Deadline);
+    }
+
+    [Fact]
+    public async Task Each_failed_poll_is_reported_and_the_next_one_arrives()
+    {
+        var (sender, port, failures) = (Listen("a", "s").Transport, Loopback.FreePort(), 0);
+        var (suspected, received) = (new ConcurrentQueue<HostPort>(), new ConcurrentQueue<(NodeId, ulong)>());
+        sender.Unreachable = suspected.Enqueue;
+        sender.UnreachableForPolls = _ => Interlocked.Increment(ref failures);
+        for (var poll = 1; poll <= 2; poll++)
+        {
+            sender.Send(new("127.0.0.1", port), Envelope("a"), new PollFrame { Id = (ulong)poll });
+            await Eventually.True("the poll has failed", () => Volatile.Read(ref failures) == poll, Deadline);
+        }
+
+        using var receiver = PeerTransport.Listen("b", "s", new(IPAddress.Loopback, port), (_, _) => { }, out _)!;
+        receiver.PollReceived = (from, frame) => received.Enqueue((from, frame.Id));
+        sender.Send(new("127.0.0.1", port), Envelope("a"), new PollFrame { Id = 3 });
+
+        await Eventually.True("it has arrived", () => !received.IsEmpty, Deadline);
+        Assert.Equal([(Envelope("a").Sender, 3ul)], received);
+        Assert.Empty(suspected);
     }
 
     public void Dispose()

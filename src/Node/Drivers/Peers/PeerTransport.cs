@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Google.Protobuf;
 using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Replicas;
 using Trefoil.Hosting.Peers;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Replication.Migration;
+using Trefoil.Rpc.Barriers.Messages;
 using Trefoil.Security;
 using Trefoil.Wire.Peer;
 using Batch = System.Collections.Generic.List<(
@@ -14,13 +16,16 @@ using Batch = System.Collections.Generic.List<(
 
 namespace Trefoil.Node.Drivers.Peers;
 
-/// <summary>Carries control, replication and migration messages between nodes, as frames.</summary>
+/// <summary>Carries messages of control, replication, migration and read barriers between nodes, as frames.</summary>
 /// <remarks>
 /// Delivery is best effort. Replication and migration share the connection for bulk, so that no lease waits behind a
-/// snapshot. The first byte of a payload says which of the three it is.
+/// snapshot. The first byte of a payload says which of the four it is.
 /// </remarks>
 internal sealed class PeerTransport : IDisposable
 {
+    /// <summary>The first byte of a <see cref="PollFrame"/>, from feature level 6.</summary>
+    private const byte PollKind = 0xFF;
+
     private readonly FrameTransport _frames;
 
     private PeerTransport(FrameTransport frames) => _frames = frames;
@@ -30,6 +35,12 @@ internal sealed class PeerTransport : IDisposable
 
     /// <summary>Called, from a transport thread, when a peer cannot be reached.</summary>
     public Action<HostPort>? Unreachable { get => _frames.Unreachable; set => _frames.Unreachable = value; }
+
+    /// <inheritdoc cref="FrameTransport.UnreachableForPolls"/>
+    public Action<HostPort>? UnreachableForPolls { set => _frames.UnreachableForPolls = value; }
+
+    /// <summary>Called from reader threads with the polls of read barriers and their answers, and who sent them.</summary>
+    public Action<NodeId, PollFrame>? PollReceived { get; set; }
 
     /// <summary>Called from reader threads with what members of this node's shard say; null: nobody here replicates.</summary>
     public Action<PeerIdentity, ReplicaMessage>? ReplicaReceived { get; set; }
@@ -97,7 +108,7 @@ internal sealed class PeerTransport : IDisposable
     {
         var frame = _frames.Begin(envelope);
         MigrationCodec.Write(frame, message);
-        _frames.Send(to, frame, isBulk: true);
+        _frames.Send(to, frame, PeerLane.Bulk);
     }
 
     /// <summary>As the other, over the connection for bulk. Called by one thread, which may be another one.</summary>
@@ -105,7 +116,16 @@ internal sealed class PeerTransport : IDisposable
     {
         var frame = _frames.Begin(envelope);
         ReplicaCodec.Write(frame, message);
-        _frames.Send(to, frame, isBulk: true);
+        _frames.Send(to, frame, PeerLane.Bulk);
+    }
+
+    /// <summary>As the other, over the connection for polls. Any thread.</summary>
+    public void Send(HostPort to, PeerEnvelope envelope, PollFrame message)
+    {
+        var frame = _frames.Begin(envelope);
+        frame.Byte(PollKind);
+        frame.Raw(message.ToByteArray());
+        _frames.Send(to, frame, PeerLane.Polls);
     }
 
     /// <summary>Closes every connection and stops listening.</summary>
@@ -118,6 +138,11 @@ internal sealed class PeerTransport : IDisposable
 
         public bool Take(PeerEnvelope envelope, ReadOnlyMemory<byte> payload)
         {
+            if (payload.Span is [PollKind, .. var poll])
+            {
+                return TakePoll(envelope.Sender, poll);
+            }
+
             var from = new PeerIdentity(envelope.Sender, envelope.Cluster, envelope.ReplyTo);
             if (payload.Span[0] >= ReplicaCodec.FirstKind)
             {
@@ -147,6 +172,20 @@ internal sealed class PeerTransport : IDisposable
                     owner.ReplicaReceivers.GetValueOrDefault(member)?.Invoke(batch);
                     batch.Clear();
                 }
+            }
+        }
+
+        /// <summary>Static nodes need not have the same cluster name. The receiver checks that the sender is a member.</summary>
+        private bool TakePoll(NodeId sender, ReadOnlySpan<byte> payload)
+        {
+            try
+            {
+                owner.PollReceived?.Invoke(sender, PollFrame.Parser.ParseFrom(payload));
+                return true;
+            }
+            catch (InvalidProtocolBufferException)
+            {
+                return false;
             }
         }
 
