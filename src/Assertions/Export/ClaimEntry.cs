@@ -37,7 +37,7 @@ internal readonly record struct ClaimEntry(Record Record, ReadOnlyMemory<byte> S
         {
             null => null,
             Record.Claim when !subject.IsEmpty => null,
-            Record.Claim { Body.IsEmpty: false } claim => ClaimFields.TryRead(claim.Body.Span, out _)
+            Record.Claim { Body.IsEmpty: false } claim => ClaimFields.AreIn(claim.Body.Span)
                 ? new ClaimEntry(claim, SubjectOf(claim), (long)acceptedMs)
                 : null,
             var record => new ClaimEntry(record, subject, (long)acceptedMs),

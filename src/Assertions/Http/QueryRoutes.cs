@@ -98,7 +98,7 @@ internal sealed class QueryRoutes(AssertionService service)
 
     private async Task AskAsync(Exchange exchange, LensKind? lens)
     {
-        var fingerprint = FingerprintOf(exchange);
+        var given = exchange.Parameter("cursor");
         ClaimKey? after = null;
         var limit = (long)DefaultLimit;
         var options = new LensOptions();
@@ -106,7 +106,7 @@ internal sealed class QueryRoutes(AssertionService service)
         var invalid = Select(exchange, required: true, out var selection)
             ?? Options(exchange, service.NowMs, out options)
             ?? Parameters.Number(exchange, "limit", 1, MaxLimit, DefaultLimit, out limit)
-            ?? QueryCursor.TryRead(exchange.Parameter("cursor"), fingerprint, out after);
+            ?? (given is null ? null : QueryCursor.TryRead(given, FingerprintOf(exchange), out after));
         var stable = service.StableThroughMs;
         if (invalid is null)
         {
@@ -139,7 +139,7 @@ internal sealed class QueryRoutes(AssertionService service)
             }
 
             json.WriteEndArray();
-            var cursor = page.Next is { } next ? QueryCursor.Write(fingerprint, next) : null;
+            var cursor = page.Next is { } next ? QueryCursor.Write(FingerprintOf(exchange), next) : null;
             WriteEnd(json, stable, options, cursor, page.DependsOnActs);
         });
     }

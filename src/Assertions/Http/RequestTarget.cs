@@ -46,19 +46,20 @@ internal sealed class RequestTarget
         foreach (var part in raw[(question + 1)..].Split('&'))
         {
             var equals = part.IndexOf('=', StringComparison.Ordinal);
-            var invalid = Decode(equals < 0 ? part : part[..equals], form: true, out var name);
-            if ((invalid ?? Decode(equals < 0 ? "" : part[(equals + 1)..], form: true, out var value)) is { } wrong)
+            var invalid = Decode(equals < 0 ? part : part[..equals], form: true, out var decoded);
+            var invalidValue = Decode(equals < 0 ? "" : part[(equals + 1)..], form: true, out var value);
+            if ((invalid ?? invalidValue) is { } wrong)
             {
                 return wrong with { Field = "?" + (equals < 0 ? part : part[..equals]) };
             }
 
-            Decode(equals < 0 ? "" : part[(equals + 1)..], form: true, out value);
-            if (!names.Add(name.ToString()))
+            var name = decoded.ToString();
+            if (!names.Add(name))
             {
                 return new Invalid(RefusalCodes.DuplicateParameter, "?" + name, $"the parameter {name} is given twice");
             }
 
-            target._parameters.Add((name.ToString(), value));
+            target._parameters.Add((name, value));
         }
 
         return null;
@@ -90,7 +91,9 @@ internal sealed class RequestTarget
             }
             else
             {
-                length += Encoding.UTF8.GetBytes(text, i, 1, bytes, length);
+                var plain = text.AsSpan(i + 1).IndexOfAny('%', '+') is >= 0 and var more ? more + 1 : text.Length - i;
+                length += Encoding.UTF8.GetBytes(text, i, plain, bytes, length);
+                i += plain - 1;
             }
         }
 

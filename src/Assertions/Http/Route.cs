@@ -67,8 +67,9 @@ internal sealed record Route(
         }
 
         var close = Pattern.IndexOf('}', StringComparison.Ordinal);
-        var (before, after) = (Pattern[..open], Pattern[(close + 1)..]);
-        if (path.Length <= before.Length + after.Length || !path.StartsWith(before, StringComparison.Ordinal) || !path.EndsWith(after, StringComparison.Ordinal))
+        var before = Pattern.AsSpan(..open);
+        var after = Pattern.AsSpan(close + 1);
+        if (path.Length <= before.Length + after.Length || !path.AsSpan().StartsWith(before) || !path.AsSpan().EndsWith(after))
         {
             return false;
         }

@@ -39,6 +39,14 @@ internal static class Lens
         return options.Explain ? answer : answer with { Decisions = [], Excluded = [], Weights = [] };
     }
 
+    /// <summary>The verdict and the conflict that <see cref="Resolve"/> gives, without choosing a winner.</summary>
+    public static (Verdict? Verdict, uint ConflictPpm) Judge(IReadOnlyList<ClaimState> claims, LensOptions options)
+    {
+        var groups = ValueGroups.Of(CandidateFilter.Apply(claims, options).Candidates, options.CandidateTrust);
+        var conflict = Conflict.Of(groups);
+        return (Conflict.Judge(groups, conflict), conflict);
+    }
+
     private static LensAnswer Decide(LensAnswer answer, IReadOnlyList<LensClaim> candidates, IReadOnlyList<ValueGroup> groups) =>
         answer.Options.Lens switch
         {

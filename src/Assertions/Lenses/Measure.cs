@@ -65,6 +65,9 @@ internal static class Measure
 
     public static readonly Measure<ValueGroup> Posterior = OfValues(DecisionRule.Posterior, 0, group => group.Score);
 
+    private static readonly Measure<ValueGroup> WeightedConfidence =
+        OfValues(DecisionRule.Weight, Ppm.One, group => group.WeightPpm);
+
     /// <summary>The product is exact: at most 10^13.</summary>
     public static Measure<LensClaim> Authority(AgentTrust trust) => OfClaims(
         DecisionRule.Authority,
@@ -83,7 +86,7 @@ internal static class Measure
     /// <remarks>Full trust is counted in claims: in millionths, the conflict could round differently.</remarks>
     public static Measure<ValueGroup> Weight(IReadOnlyList<ValueGroup> groups) =>
         ValueGroups.HaveConfidence(groups)
-            ? OfValues(DecisionRule.Weight, Ppm.One, group => group.WeightPpm)
+            ? WeightedConfidence
             : groups.All(group => group.Claims.All(claim => claim.TrustPpm == Ppm.One))
                 ? OfValues(DecisionRule.Weight, 1, group => group.Claims.Count)
                 : OfValues(DecisionRule.Weight, Ppm.One, group => group.Claims.Sum(claim => (long)claim.TrustPpm));

@@ -9,28 +9,25 @@ internal static class ValueGroups
     /// <remarks>By sorting, not by hashing: the hash would have to be the same everywhere, and whoever posts could make values collide.</remarks>
     public static IReadOnlyList<ValueGroup> Of(IReadOnlyList<LensClaim> latestFirst, AgentTrust trust)
     {
-        var order = new int[latestFirst.Count];
-        for (var i = 0; i < order.Length; i++)
+        var sorted = new Candidate[latestFirst.Count];
+        for (var i = 0; i < sorted.Length; i++)
         {
-            order[i] = i;
+            sorted[i] = new(latestFirst[i], i);
         }
 
-        Array.Sort(order, (a, b) => Compare(latestFirst[a], latestFirst[b]) is var byValue && byValue != 0 ? byValue : a.CompareTo(b));
-        var found = new List<(int First, ValueGroup Group)>();
-        for (var begin = 0; begin < order.Length;)
+        sorted.AsSpan().Sort();
+        var byLatest = new ValueGroup?[sorted.Length];
+        for (var (begin, end) = (0, 1); begin < sorted.Length; (begin, end) = (end, end + 1))
         {
-            var end = begin + 1;
-            while (end < order.Length && Compare(latestFirst[order[begin]], latestFirst[order[end]]) == 0)
+            while (end < sorted.Length && Compare(sorted[begin].Claim, sorted[end].Claim) == 0)
             {
                 end++;
             }
 
-            found.Add((order[begin], Group([.. order[begin..end].Select(i => latestFirst[i])], trust)));
-            begin = end;
+            byLatest[sorted[begin].Place] = Group(sorted.AsSpan(begin..end), trust);
         }
 
-        found.Sort((a, b) => a.First.CompareTo(b.First));
-        return WithShares([.. found.Select(one => one.Group)]);
+        return WithShares(Array.FindAll(byLatest, group => group is not null)!);
     }
 
     /// <summary>False if all confidences are 0: then the number of claims is all there is to weigh.</summary>
@@ -42,15 +39,20 @@ internal static class ValueGroups
 
     private static int Compare(LensClaim a, LensClaim b) => a.Compared.Span.SequenceCompareTo(b.Compared.Span);
 
-    private static ValueGroup Group(LensClaim[] claims, AgentTrust trust)
+    private static ValueGroup Group(ReadOnlySpan<Candidate> equal, AgentTrust trust)
     {
-        long weight = 0;
+        var (claims, speaker, weight) = (new LensClaim[equal.Length], equal[0].Claim, 0L);
         var agents = new List<AgentKey>(claims.Length);
-        foreach (var claim in claims)
+        for (var i = 0; i < claims.Length; i++)
         {
+            var claim = claims[i] = equal[i].Claim;
             weight += claim.WeightPpm;
-            agents.Add(claim.State.Assertion.Agent);
-            agents.AddRange(claim.State.Signers);
+            speaker = claim.WeightPpm > speaker.WeightPpm ? claim : speaker;
+            agents.Add(claim.Agent);
+            if (claim.State.Signers.Count > 0)
+            {
+                agents.AddRange(claim.State.Signers);
+            }
         }
 
         agents.Sort();
@@ -65,7 +67,7 @@ internal static class ValueGroups
 
         return new ValueGroup(claims, distinct, weight)
         {
-            Speaker = Measure.Confidence.Best(claims, DecisionAbout.Claim, out _),
+            Speaker = speaker,
             TrustPpm = trusted,
         };
     }
@@ -80,5 +82,12 @@ internal static class ValueGroups
         }
 
         return groups;
+    }
+
+    /// <summary>Sorts by value, and the latest first among equals.</summary>
+    private readonly record struct Candidate(LensClaim Claim, int Place) : IComparable<Candidate>
+    {
+        public int CompareTo(Candidate other) =>
+            Compare(Claim, other.Claim) is var byValue and not 0 ? byValue : Place.CompareTo(other.Place);
     }
 }

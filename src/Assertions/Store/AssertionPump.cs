@@ -115,6 +115,7 @@ internal sealed class AssertionPump : IDisposable
         var hasRedacted = false;
         foreach (var post in group)
         {
+            _store.Expect(post.Records);
             for (var i = 0; i < post.Records.Count; i++)
             {
                 post.Outcomes[i] = _store.Stage(post.Records[i]);

@@ -127,6 +127,9 @@ internal sealed class AssertionStore : IDisposable
 
     internal Rivals Rivals { get; }
 
+    /// <inheritdoc cref="StagedRecords.Expect"/>
+    public void Expect(IReadOnlyList<Record> records) => _staged.Expect(records);
+
     /// <summary>Merges a record and queues it for the WAL. It must be validated (<see cref="RecordRules"/>) and must
     /// not change afterwards.</summary>
     public RecordOutcome Stage(Record record)
@@ -134,7 +137,7 @@ internal sealed class AssertionStore : IDisposable
         ThrowIfFailed();
         if (record is Record.Claim { Body.IsEmpty: false } claim)
         {
-            ClaimFields.Read(claim.Body.Span); // a body that is none must not get as far as the log
+            ClaimFields.Check(claim.Body.Span); // a body that is none must not get as far as the log
         }
 
         _failed = true;
@@ -231,7 +234,7 @@ internal sealed class AssertionStore : IDisposable
     internal static Record? Decode(ReadOnlySpan<byte> bytes)
     {
         var record = bytes.IsEmpty || bytes[0] != RecordFormat ? null : RecordCodec.TryRead(bytes[1..].ToArray());
-        return record is Record.Claim { Body: { IsEmpty: false } body } && !ClaimFields.TryRead(body.Span, out _)
+        return record is Record.Claim { Body: { IsEmpty: false } body } && !ClaimFields.AreIn(body.Span)
             ? null
             : record;
     }

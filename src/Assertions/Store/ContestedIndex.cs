@@ -191,6 +191,7 @@ internal sealed class ContestedIndex(IOrderedStore store)
     {
         if (_batch.Count > 0)
         {
+            _batch.Sort();
             lock (_writing)
             {
                 store.Write(_batch);
@@ -296,14 +297,14 @@ internal sealed class ContestedIndex(IOrderedStore store)
     private byte[] RankOf(IReadOnlyList<ClaimState> claims, bool dependsOnTime)
     {
         var skeptic = LensOptions.SkepticAt(_rankedAtMs);
-        var answer = claims.Count < 2 ? null : Lens.Resolve(claims, skeptic);
-        if (answer is { Verdict: Verdict.Contested })
+        var (verdict, conflictPpm) = claims.Count < 2 ? default : Lens.Judge(claims, skeptic);
+        if (verdict == Verdict.Contested)
         {
-            return ContestedKeys.RankOf(answer.ConflictPpm);
+            return ContestedKeys.RankOf(conflictPpm);
         }
 
-        var isLatent = dependsOnTime || (answer is { Verdict: Verdict.Agreed }
-            && Lens.Resolve(claims, skeptic with { Normalize = true }).Verdict == Verdict.Contested);
+        var isLatent = dependsOnTime || (verdict == Verdict.Agreed
+            && Lens.Judge(claims, skeptic with { Normalize = true }).Verdict == Verdict.Contested);
         return isLatent ? [.. ContestedKeys.LatentRank] : [];
     }
 
@@ -311,7 +312,7 @@ internal sealed class ContestedIndex(IOrderedStore store)
     {
         var dependsOnTime = key.Claims.Count > 1
             && key.Claims.Any(claim => claim.Assertion is not { ValidFromMs: null, ValidToMs: null })
-            && Lens.Resolve(key.Claims, AtAnyTime).Verdict is Verdict.Agreed or Verdict.Contested;
+            && Lens.Judge(key.Claims, AtAnyTime).Verdict is Verdict.Agreed or Verdict.Contested;
         if (dependsOnTime)
         {
             Schedule(key.Claims);

@@ -11,6 +11,9 @@ namespace Trefoil.Assertions.Store;
 /// the same batch, so replay is deterministic.</remarks>
 internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
 {
+    /// <summary>Fewer records are looked up one by one.</summary>
+    private const int LeastToExpect = 16;
+
     private readonly RecordLookup _stored = new(store);
     private readonly Dictionary<AssertionId, KnownClaim> _claims = []; // these two are looked up, never walked
     private readonly Dictionary<RecordKey, KnownAct> _acts = [];
@@ -70,6 +73,27 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         }
 
         return format;
+    }
+
+    /// <summary>Finds out in one search which of many claims are new. All the records must be staged next.</summary>
+    public void Expect(IReadOnlyList<Record> records)
+    {
+        if (records.Count < LeastToExpect)
+        {
+            return;
+        }
+
+        var claims = records.OfType<Record.Claim>().ToList();
+        _value.Clear();
+        claims.ForEach(claim => _value.Raw(StoreKeys.Id(_key, claim.Id)));
+        var areStored = store.ContainsEach(_value.Written, 1 + AssertionId.Size);
+        for (var i = 0; i < claims.Count; i++)
+        {
+            if (!areStored[i])
+            {
+                _claims.TryAdd(claims[i].Id, default);
+            }
+        }
     }
 
     /// <summary>Merges a record with the known state and stages the changes under this arrival number.</summary>

@@ -59,7 +59,7 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
     public void Dispose() => _reclaimer.Dispose();
 
     private static bool IsIn(KeySelection selection, Record.Claim claim) =>
-        ClaimFields.TryRead(claim.Body.Span, out var fields) && selection.Includes(fields.Subject);
+        ClaimFields.AreIn(claim.Body.Span) && selection.Includes(ClaimFields.Read(claim.Body.Span).Subject);
 
     private bool TryRun(CancellationToken stop)
     {

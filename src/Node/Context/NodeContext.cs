@@ -41,6 +41,9 @@ internal sealed record NodeContext(
 
     public BarrierService Barriers { get; } = new();
 
+    /// <summary>Sends the polls of both models' barriers, once the gRPC server runs.</summary>
+    public PollFrames Polls { get; set; } = null!;
+
     /// <summary>Null until the store of points is open, and if time series are off.</summary>
     public IOpenPoints? Points { get; set; }
 
@@ -93,7 +96,11 @@ internal sealed record NodeContext(
     /// <summary>Frees the space of what is deleted from a store of <see cref="OpenStore"/>. Dispose it before the store.</summary>
     public Reclaimer Reclaim(ModelStore model, IOrderedStore store, Func<CancellationToken, bool>? purge = null)
     {
-        return Status.Room.Reclaimers[model] = new((RocksStore)store, Status.Room.Disk, Freed, purge);
+        var rocks = (RocksStore)store;
+        return Status.Room.Reclaimers[model] = new(rocks, Status.Room.Disk, Freed, purge)
+        {
+            WhenIdle = model == ModelStore.Claims ? new(rocks, model.SmallTableBytes, Time) : null,
+        };
 
         void Freed(long bytes, TimeSpan took)
         {
@@ -121,6 +128,7 @@ internal sealed record NodeContext(
         var rocks = ResourceLimits.Rocks with
         {
             TablePrefixBytes = model.TablePrefixBytes,
+            CompressesLevel0 = model == ModelStore.Claims,
             SmallTableBytes = model.SmallTableBytes,
             WriteBufferBytes = Math.Min(ResourceLimits.Rocks.WriteBufferBytes, model.WriteBufferBytes),
         };

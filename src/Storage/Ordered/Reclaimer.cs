@@ -52,6 +52,9 @@ internal sealed class Reclaimer : IDisposable
         }
     }
 
+    /// <summary>Also runs on this thread, while the disk has ample room; null for a store that needs none.</summary>
+    public IdleCompaction? WhenIdle { get; init; }
+
     /// <summary>Deleted data waits for a compaction, or is in one.</summary>
     public bool IsBusy => _isWanted || _isRunning;
 
@@ -146,6 +149,10 @@ internal sealed class Reclaimer : IDisposable
         lock (_gate)
         {
             Allow(!_room.StopsRewrites);
+            if (!_isDisposed && _room.Level == DiskLevel.Ample && WhenIdle?.HasPaused() == true)
+            {
+                _thread.PostOnce(WhenIdle.Run);
+            }
         }
 
         if (_room.Level > DiskLevel.Ample && !_wasFull)

@@ -23,6 +23,17 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_get_pinned")]
     public static partial nint Get(RocksHandle store, nint options, byte* key, nuint length, out nint error);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_batched_multi_get_cf")]
+    public static partial void GetMany(
+        RocksHandle store, nint options, nint family, nuint count, nint* keys, nuint* lengths, nint* pinned,
+        nint* errors, byte areSorted);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_get_default_column_family_handle")]
+    public static partial nint DefaultFamily(nint store);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_column_family_handle_destroy")]
+    public static partial void DestroyFamily(nint family);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_pinnableslice_value"), SuppressGCTransition]
     public static partial byte* PinnedValue(nint pinned, out nuint length);
 
@@ -52,6 +63,15 @@ internal static unsafe partial class RocksNative
         RocksHandle store, nint options, string[] names, nuint count, int level, int path,
         nint outputs, nint outputCount, nint job, out nint error);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_compaction_options_create")]
+    public static partial nint CreateCompaction();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compaction_options_set_output_file_size_limit")]
+    public static partial void SetOutputBytes(nint compaction, ulong bytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_compaction_options_destroy")]
+    public static partial void DestroyCompaction(nint compaction);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_set_db_options", StringMarshalling = StringMarshalling.Utf8)]
     public static partial void SetOptions(RocksHandle store, int count, string[] names, string[] values, out nint error);
 
@@ -69,6 +89,9 @@ internal static unsafe partial class RocksNative
 
     [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_level")]
     public static partial int LiveFileLevel(nint files, int index);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_size")]
+    public static partial nuint LiveFileSize(nint files, int index);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_livefiles_smallestkey")]
     public static partial byte* LiveFileFirstKey(nint files, int index, out nuint length);

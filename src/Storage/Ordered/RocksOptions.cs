@@ -35,6 +35,12 @@ internal sealed record RocksOptions
     /// has four times as large ones, which bounds the number of files.</summary>
     internal int SmallTableBytes { get; init; }
 
+    /// <summary>False for values that are compressed already, which would hardly shrink.</summary>
+    internal bool CompressesLevel0 { get; init; }
+
+    /// <summary>The first compaction of an empty store writes to this level.</summary>
+    internal const int LastLevel = 6;
+
     private const long TablesInFirstLevel = 32;
     private const int WriteBuffers = 3;
 
@@ -47,7 +53,6 @@ internal sealed record RocksOptions
     /// <summary>Text and repeated paths shrink to about half at hardly any cost; ids do not shrink, and are stored as they are.</summary>
     private const int Lz4 = 4;
 
-    /// <summary>Files fresh from a write buffer are compacted soon: to compress them too costs more than their room.</summary>
     private const int Uncompressed = 0;
 
     /// <summary>
@@ -140,10 +145,10 @@ internal sealed record RocksOptions
         return RocksNative.Text(error) is { } text ? throw new InvalidOperationException($"RocksDB does not take '{Texts}': {text}") : options;
     }
 
-    private static unsafe void SetCompression(nint options)
+    private unsafe void SetCompression(nint options)
     {
         // Of level 0, then from the one below it that is in use; the last holds for all further ones.
-        ReadOnlySpan<int> levels = [Uncompressed, Lz4];
+        ReadOnlySpan<int> levels = [CompressesLevel0 ? Lz4 : Uncompressed, Lz4];
         fixed (int* kinds = levels)
         {
             Native.SetCompressionPerLevel(options, kinds, (nuint)levels.Length);

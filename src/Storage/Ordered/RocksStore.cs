@@ -94,6 +94,35 @@ internal sealed unsafe class RocksStore : IOrderedStore
     public bool Contains(ReadOnlySpan<byte> key) => Get(_handle.Read, key, null);
 
     /// <inheritdoc/>
+    /// <remarks>RocksDB sorts them, so neighbours share the search for a table's filter.</remarks>
+    public bool[] ContainsEach(ReadOnlySpan<byte> keys, int keyLength)
+    {
+        var count = keys.Length / keyLength;
+        var (starts, lengths, values, errors) = (new nint[count], new nuint[count], new nint[count], new nint[count]);
+        Array.Fill(lengths, (nuint)keyLength);
+        fixed (byte* first = keys)
+        fixed (nint* start = starts, value = values, error = errors)
+        fixed (nuint* length = lengths)
+        {
+            for (var i = 0; i < count; i++)
+            {
+                starts[i] = (nint)(first + (i * keyLength));
+            }
+
+            RocksNative.GetMany(_handle, _handle.Read, _handle.Family, (nuint)count, start, length, value, error, 0);
+        }
+
+        Array.ForEach(Array.FindAll(values, value => value != 0), RocksNative.DestroyPinned);
+        if (Array.FindAll(errors, error => error != 0) is [var failure, .. var further])
+        {
+            Array.ForEach(further, RocksNative.Free);
+            ThrowIf(failure);
+        }
+
+        return Array.ConvertAll(values, value => value != 0);
+    }
+
+    /// <inheritdoc/>
     public OrderedCursor Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) =>
         new RocksCursor(this, _handle, snapshot: 0, from, to, reverse);
 
@@ -153,6 +182,11 @@ internal sealed unsafe class RocksStore : IOrderedStore
     /// <summary>The bytes of the tables that hold the data.</summary>
     internal long LiveBytes => (long)Property("rocksdb.live-sst-files-size");
 
+    /// <summary>It rises with each write.</summary>
+    internal ulong Sequence => RocksNative.LatestSequence(_handle);
+
+    internal List<RocksTable> Tables() => RocksTable.AllOf(_handle);
+
     /// <summary>The bytes of all tables on the disk, also those that a compaction is writing.</summary>
     internal long TableBytes() =>
         new DirectoryInfo(_directory).EnumerateFiles("*.sst").Sum(file => file.Exists ? file.Length : 0);
@@ -196,6 +230,20 @@ internal sealed unsafe class RocksStore : IOrderedStore
         fixed (byte* low = from, high = to)
         {
             RocksNative.Compact(_handle, low, (nuint)from.Length, high, (nuint)to.Length);
+        }
+    }
+
+    /// <summary>Flushes, and merges level 0 into a level with none in use above it. Waits as <see cref="Compact()"/> does.</summary>
+    /// <remarks>A failure of the disk is reported by the next write.</remarks>
+    internal void CompactLevel0(int level, int tableBytes)
+    {
+        RocksNative.Flush(_handle, _handle.Flush, out var error);
+        if (RocksNative.Text(error) is null)
+        {
+            var options = RocksNative.CreateCompaction();
+            RocksNative.SetOutputBytes(options, (ulong)tableBytes);
+            Compact(Tables().FindAll(table => table.Level == 0), level, options);
+            RocksNative.DestroyCompaction(options);
         }
     }
 
@@ -264,12 +312,17 @@ internal sealed unsafe class RocksStore : IOrderedStore
         var emptyLevel = tables.Except(newest).Select(table => table.Level - 1).DefaultIfEmpty().Min();
         if (emptyLevel > 0 && newest.Exists(table => range.Overlaps(table.Keys) && !range.Contains(table.Keys)))
         {
-            string[] names = [.. newest.Select(table => table.Name)];
-            RocksNative.CompactFiles(_handle, 0, names, (nuint)names.Length, emptyLevel, 0, 0, 0, 0, out var error);
-
-            // It is refused if RocksDB compacts them already. A failure of the disk is reported by the next write.
-            _ = RocksNative.Text(error);
+            Compact(newest, emptyLevel, options: 0);
         }
+    }
+
+    private void Compact(List<RocksTable> tables, int level, nint options)
+    {
+        string[] names = [.. tables.Select(table => table.Name)];
+        RocksNative.CompactFiles(_handle, options, names, (nuint)names.Length, level, 0, 0, 0, 0, out var error);
+
+        // It is refused if RocksDB compacts them already. A failure of the disk is reported by the next write.
+        _ = RocksNative.Text(error);
     }
 
     private bool Get(nint options, byte* key, nuint length, ByteWriter? value)

@@ -6,7 +6,8 @@ namespace Trefoil.Storage.Ordered;
 /// <param name="Name">Without its directory.</param>
 /// <param name="Level">0 for the newest data. Tables of any other level do not overlap each other.</param>
 /// <param name="Keys">Its first and last key.</param>
-internal readonly record struct RocksTable(string Name, int Level, KeyRange Keys)
+/// <param name="Bytes">Its size.</param>
+internal readonly record struct RocksTable(string Name, int Level, KeyRange Keys, long Bytes)
 {
     /// <summary>The tables that hold a store's data now.</summary>
     public static unsafe List<RocksTable> AllOf(RocksHandle store)
@@ -18,7 +19,8 @@ internal readonly record struct RocksTable(string Name, int Level, KeyRange Keys
             var name = Path.GetFileName(Marshal.PtrToStringUTF8(RocksNative.LiveFileName(files, file))!);
             var first = new Span<byte>(RocksNative.LiveFileFirstKey(files, file, out var length), (int)length);
             var last = new Span<byte>(RocksNative.LiveFileLastKey(files, file, out length), (int)length);
-            tables.Add(new(name, RocksNative.LiveFileLevel(files, file), new(first.ToArray(), last.ToArray())));
+            var (level, bytes) = (RocksNative.LiveFileLevel(files, file), (long)RocksNative.LiveFileSize(files, file));
+            tables.Add(new(name, level, new(first.ToArray(), last.ToArray()), bytes));
         }
 
         RocksNative.DestroyLiveFiles(files);
