@@ -31,7 +31,7 @@ internal sealed class RangeController
     {
         (_map, _settings) = (map, settings);
         _loads = new RangeLoads(members, map.Ranges);
-        _wanted = Math.Min(members.Count, settings.Replicas ?? RangeSettings.UsualReplicas);
+        _wanted = Math.Min(members.Count, settings.WantedOwners);
         foreach (var range in map.Ranges.Where(range => range.Owners.Count > _wanted))
         {
             var late = range.Owners.Where(owner => !owner.IsServing && !_loads.IsAlive(owner.Node)).Select(owner => owner.Node).FirstOrDefault();

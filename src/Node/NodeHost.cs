@@ -254,8 +254,15 @@ public sealed class NodeHost : IAsyncDisposable
         await JumpWatch.StartAsync(node, conditions, cancellation);
         IDataModel[] models =
             [node.Kind.NewKeys(node, stopRequested), new AssertionHosting(node, api!), node.Kind.NewTimeSeries(node)];
-        foreach (var model in models)
+        foreach (var (model, store) in models.Zip(ModelStore.All))
         {
+            if (store.Kind is not null)
+            {
+                await (store == ModelStore.Claims ? node.Kind.JoinForCopyAsync(node, cancellation) : Task.CompletedTask);
+                using var adoption = new StoreAdoption(node, conditions, store);
+                await adoption.RunAsync(cancellation);
+            }
+
             if (await model.StartAsync(cancellation) is { } refused)
             {
                 return refused;

@@ -83,6 +83,23 @@ internal sealed class RaftKind(ControlHosting hosting, NodeConfig config) : IClu
 
     public IDataModel NewTimeSeries(NodeContext node) => new AgreedTimeSeries(node);
 
+    public async Task JoinForCopyAsync(NodeContext node, CancellationToken cancellation)
+    {
+        var hasStore = ModelStore.All.Where(store => store.Kind is not null)
+            .Any(store => Directory.Exists(store.DirectoryIn(config.DataDir)));
+        if (!AwaitsSeeds || hasStore || _source.Topology.Machines.Count > 1)
+        {
+            return;
+        }
+
+        await using var meeting = new SeedMeeting(config, _source, hosting.Control, node.Disk, node.Log, node.Time);
+        if (await meeting.LargestStoresAsync(cancellation) >= CheckpointCalls.LeastBytes)
+        {
+            meeting.Start(node.Random.Fork());
+            await meeting.AwaitJoinAsync(cancellation);
+        }
+    }
+
     public void StartUpkeep(NodeContext node, RpcClient calls)
     {
         if (AwaitsSeeds)

@@ -72,6 +72,9 @@ internal static class FeatureLevel
     /// <summary>The polls of read barriers are frames of the peer transport.</summary>
     public const int PollFrames = 6;
 
+    /// <summary>A node without a store copies a peer's checkpoint, and tells the archiver so.</summary>
+    public const int Checkpoints = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

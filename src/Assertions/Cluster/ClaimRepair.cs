@@ -74,7 +74,8 @@ internal sealed class ClaimRepair(BarrierRound barriers, Prng random)
     /// <summary>Whether every owner serves the range and has confirmed all of these records.</summary>
     public bool MayDrop(StrayRange stray) =>
         Drops(_map!) && IsWithAllOwners(stray) && stray.Range.Owners.All(owner => owner.IsServing)
-        && _partlyRefused.GetValueOrDefault(stray.Range.Id) != stray.Root;
+        && _partlyRefused.GetValueOrDefault(stray.Range.Id) != stray.Root
+        && !RangeSettings.MayGoTo(_map!.Topology, RangeKind.Assertions, stray.Range, _map.Self);
 
     /// <summary>The comparison that begins now; null if none is due.</summary>
     public ClaimComparison? Begin(TimeSpan now)

@@ -21,10 +21,10 @@ internal sealed class ArrivalScan(OrderedSnapshot snapshot, long nowMs)
     /// <summary>Where the last page of this store ended. That stays valid even if its record is dropped.</summary>
     public byte[] LastPosition { get; set; } = [];
 
-    /// <summary>The position of the newest arrival.</summary>
-    public static byte[] Head(OrderedSnapshot snapshot)
+    /// <summary>The position of the newest arrival, or of the newest up to a number.</summary>
+    public static byte[] Head(OrderedSnapshot snapshot, ulong through = ulong.MaxValue - 1)
     {
-        using var arrivals = snapshot.Scan([StoreKeys.Arrivals], [StoreKeys.Arrivals + 1], reverse: true);
+        using var arrivals = snapshot.Scan([StoreKeys.Arrivals], StoreKeys.Arrival(new(), through + 1), reverse: true);
         return arrivals.MoveNext() ? [.. arrivals.Key, .. arrivals.Value] : [];
     }
 

@@ -9,6 +9,7 @@ internal static class ClaimMessages
 
     public const string Status = "assertions/status";
     public const string Read = "assertions/read";
+    public const string Origin = "assertions/origin";
     public const string Merge = "assertions/merge";
 
     /// <summary>The most entries of one <see cref="Merge"/>.</summary>

@@ -82,6 +82,9 @@ internal sealed class ClaimCensus(IClusterLink link, TimeProvider time, Topology
     public Task<ScanPage> ReadAsync(NodeRecord node, ScanRequest request, CancellationToken cancellation) =>
         CallAsync(node, ClaimMessages.Read, request.Encode(), ScanPage.TryRead, PagePatience, cancellation);
 
+    public Task<ClaimOrigin> OriginAsync(NodeRecord node, CancellationToken cancellation) => CallAsync(
+        node, ClaimMessages.Origin, ClaimStatus.Request(node.Id), ClaimOrigin.TryRead, StatusPatience, cancellation);
+
     private static bool IsCounted(Topology topology, NodeRecord node) =>
         node.KeepsAssertions || topology.Ranges.Ranges.Any(range => range.IsOwnedBy(node.Id));
 

@@ -3,6 +3,7 @@ using Trefoil.Assertions.Records;
 using Trefoil.Backup.Models;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Sharding;
 
 namespace Trefoil.Backup.Claims;
 
@@ -10,7 +11,7 @@ namespace Trefoil.Backup.Claims;
 /// <remarks>
 /// The stores themselves are the backlog, so there is never a gap. A cursor is stored as the byte 1 and then, for each
 /// node, its id and its position (<see cref="ArrivalScan"/>) behind a varint length. A node that it does not name is
-/// read from its beginning.
+/// read from its beginning. What a node has copied from another's files is skipped once that one has been read to its end.
 /// </remarks>
 internal sealed class ClaimChanges(IClusterLink link, TimeProvider time, int pageBytes)
 {
@@ -103,13 +104,13 @@ internal sealed class ClaimChanges(IClusterLink link, TimeProvider time, int pag
         var bytes = Math.Min(pageBytes, (4 << 20) / Math.Max(1, census.Answering.Count));
         var asked = census.Answering.ConvertAll(each => (each.Node, census.ReadAsync(
             each.Node, new(each.Node.Id, ScanKind.Arrivals, positions.GetValueOrDefault(each.Node.Id), bytes), cancellation)));
-        var pages = new List<ScanPage>();
+        var pages = new Dictionary<NodeId, ScanPage>();
         foreach (var (node, page) in asked)
         {
             try
             {
-                pages.Add(await page);
-                positions[node.Id] = pages[^1].Next;
+                pages[node.Id] = await page;
+                positions[node.Id] = pages[node.Id].Next;
             }
             catch (BackupFailure failure) when (failure.IsTransient)
             {
@@ -117,7 +118,30 @@ internal sealed class ClaimChanges(IClusterLink link, TimeProvider time, int pag
             }
         }
 
-        return pages;
+        var drained = pages.Where(each => !each.Value.HasMore).Select(each => each.Key).ToList();
+        var maySkip = drained.Count > 0 && FeatureLevel.Of(census.Topology) >= FeatureLevel.Checkpoints;
+        foreach (var (node, _) in asked.Where(each => maySkip && pages.GetValueOrDefault(each.Node.Id)?.HasMore == true))
+        {
+            positions[node.Id] = await SkipCopyAsync(census, node, positions[node.Id], drained, cancellation);
+        }
+
+        return [.. asked.Select(each => pages.GetValueOrDefault(each.Node.Id)).OfType<ScanPage>()];
+    }
+
+    /// <summary>The node answered the census with its copy, so the source has been read after that was made.</summary>
+    private static async Task<ReadOnlyMemory<byte>> SkipCopyAsync(
+        ClaimCensus census, NodeRecord node, ReadOnlyMemory<byte> position, List<NodeId> drained,
+        CancellationToken cancellation)
+    {
+        try
+        {
+            var (source, head) = await census.OriginAsync(node, cancellation);
+            return drained.Contains(source) && head.Span.SequenceCompareTo(position.Span) > 0 ? head : position;
+        }
+        catch (BackupFailure failure) when (failure.IsTransient)
+        {
+            return position;
+        }
     }
 
     private bool IsNew(ReadOnlyMemory<byte> entry)

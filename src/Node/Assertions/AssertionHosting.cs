@@ -21,6 +21,7 @@ using Trefoil.Rpc.Barriers;
 using Trefoil.Sharding;
 using Trefoil.Sharding.Copies;
 using Trefoil.Sharding.Ranges;
+using Trefoil.Storage.Files;
 using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Assertions;
@@ -125,7 +126,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         ServePeers(node.Calls, source, time, random.Fork(), stops);
         Index(stops);
         port.Api.Open(_service, _cluster); // only now does the cluster know that this node must catch up
-        new ClaimReads(_service, _ordered, () => _hints.Pending).AddTo(node.Backup);
+        var origin = StoreOrigin.Read(ModelStore.Claims.DirectoryIn(_config.DataDir));
+        new ClaimReads(_service, _ordered, () => _hints.Pending) { Origin = origin }.AddTo(node.Backup);
         new ClaimRestore(_service, _cluster, clock.Observe, () => node.Role.Current.Kind != RoleKind.Standby)
             .AddTo(node.Backup);
         NodeLog.AssertionsReady(
@@ -144,10 +146,18 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             Replacer = hint => ClaimPurger.RedactionFor(service, hint),
             Memory = node.Memory,
         };
-        service.Purger = _purger = new(node, service, (RocksStore)_ordered!, _hints);
+        var checkpoint = node.Checkpoints.Open(RangeKind.Assertions, _ordered, _clock!.Read, RunInBackground);
+        service.Purger = _purger = new(node, service, (RocksStore)_ordered!, _hints, checkpoint);
         var probe = node.Probes.Assertions;
         (probe.IsOn, probe.Replication) = (true, this);
     }
+
+    /// <summary>Each commit is one atomic batch, so the store is whole at any moment.</summary>
+    private static Task RunInBackground(Action work) => DedicatedThreads.Background.RunAsync(() =>
+    {
+        work();
+        return Task.CompletedTask;
+    });
 
     private BarrierDriver NewBarriers(Func<ClusterMap> map) => PeerCalls.NewBarriers(
         node, RangeKind.Assertions, () => map().Ownership, BarrierSchema.None, id => map().Find(id)?.Rpc);

@@ -9,7 +9,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Assertions;
 
-/// <summary>Removes redacted and dropped claims from a node's hints, indexes, WAL and tables.</summary>
+/// <summary>Removes redacted and dropped claims from a node's hints, indexes, WAL, tables and checkpoint.</summary>
 /// <remarks>The store records how many redactions are purged, so a purge that a crash interrupts runs again.</remarks>
 internal sealed class ClaimPurger : IClaimPurger, IDisposable
 {
@@ -17,12 +17,14 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
     private readonly AssertionService _service;
     private readonly RocksStore _store;
     private readonly HintKeeper _hints;
+    private readonly StoreCheckpoint _checkpoint;
     private readonly Reclaimer _reclaimer;
     private volatile Removed _purged;
 
-    public ClaimPurger(NodeContext node, AssertionService service, RocksStore store, HintKeeper hints)
+    public ClaimPurger(
+        NodeContext node, AssertionService service, RocksStore store, HintKeeper hints, StoreCheckpoint checkpoint)
     {
-        (_node, _service, _store, _hints) = (node, service, store, hints);
+        (_node, _service, _store, _hints, _checkpoint) = (node, service, store, hints, checkpoint);
         _purged = service.Store.PurgedAtStart;
         _reclaimer = node.Reclaim(ModelStore.Claims, store, TryRun);
         service.Pump.Redacted = Request;
@@ -104,6 +106,7 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
             return false;
         }
 
+        _checkpoint.Discard(); // It has links to the old tables.
         _purged = removed;
         return true;
     }

@@ -2,6 +2,7 @@ using Trefoil.Node.Context;
 using Trefoil.Node.Lifetime;
 using Trefoil.Primitives;
 using Trefoil.Storage.Files;
+using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Node.Assertions;
 
@@ -42,6 +43,10 @@ internal sealed class ClockFile : IAsyncDisposable
         if (file is not null)
         {
             node.Status.Clock.Bounds[store] = () => file._clock.BoundToPersist;
+            if (StoreOrigin.Read(store.DirectoryIn(node.Config.DataDir)) is { } origin)
+            {
+                file.Observe(origin.Clock);
+            }
         }
 
         return file;

@@ -13,17 +13,26 @@ internal sealed class ClaimReads(
 {
     private volatile byte[] _lastPosition = [];
 
+    /// <summary>Null unless the store is a copy of a peer's.</summary>
+    public StoreOrigin? Origin { get; init; }
+
     public void AddTo(BackupCalls calls)
     {
         calls.Reads[ClaimMessages.Status] = (request, _) => Task.FromResult(Status(request));
+        calls.Reads[ClaimMessages.Origin] = (request, _) => Task.FromResult(ReadOrigin(request));
         calls.Reads[ClaimMessages.Read] = (request, _) => Task.FromResult(Read(request));
+    }
+
+    private ReadOnlyMemory<byte> ReadOrigin(ReadOnlyMemory<byte> message)
+    {
+        CheckStatusRequest(message);
+        using var snapshot = store.Snapshot();
+        return new ClaimOrigin(Origin?.Clock.Node ?? NodeId.None, ArrivalScan.Head(snapshot, Origin?.Lsn ?? 0)).Encode();
     }
 
     private ReadOnlyMemory<byte> Status(ReadOnlyMemory<byte> message)
     {
-        var reader = ClaimMessages.Open(message);
-        var node = reader.Node();
-        CheckIsMeant(reader.Ended ? node : throw BackupRefusal.Malformed("the body is not a status request"));
+        CheckStatusRequest(message);
         var (nowMs, kept) = (service.NowMs, hints());
         using var snapshot = store.Snapshot();
         return new ClaimStatus(nowMs, service.Counts, ArrivalScan.Head(snapshot), kept).Encode();
@@ -45,6 +54,13 @@ internal sealed class ClaimReads(
         service.LastScan = service.Time.GetTimestamp();
         using var scan = new StoreScan(snapshot, request);
         return scan.Read();
+    }
+
+    private void CheckStatusRequest(ReadOnlyMemory<byte> message)
+    {
+        var reader = ClaimMessages.Open(message);
+        var node = reader.Node();
+        CheckIsMeant(reader.Ended ? node : throw BackupRefusal.Malformed("the body is not a status request"));
     }
 
     private void CheckIsMeant(NodeId node)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Trefoil.Admin.Snapshots;
 using Trefoil.ControlPlane;
 using Trefoil.ControlPlane.Seeds;
 using Trefoil.Node.Configuration;
@@ -23,6 +24,9 @@ internal sealed class SeedMeeting(
     /// <summary>A member polls only to report seeds that are in another cluster.</summary>
     private static readonly TimeSpan PauseAsMember = TimeSpan.FromSeconds(5);
 
+    /// <summary>A join needs a majority of the cluster, and a start waits so long for one.</summary>
+    private static readonly TimeSpan JoinWait = TimeSpan.FromSeconds(20), JoinCheck = TimeSpan.FromMilliseconds(20);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<HostPort, string> _reported = [];
     private string? _waiting;
@@ -30,6 +34,25 @@ internal sealed class SeedMeeting(
 
     public void Start(Prng random) => _running = RunAsync(
         new SeedDiscovery([.. config.OtherSeeds], config.Bootstrap, source.FoundingVote!, random));
+
+    /// <summary>The most bytes of claims and points that a seed has.</summary>
+    public async Task<long> LargestStoresAsync(CancellationToken cancellation)
+    {
+        var replies = await Task.WhenAll(
+            config.OtherSeeds.Select(seed => PeerQuery.FieldsAsync(seed, source.Dialer, PollTimeout, time, cancellation)));
+        return replies.Max(fields =>
+            long.TryParse(fields?.GetValueOrDefault(MemberView.RangeBytesField), out var bytes) ? bytes : 0);
+    }
+
+    /// <summary>Waits until this node is one of several members, or for <see cref="JoinWait"/>.</summary>
+    public async Task AwaitJoinAsync(CancellationToken cancellation)
+    {
+        var began = time.GetTimestamp();
+        while (source.Topology.Machines.Count <= 1 && time.GetElapsedTime(began) < JoinWait)
+        {
+            await Task.Delay(JoinCheck, time, cancellation);
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {

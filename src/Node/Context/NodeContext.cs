@@ -41,6 +41,8 @@ internal sealed record NodeContext(
 
     public BarrierService Barriers { get; } = new();
 
+    public CheckpointCalls Checkpoints => field ??= new(this);
+
     /// <summary>Sends the polls of both models' barriers, once the gRPC server runs.</summary>
     public PollFrames Polls { get; set; } = null!;
 
@@ -124,14 +126,7 @@ internal sealed record NodeContext(
     /// <remarks><paramref name="isOn"/> is the value of <paramref name="setting"/>. Null means on.</remarks>
     public (IOrderedStore? Store, StartFailure? Failure) OpenStore(ModelStore model, string setting, bool? isOn)
     {
-        var directory = Path.Combine(Config.DataDir, "db", model.Folder);
-        var rocks = ResourceLimits.Rocks with
-        {
-            TablePrefixBytes = model.TablePrefixBytes,
-            CompressesLevel0 = model == ModelStore.Claims,
-            SmallTableBytes = model.SmallTableBytes,
-            WriteBufferBytes = Math.Min(ResourceLimits.Rocks.WriteBufferBytes, model.WriteBufferBytes),
-        };
+        var (directory, rocks) = (model.DirectoryIn(Config.DataDir), model.Options(ResourceLimits.Rocks));
         switch (isOn == false ? null : RocksStore.Open(directory, rocks))
         {
             case OrderedOpenResult.Opened { Store: var store }:

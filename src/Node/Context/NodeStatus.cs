@@ -53,7 +53,10 @@ internal sealed class NodeStatus(
     /// <summary>The copies that this node lacks. Until its stores are open, it cannot tell that it has any.</summary>
     public IReadOnlyList<CopyProgress> Copies => Models is { } models
         ? [.. models.SelectMany(model => model.Copies())]
-        : [CopyProgress.Starting];
+        : [Opening ?? CopyProgress.Starting];
+
+    /// <summary>The files that a starting node copies from a peer; null if it copies none.</summary>
+    public CopyProgress? Opening { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The fields that TREFOIL.PEER adds for <c>trefoil cluster</c>.</summary>
     public IEnumerable<KeyValuePair<string, string>> Fields()

@@ -22,7 +22,7 @@ internal static class PeerCalls
             node.Endpoint(node.Config.RpcPort), guard, new CallFilter(node), node.Time,
             fault => NodeLog.CallFaulted(node.Log, fault), cancellation);
         node.Stops.Push(server.DisposeAsync);
-        server.Add([.. node.Barriers.Handlers, conditions]);
+        server.Add([.. node.Barriers.Handlers, .. node.Checkpoints.Handlers, conditions]);
         transport.Http2Accepted = server.Accept;
         node.Polls = new PeerPolls(node, transport).Start();
         return server;

@@ -53,8 +53,24 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
     public string Directories => $"'{Root}db/{Folder}' and '{Root}wal/{Folder}'";
 
+    /// <summary>Where its RocksDB store or snapshot is.</summary>
+    public string DirectoryIn(string dataDir) => Path.Combine(dataDir, Root, "db", Folder);
+
+    /// <summary>The usual options of RocksDB, with this model's own.</summary>
+    public RocksOptions Options(RocksOptions usual) => usual with
+    {
+        TablePrefixBytes = TablePrefixBytes,
+        CompressesLevel0 = this == Claims,
+        SmallTableBytes = SmallTableBytes,
+        WriteBufferBytes = Math.Min(usual.WriteBufferBytes, WriteBufferBytes),
+    };
+
+    /// <summary>Whether <see cref="SetAside"/> has left an earlier store of this model.</summary>
+    public bool WasSetAside(string dataDir) => new DirectoryInfo(Path.Combine(dataDir, AsideFolder)) is { Exists: true } aside
+        && aside.EnumerateDirectories($"{Folder}-*").Any();
+
     /// <summary>A marker file that makes the next start repair this store. It moves with the store's files.</summary>
-    public string MarkerIn(string dataDir) => Path.Combine(dataDir, Root, "db", Folder, "damaged");
+    public string MarkerIn(string dataDir) => Path.Combine(DirectoryIn(dataDir), "damaged");
 
     /// <summary>The stores in a data directory that have a marker, those of hosted key members too.</summary>
     public static List<ModelStore> MarkedIn(string dataDir)

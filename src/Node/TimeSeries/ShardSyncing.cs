@@ -140,8 +140,11 @@ internal sealed class ShardSyncing(
             NodeLog.ShardLetGo(node.Log, shard);
         }
 
-        static bool IsStray(ShardRouter router, int shard) =>
-            !router.Holds(shard) && !router.Shards[shard].Joining.Contains(router.Self);
+        bool IsStray(ShardRouter router, int shard) =>
+            !router.Holds(shard) && !router.Shards[shard].Joining.Contains(router.Self) && !MayGet(shard);
+
+        bool MayGet(int shard) => node.Cluster.Topology is var topology && topology.TimeSeries.Ranges.Any(range =>
+            range.Shard == shard && RangeSettings.MayGoTo(topology, RangeKind.TimeSeries, range, node.Cluster.Self));
     }
 
     private static Prng NewPrng() => new(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));

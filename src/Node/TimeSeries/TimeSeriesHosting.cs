@@ -273,6 +273,7 @@ internal abstract class TimeSeriesHosting(NodeContext node)
         };
         Api.Open(Service, _replication.Coordinator);
         ServeBackups(shards);
+        node.Checkpoints.Open(RangeKind.TimeSeries, _ordered, clock.Read, Service.Pump.AfterFlushAsync);
         _continuous = ContinuousHosting.Start(node, Api, Service, Peers!, shards, IsUp, HasCaughtUp);
         node.Points = this;
         Serve(() => Share(clock));

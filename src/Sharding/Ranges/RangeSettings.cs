@@ -1,4 +1,5 @@
 using System.Globalization;
+using Trefoil.Primitives;
 
 namespace Trefoil.Sharding.Ranges;
 
@@ -15,6 +16,9 @@ internal sealed record RangeSettings(
 {
     /// <summary>The owners that a range has unless somebody asks for another number.</summary>
     public const int UsualReplicas = 3;
+
+    /// <summary>The owners of each range, if there are enough members.</summary>
+    public int WantedOwners => Replicas ?? UsualReplicas;
 
     private static readonly RangeSetting[] OfAssertions =
     [
@@ -48,6 +52,11 @@ internal sealed record RangeSettings(
         return new RangeSettings(
             values[0], values[1] == 0 ? null : values[1], TimeSpan.FromSeconds(values[2]), values[3], split, merge, TimeSpan.FromSeconds(coolDown));
     }
+
+    /// <summary>Whether a range lacks an owner, and a member stays. It then keeps a stray copy, which it will need.</summary>
+    public static bool MayGoTo(Topology topology, RangeKind kind, RangeDescriptor range, NodeId member) =>
+        range.Owners.Count < Of(topology, kind).WantedOwners
+        && topology.Find(member) is not null && !topology.IsDraining(member) && !topology.IsLeaving(member);
 
     /// <summary>The setting that says how many shards there are to be.</summary>
     public static string ShardsKey(RangeKind kind) => (kind == RangeKind.Assertions ? OfAssertions : OfTimeSeries)[0].Key;

@@ -72,6 +72,18 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_compaction_options_destroy")]
     public static partial void DestroyCompaction(nint compaction);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_checkpoint_object_create")]
+    public static partial nint CreateCheckpoint(RocksHandle store, out nint error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_checkpoint_create", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void WriteCheckpoint(nint checkpoint, string path, ulong logBytesBeforeFlush, out nint error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_checkpoint_object_destroy")]
+    public static partial void DestroyCheckpoint(nint checkpoint);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_verify_checksum")]
+    public static partial void VerifyTables(RocksHandle store, out nint error);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_set_db_options", StringMarshalling = StringMarshalling.Utf8)]
     public static partial void SetOptions(RocksHandle store, int count, string[] names, string[] values, out nint error);
 

@@ -182,6 +182,29 @@ internal sealed unsafe class RocksStore : IOrderedStore
     /// <summary>The bytes of the tables that hold the data.</summary>
     internal long LiveBytes => (long)Property("rocksdb.live-sst-files-size");
 
+    /// <summary>Where its files are.</summary>
+    internal string Location => _directory;
+
+    /// <summary>Flushes, and links the files into a new directory. False if that fails, which leaves the store as it is.</summary>
+    internal bool TryCheckpoint(string directory)
+    {
+        var checkpoint = RocksNative.CreateCheckpoint(_handle, out var error);
+        if (error == 0)
+        {
+            RocksNative.WriteCheckpoint(checkpoint, directory, logBytesBeforeFlush: 0, out error);
+            RocksNative.DestroyCheckpoint(checkpoint);
+        }
+
+        return RocksNative.Text(error) is null;
+    }
+
+    /// <summary>Reads all tables, and throws at a wrong checksum.</summary>
+    internal void VerifyTables()
+    {
+        RocksNative.VerifyTables(_handle, out var error);
+        ThrowIf(error);
+    }
+
     /// <summary>It rises with each write.</summary>
     internal ulong Sequence => RocksNative.LatestSequence(_handle);
 

@@ -38,6 +38,7 @@ internal sealed class TimeSeriesPump : IDisposable
 #pragma warning disable CA2213 // It has no timer, and callers may use it after the pump has stopped.
     private readonly CancellationTokenSource _stopped = new();
 #pragma warning restore CA2213
+    private readonly Queue<(ulong Lsn, Task Work)> _chores = []; // each runs once its LSN is flushed
     private volatile bool _hasRebuildFailed;
     private Thread? _rebuilder;
     private Thread? _flusher; // with those below: the pump's thread, and this one while it runs
@@ -175,6 +176,20 @@ internal sealed class TimeSeriesPump : IDisposable
         where T : class =>
         _writer.PostAsync(new Post<T?>(0, work), whenFull: null, whenClosed: null);
 
+    /// <summary>Flushes all that is committed, and runs work before the next flush begins.</summary>
+    /// <remarks>The work holds up writes. If the pump stops first, the task never completes.</remarks>
+    internal async Task AfterFlushAsync(Action work)
+    {
+        var chore = new Task(work, TaskCreationOptions.RunContinuationsAsynchronously);
+        await RunAsync(_ =>
+        {
+            _store.Commit();
+            _chores.Enqueue((_store.VisibleLsn, chore));
+            return chore;
+        });
+        await chore;
+    }
+
     /// <summary>Takes no more posts, commits those that wait, ends the thread.</summary>
     public void Dispose()
     {
@@ -236,8 +251,14 @@ internal sealed class TimeSeriesPump : IDisposable
         }
 
         StartRebuild();
+        while (_flusher is null && _chores.TryPeek(out var chore) && chore.Lsn <= _store.FlushedLsn)
+        {
+            _chores.Dequeue().Work.RunSynchronously(TaskScheduler.Default);
+        }
+
         var isUpkeepDue = (isIdle || _committedMs - _flushedMs >= UpkeepPauseMs) && _store.WantsUpkeep(Room.AdmitsWrites);
-        if (_flusher is null && (_store.WantsSeal || (isIdle && _store.WantsSealWhenIdle) || isUpkeepDue))
+        var isDue = _store.WantsSeal || (isIdle && _store.WantsSealWhenIdle) || _chores.Count > 0;
+        if (_flusher is null && (isDue || isUpkeepDue))
         {
             StartFlush(isUpkeepDue ? _store.BeginUpkeep(_clock()) : _store.BeginSeal());
         }

@@ -77,6 +77,12 @@ internal sealed class TimeSeriesStore : IDisposable
     /// <summary>False if the pause between two rounds of a fleet's reports should not count as idle.</summary>
     internal bool WantsFlushSoon => WantsSealWhenIdle && (!_records.HasFewRowsEach || _deletedAtMs is not null);
 
+    /// <summary>The last record that is committed. Owner only.</summary>
+    internal ulong VisibleLsn => _visible;
+
+    /// <summary>The last record that a flush has stored.</summary>
+    internal ulong FlushedLsn => _ordered.AppliedLsn;
+
     /// <summary>True if no flush is running, all staged data is committed, and some of it is unflushed.</summary>
     public bool CanSeal => _generations.Flushing is null && _visible == _wal.NextLsn - 1 && _visible > _ordered.AppliedLsn;
 

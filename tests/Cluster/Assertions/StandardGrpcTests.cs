@@ -12,7 +12,8 @@ public sealed class StandardGrpcTests(SharedClusters clusters) : SharedClusterTe
     {
         const string Services = "grpc.health.v1.Health grpc.reflection.v1.ServerReflection "
             + "grpc.reflection.v1alpha.ServerReflection stemedb.sync.v1.SyncService "
-            + "trefoil.barriers.v1.Barriers trefoil.conditions.v1.Conditions trefoil.overview.v1.Overview "
+            + "trefoil.barriers.v1.Barriers trefoil.checkpoints.v1.Checkpoints trefoil.conditions.v1.Conditions "
+            + "trefoil.overview.v1.Overview "
             + "trefoil.timeseries.v1.PointService trefoil.timeseries.v1.Questions";
         var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "grpc_standard_client.py");
         var expected = $"""

@@ -1,5 +1,6 @@
 using Trefoil.Backup;
 using Trefoil.Backup.Claims;
+using Trefoil.Sharding;
 using Xunit;
 using static Trefoil.Unit.Backup.Claims.ClaimSamples;
 using static Trefoil.Unit.Sharding.Cluster;
@@ -28,6 +29,29 @@ public sealed class ClaimChangesTests : IDisposable
         _repository.Cursor = start;
         await _repository.ArchiveAsync(nodes.Backup);
         Assert.Equal([.. Many(50), .. Many(50)], _repository.Archived);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_copied_store_is_archived_only_if_its_source_cannot_be(bool isSourceLost)
+    {
+        await using var nodes = await ClaimNodes.StartAsync(3, [1, 2, 3]);
+        nodes.Ranges.Cluster.Do(id => new TopologyCommand.SetSetting(id, FeatureLevel.Key, $"{FeatureLevel.Newest}"));
+        var copied = Many(300);
+        await _repository.ArchiveAsync(nodes.Backup);
+        await nodes.PutAsync([1], copied[..299]);
+        await _repository.ArchiveAsync(nodes.Backup);
+        await _repository.ArchiveAsync(nodes.Backup);
+        await nodes.PutAsync([1], copied[299]);
+        await nodes.ResetAsync(3, new(new(1, 0, Member(1)), Lsn: 300));
+        await nodes.PutAsync([3], [.. copied, Claim(1000)]);
+        nodes.Dead.UnionWith(isSourceLost ? [1] : []);
+
+        await _repository.ArchiveAsync(nodes.Backup);
+
+        Assert.Equal([.. copied, Claim(1000)], _repository.Archived.Distinct());
+        Assert.InRange(_repository.Archived.Count(), 301, isSourceLost ? 600 : 320);
     }
 
     [Fact]

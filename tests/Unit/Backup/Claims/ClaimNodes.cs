@@ -52,7 +52,7 @@ internal sealed class ClaimNodes(RangeCluster ranges) : IClusterLink, IAsyncDisp
     }
 
     /// <summary>Gives a member an empty store.</summary>
-    public async Task ResetAsync(int number)
+    public async Task ResetAsync(int number, StoreOrigin? origin = null)
     {
         var self = Member(number);
         if (_stores.Remove(self, out var old))
@@ -72,7 +72,7 @@ internal sealed class ClaimNodes(RangeCluster ranges) : IClusterLink, IAsyncDisp
             TimeProvider.System);
         rpc.Server.Add(SyncService.Handlers(service, cluster, _ => { }));
         var store = _stores[self] = new Store(service, cluster, rpc);
-        new ClaimReads(service, ordered, () => store.Hints).AddTo(store.Calls);
+        new ClaimReads(service, ordered, () => store.Hints) { Origin = origin }.AddTo(store.Calls);
         new ClaimRestore(service, store.Cluster, _ => { }, awaitsAll: () => true).AddTo(store.Calls);
         var endpoints = new NodeEndpoints("127.0.0.1", ApiPort: number, RpcPort: rpc.Peer.Port);
         ranges.Cluster.Do(id => new TopologyCommand.UpdateNode(id, self, endpoints, ""));

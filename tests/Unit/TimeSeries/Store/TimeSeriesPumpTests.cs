@@ -51,6 +51,37 @@ public sealed class TimeSeriesPumpTests : IDisposable
     }
 
     [Fact]
+    public async Task A_checkpoint_between_flushes_has_all_that_was_acknowledged_before_it_was_asked_for()
+    {
+        var (ordered, target) = (_rocks.Open(), Path.Combine(_log, "copy"));
+        using var store = Start(ordered);
+        using var checkpoint = new StoreCheckpoint((RocksStore)ordered, new(), TimeProvider.System);
+        using var pump = new TimeSeriesPump(
+            store, new(), () => SeriesWorld.At(1), () => long.MaxValue, failure => throw failure);
+        await pump.ChangeAsync(new StoreChange.CreateDatabase("db"));
+        await WriteAsync(pump, 0, 0, 3);
+        var writing = WriteAsync(pump, 1, 0, 200);
+
+        await pump.AfterFlushAsync(() => checkpoint.Take());
+        await writing;
+
+        using var incoming = new IncomingStore(target, "db/ts", "wal/ts");
+        foreach (var file in Directory.GetFiles(_rocks.Path + ".checkpoint"))
+        {
+            incoming.Begin(Path.GetFileName(file));
+            incoming.Append(await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken));
+        }
+
+        incoming.Prepare(new(), default);
+        incoming.Adopt();
+        var files = ((OrderedOpenResult.Opened)RocksStore.Open(Path.Combine(target, "db/ts"))).Store;
+        var opened = TimeSeriesStore.Open(new FileDisk(target), "wal/ts", files, store.Options, new FakePointHost());
+        using var copy = Assert.IsType<StoreOpenResult.Opened>(opened).Store;
+        Assert.InRange(Count(copy), 300, Count(store));
+        Assert.Equal(0, Count(copy) % 100);
+    }
+
+    [Fact]
     public async Task Writes_slow_down_before_they_stop_for_a_long_flush()
     {
         const int MoreThanAFlush = 20_000;
