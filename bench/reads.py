@@ -14,6 +14,7 @@ from urllib.parse import quote
 
 from servers import settle
 from sizing import BATCH, LAUNCHED, Node, cluster, wait
+from ts_nodes import RATE_ROUNDS, requests_per_second
 
 LOADS = {
     "queries of points": "timeseries --reads 100",
@@ -123,6 +124,19 @@ def write_points(nodes: list[Node], batches: range) -> None:
         list(pool.map(write, batches))
 
 
+def beside_local(program: str) -> None:
+    """Queries of a series' newest points, with the read barrier and without it."""
+    with cluster(program) as nodes:
+        write_points(nodes, range(100))
+        time.sleep(10)  # A node that has just started prefers the other owners.
+        newest = quote("SELECT * FROM m WHERE s = '42' ORDER BY time DESC LIMIT 10")
+        address = f"http://127.0.0.1:{nodes[0].ports['line-protocol']}/query?db=crash&q={newest}"
+        rounds = [[requests_per_second(address + rule) for rule in ("", "&local=true")] for _ in range(RATE_ROUNDS)]
+    complete, local = map(statistics.median, zip(*rounds, strict=True))
+    print(f"queries of points: {complete:.0f} a second, and {local:.0f} with local=true; "
+          f"ratio {complete / local:.2f}, target 0.85")
+
+
 def first_read(node: Node, started: float) -> str:
     wait("readiness", node.is_ready)
     ready, refusals = time.monotonic(), 0
@@ -159,7 +173,11 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=4, help="of each load")
     parser.add_argument("--crash", type=int, metavar="POINTS", help="only time reads after a crash of all nodes")
+    parser.add_argument("--local", action="store_true", help="only compare queries of points with local=true")
     options = parser.parse_args()
+    if options.local:
+        beside_local(options.program)
+        return
     if options.crash:
         with cluster(options.program) as nodes:
             write_points(nodes, range(options.crash // BATCH))

@@ -133,7 +133,7 @@ internal sealed class QueryRoute(TimeSeriesService service, int maxAtOnce, Cance
     {
         places ??= _places;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        if (!await TryEnterAsync(places, ended.Token))
+        if (!places.Wait(0, ended.Token) && !await TryEnterAsync(places, ended.Token))
         {
             return Overloaded;
         }
