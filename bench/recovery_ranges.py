@@ -183,7 +183,7 @@ def refill(nodes: list[Node], load: Load) -> dict[str, Any]:
         wait("the loss is noticed", lambda: short_ranges(nodes[0], load) > 0)
         began, cpu, link = time.monotonic(), cpu_seconds(others), wiped.host.link_bytes()
         wiped.start()
-        wait("the refill", lambda: short_ranges(nodes[0], load) == 0, LIMIT, 0.25)
+        wait("the refill", lambda: short_ranges(nodes[0], load) == 0 and wiped.is_well(), LIMIT, 0.25)
         ended, link = time.monotonic(), wiped.host.link_bytes() - link
     settle(nodes)
     cpu, receiver_cpu = cpu_seconds(nodes) - cpu, wiped.cpu_seconds()

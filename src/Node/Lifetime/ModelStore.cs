@@ -53,6 +53,9 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
     public string Directories => $"'{Root}db/{Folder}' and '{Root}wal/{Folder}'";
 
+    /// <summary>Ends the names of its hints and its clock.</summary>
+    private string Suffix => this == Points ? "-ts" : "";
+
     /// <summary>Where its RocksDB store or snapshot is.</summary>
     public string DirectoryIn(string dataDir) => Path.Combine(dataDir, Root, "db", Folder);
 
@@ -65,9 +68,13 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
         WriteBufferBytes = Math.Min(usual.WriteBufferBytes, WriteBufferBytes),
     };
 
-    /// <summary>Whether <see cref="SetAside"/> has left an earlier store of this model.</summary>
-    public bool WasSetAside(string dataDir) => new DirectoryInfo(Path.Combine(dataDir, AsideFolder)) is { Exists: true } aside
-        && aside.EnumerateDirectories($"{Folder}-*").Any();
+    /// <summary>Whether an earlier store of claims or points has left its clock, or was set aside.</summary>
+    public bool HadStore(string dataDir)
+    {
+        var aside = new DirectoryInfo(Path.Combine(dataDir, AsideFolder));
+        return File.Exists(Path.Combine(dataDir, $"hlc{Suffix}"))
+            || (aside.Exists && aside.EnumerateDirectories($"{Folder}-*").Any());
+    }
 
     /// <summary>A marker file that makes the next start repair this store. It moves with the store's files.</summary>
     public string MarkerIn(string dataDir) => Path.Combine(DirectoryIn(dataDir), "damaged");
@@ -135,8 +142,7 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
     {
         var target = NewAside(dataDir, Folder, now, Hosted.IsNone ? "" : $"-{Hosted}");
         var mark = IsMarked(dataDir) ? File.ReadAllText(MarkerIn(dataDir)) : null;
-        var suffix = this == Points ? "-ts" : "";
-        var hints = Path.Combine(dataDir, "wal", $"hints{suffix}");
+        var hints = Path.Combine(dataDir, "wal", $"hints{Suffix}");
         if (mark is OutdatedMark or FutureMark && Directory.Exists(hints))
         {
             Directory.Move(hints, Path.Combine(target, "hints"));
@@ -144,7 +150,7 @@ internal sealed record ModelStore(string Name, string Folder, RangeKind? Kind)
 
         if (mark == FutureMark)
         {
-            File.Delete(Path.Combine(dataDir, $"hlc{suffix}"));
+            File.Delete(Path.Combine(dataDir, $"hlc{Suffix}"));
         }
 
         foreach (var parent in (string[])["db", "wal"])

@@ -177,13 +177,13 @@ internal static partial class NodeLog
         "moved the damaged store of {Model} to '{Directory}'; the other nodes now fill an empty one")]
     public static partial void StoreSetAside(ILogger log, string model, string directory);
 
-    [LoggerMessage(62, LogLevel.Information, "copying the {Model} of {Peer}: {Bytes} bytes of files")]
+    [LoggerMessage(350, LogLevel.Information, "copying the {Model} of {Peer}: {Bytes} bytes of files")]
     public static partial void StoreAdopting(ILogger log, string model, string peer, long bytes);
 
-    [LoggerMessage(63, LogLevel.Information, "copied the {Model} of {Peer}: {Bytes} bytes in {Milliseconds} ms")]
+    [LoggerMessage(351, LogLevel.Information, "copied the {Model} of {Peer}: {Bytes} bytes in {Milliseconds} ms")]
     public static partial void StoreAdopted(ILogger log, string model, string peer, long bytes, long milliseconds);
 
-    [LoggerMessage(64, LogLevel.Information,
+    [LoggerMessage(352, LogLevel.Information,
         "could not copy the files with the {Model} of {Peer}; another attempt or repair brings them: {Reason}")]
     public static partial void StoreNotAdopted(ILogger log, string model, string peer, string reason);
 

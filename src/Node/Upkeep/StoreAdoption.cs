@@ -17,7 +17,7 @@ namespace Trefoil.Node.Upkeep;
 
 /// <summary>Copies a peer's files before a model starts, if this node has no store and is to own all ranges.</summary>
 /// <remarks>
-/// The node then is like a former owner with an old directory: it owns nothing until repair has compared its ranges. So
+/// The node then is like a former owner with an old directory: it serves nothing until repair has compared its ranges. So
 /// after any failure the copy is simply dropped, and repair fills an empty store instead.
 /// </remarks>
 internal sealed class StoreAdoption(NodeContext node, PeerConditions peers, ModelStore store) : IDisposable
@@ -31,18 +31,19 @@ internal sealed class StoreAdoption(NodeContext node, PeerConditions peers, Mode
 
     private readonly RangeKind _kind = store.Kind!.Value;
     private readonly IncomingStore _incoming = new(node.Config.DataDir, $"db/{store.Folder}", $"wal/{store.Folder}");
+    private volatile HashSet<NodeId> _answering = [];
 
     /// <summary>A node that had a store before keeps its id, and clients may have positions in that store's feed.</summary>
-    private bool IsNew => _incoming.IsVacant && !store.WasSetAside(node.Config.DataDir)
-        && node.Cluster.Topology.Find(node.Cluster.Self)?.Keeps(_kind) == false;
+    private bool IsNew => _incoming.IsVacant && !store.HadStore(node.Config.DataDir)
+        && !node.Cluster.Topology.MapOf(_kind).Ranges.Any(range => range.IsServedBy(node.Cluster.Self));
 
     /// <summary>Deletes what an earlier process has left of a checkpoint or a copy, and then makes the copy.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         StoreCheckpoint.Clean(store.DirectoryIn(node.Config.DataDir));
         _incoming.Discard();
-        var isOn = (_kind == RangeKind.Assertions ? node.Config.Assertions : node.Config.TimeSeries) != false;
-        for (var round = 0; round < Rounds && isOn && IsNew && node.Level >= FeatureLevel.Checkpoints; round++)
+        node.Cluster.TopologyChanged += Announce;
+        for (var round = 0; round < Rounds && IsOn(_kind) && IsNew && node.Level >= FeatureLevel.Checkpoints; round++)
         {
             await Task.Delay(Pause * round, node.Time, cancellation);
             if (await SourcesAsync(cancellation) is not { } sources
@@ -53,14 +54,37 @@ internal sealed class StoreAdoption(NodeContext node, PeerConditions peers, Mode
         }
     }
 
-    public void Dispose() => _incoming.Dispose();
+    public void Dispose()
+    {
+        node.Cluster.TopologyChanged -= Announce;
+        _incoming.Dispose();
+    }
+
+    private bool IsOn(RangeKind kind) =>
+        (kind == RangeKind.Assertions ? node.Config.Assertions : node.Config.TimeSeries) != false;
+
+    /// <summary>Asks for the ranges of the models that are yet to start, so that the cluster reports their missing copies.</summary>
+    /// <remarks>This node then counts as one that is away. So it waits until the others are a majority without it.</remarks>
+    private void Announce()
+    {
+        RangeKind[] kinds = _kind == RangeKind.Assertions ? [_kind, RangeKind.TimeSeries] : [_kind];
+        foreach (var kind in kinds.Where(IsOn))
+        {
+            var keepers = node.Cluster.Topology.Machines.Where(each => each.Keeps(kind)).ToList();
+            if (keepers.Count > 1 && keepers.TrueForAll(each => _answering.Contains(each.Id)))
+            {
+                node.Kind.Tell(new ControlInput.KeepsRanges(kind, Keeps: true));
+            }
+        }
+    }
 
     /// <summary>The members that serve all ranges, and answer. They do not until they know of this node.</summary>
     /// <returns>Null if none serves all, or if so many answer that this node will not get all ranges.</returns>
     private async Task<List<NodeRecord>?> SourcesAsync(CancellationToken cancellation)
     {
         var topology = node.Cluster.Topology;
-        var (map, keepers) = (topology.MapOf(_kind), topology.Machines.Where(each => each.Keeps(_kind)).ToList());
+        var map = topology.MapOf(_kind);
+        var keepers = topology.Machines.Where(each => each.Keeps(_kind) && each.Id != node.Cluster.Self).ToList();
         var whole = keepers.FindAll(each => map.Count > 0 && map.Ranges.All(range => range.IsServedBy(each.Id)));
         if (whole.Count == 0)
         {
@@ -69,6 +93,8 @@ internal sealed class StoreAdoption(NodeContext node, PeerConditions peers, Mode
 
         var answers = await Task.WhenAll(keepers.Select(each => peers.AskAsync(each, AnswerTimeout, cancellation)));
         var answering = keepers.Where((_, index) => answers[index] is not null).ToList();
+        _answering = [.. answering.Select(each => each.Id)];
+        Announce();
         var staying = answering.Count(each => !topology.IsDraining(each.Id));
         return staying < RangeSettings.Of(topology, _kind).WantedOwners ? [.. whole.Intersect(answering)] : null;
     }

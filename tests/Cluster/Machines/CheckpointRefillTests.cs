@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Trefoil.Cluster.Managed;
@@ -78,6 +79,9 @@ public sealed class CheckpointRefillTests
         using var nodes = await LoadAsync(Many);
         await PauseCopyAsync(nodes[2], "ts");
 
+        await Eventually.See(
+            "the metrics", "missing copies", () => NodeCalls.GetAsync($"{nodes[0].Api}/metrics"),
+            answer => Regex.IsMatch(answer.Body, """under_replicated_ranges\{.*"timeseries".*\} 16"""), Deadline);
         await AskAsync(nodes[0], "DROP SERIES FROM m WHERE part = '0'", """{"statement_id":0}""");
         await nodes[2].SignalAsync("-CONT");
         await nodes[2].LogsAsync("copied the points of");
