@@ -78,7 +78,7 @@ def three_copies() -> Iterator[Postgres]:
     with tempfile.TemporaryDirectory(prefix="trefoil-bench-") as folder, ExitStack() as stack:
         if USER:
             shutil.chown(folder, USER)
-        run("initdb", "--username", "bench", "--auth", "trust", "--no-locale", "--encoding", "UTF8", f"{folder}/primary")
+        run("initdb", *"--username bench --auth trust --no-locale --encoding UTF8".split(), f"{folder}/primary")
         quorum = f"synchronous_standby_names=ANY 1 ({', '.join(REPLICAS)})"
         cluster.pids.append(stack.enter_context(serving(f"{folder}/primary", port, quorum)))
         for offset, name in enumerate(REPLICAS, start=1):

@@ -256,9 +256,13 @@ public sealed class NodeHost : IAsyncDisposable
             [node.Kind.NewKeys(node, stopRequested), new AssertionHosting(node, api!), node.Kind.NewTimeSeries(node)];
         foreach (var (model, store) in models.Zip(ModelStore.All))
         {
+            if (store == ModelStore.Claims)
+            {
+                await node.Kind.JoinForCopyAsync(node, cancellation);
+            }
+
             if (store.Kind is not null)
             {
-                await (store == ModelStore.Claims ? node.Kind.JoinForCopyAsync(node, cancellation) : Task.CompletedTask);
                 using var adoption = new StoreAdoption(node, conditions, store);
                 await adoption.RunAsync(cancellation);
             }

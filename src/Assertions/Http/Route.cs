@@ -69,7 +69,8 @@ internal sealed record Route(
         var close = Pattern.IndexOf('}', StringComparison.Ordinal);
         var before = Pattern.AsSpan(..open);
         var after = Pattern.AsSpan(close + 1);
-        if (path.Length <= before.Length + after.Length || !path.AsSpan().StartsWith(before) || !path.AsSpan().EndsWith(after))
+        if (path.Length <= before.Length + after.Length
+            || !path.AsSpan().StartsWith(before) || !path.AsSpan().EndsWith(after))
         {
             return false;
         }

@@ -11,7 +11,8 @@ namespace Trefoil.Backup.Claims;
 /// <remarks>
 /// The stores themselves are the backlog, so there is never a gap. A cursor is stored as the byte 1 and then, for each
 /// node, its id and its position (<see cref="ArrivalScan"/>) behind a varint length. A node that it does not name is
-/// read from its beginning. What a node has copied from another's files is skipped once that one has been read to its end.
+/// read from its beginning. What it has copied from a peer's files is skipped once that peer has been read
+/// to its end.
 /// </remarks>
 internal sealed class ClaimChanges(IClusterLink link, TimeProvider time, int pageBytes)
 {
@@ -120,7 +121,8 @@ internal sealed class ClaimChanges(IClusterLink link, TimeProvider time, int pag
 
         var drained = pages.Where(each => !each.Value.HasMore).Select(each => each.Key).ToList();
         var maySkip = drained.Count > 0 && FeatureLevel.Of(census.Topology) >= FeatureLevel.Checkpoints;
-        foreach (var (node, _) in asked.Where(each => maySkip && pages.GetValueOrDefault(each.Node.Id)?.HasMore == true))
+        var behind = asked.Select(each => each.Node).Where(node => pages.GetValueOrDefault(node.Id)?.HasMore == true);
+        foreach (var node in maySkip ? behind : [])
         {
             positions[node.Id] = await SkipCopyAsync(census, node, positions[node.Id], drained, cancellation);
         }

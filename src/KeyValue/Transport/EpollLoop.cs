@@ -25,7 +25,9 @@ internal sealed class EpollLoop : IDisposable
     private const int Asleep = 1;
     private const int AwaitsLog = 2;
 
-    /// <summary>After so many flushes, a round leaves backlogs of messages to the next, and polls its clients.</summary>
+    /// <summary>
+    /// After so many flushes, a round leaves backlogs of messages to the next, and polls its clients.
+    /// </summary>
     private const int MaxFlushes = 256;
 
     private readonly KeyValueServer _server;

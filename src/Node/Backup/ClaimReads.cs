@@ -27,7 +27,8 @@ internal sealed class ClaimReads(
     {
         CheckStatusRequest(message);
         using var snapshot = store.Snapshot();
-        return new ClaimOrigin(Origin?.Clock.Node ?? NodeId.None, ArrivalScan.Head(snapshot, Origin?.Lsn ?? 0)).Encode();
+        var head = ArrivalScan.Head(snapshot, Origin?.Lsn ?? 0);
+        return new ClaimOrigin(Origin?.Clock.Node ?? NodeId.None, head).Encode();
     }
 
     private ReadOnlyMemory<byte> Status(ReadOnlyMemory<byte> message)

@@ -38,8 +38,8 @@ internal sealed class SeedMeeting(
     /// <summary>The most bytes of claims and points that a seed has.</summary>
     public async Task<long> LargestStoresAsync(CancellationToken cancellation)
     {
-        var replies = await Task.WhenAll(
-            config.OtherSeeds.Select(seed => PeerQuery.FieldsAsync(seed, source.Dialer, PollTimeout, time, cancellation)));
+        var replies = await Task.WhenAll(config.OtherSeeds.Select(
+            seed => PeerQuery.FieldsAsync(seed, source.Dialer, PollTimeout, time, cancellation)));
         return replies.Max(fields =>
             long.TryParse(fields?.GetValueOrDefault(MemberView.RangeBytesField), out var bytes) ? bytes : 0);
     }

@@ -25,8 +25,11 @@ internal sealed class CheckpointCalls(NodeContext node)
     public static readonly RpcMethod<CheckpointRequest, Checkpoint> Take = new(Service, "Take", RpcRight.Peer);
     public static readonly RpcMethod<PartRequest, FilePart> Read = new(Service, "Read", RpcRight.Peer);
 
-    private static readonly GrpcStatus Refused = new(GrpcCode.Unavailable, "its store is closed, damaged or short of room");
-    private static readonly GrpcStatus Gone = new(GrpcCode.Unavailable, "an erasure, a restart or a full disk has ended it");
+    private static readonly GrpcStatus Refused =
+        new(GrpcCode.Unavailable, "its store is closed, damaged or short of room");
+
+    private static readonly GrpcStatus Gone =
+        new(GrpcCode.Unavailable, "an erasure, a restart or a full disk has ended it");
 
     private readonly ConcurrentDictionary<uint, Source> _models = [];
 
@@ -48,8 +51,8 @@ internal sealed class CheckpointCalls(NodeContext node)
 
     private async Task<RpcAnswer<Checkpoint>> TakeAsync(CheckpointRequest request, CancellationToken ended)
     {
-        var isFit = request.Node == $"{node.Cluster.Self}" && !node.Status.Damage.Any;
-        if (!isFit || !_models.TryGetValue(request.Model, out var source))
+        var isSound = !node.Status.Damage.Any && !node.Status.Clock.StoresAhead.Any();
+        if (request.Node != $"{node.Cluster.Self}" || !isSound || !_models.TryGetValue(request.Model, out var source))
         {
             return Refused;
         }

@@ -59,7 +59,9 @@ internal interface IClusterKind
 
     IDataModel NewTimeSeries(NodeContext node);
 
-    /// <summary>Joins the seeds' cluster already now, if this node has no stores and theirs are worth copying.</summary>
+    /// <summary>
+    /// Joins the seeds' cluster already now, if this node has no stores and theirs are worth copying.
+    /// </summary>
     Task JoinForCopyAsync(NodeContext node, CancellationToken cancellation) => Task.CompletedTask;
 
     /// <summary>Starts what needs the data models to be running.</summary>

@@ -17,8 +17,8 @@ namespace Trefoil.Node.Upkeep;
 
 /// <summary>Copies a peer's files before a model starts, if this node has no store and is to own all ranges.</summary>
 /// <remarks>
-/// The node then is like a former owner with an old directory: it serves nothing until repair has compared its ranges. So
-/// after any failure the copy is simply dropped, and repair fills an empty store instead.
+/// The node then is like a former owner with an old directory: it serves nothing until repair has compared its ranges.
+/// So after any failure the copy is simply dropped, and repair fills an empty store instead.
 /// </remarks>
 internal sealed class StoreAdoption(NodeContext node, PeerConditions peers, ModelStore store) : IDisposable
 {
@@ -33,7 +33,9 @@ internal sealed class StoreAdoption(NodeContext node, PeerConditions peers, Mode
     private readonly IncomingStore _incoming = new(node.Config.DataDir, $"db/{store.Folder}", $"wal/{store.Folder}");
     private volatile HashSet<NodeId> _answering = [];
 
-    /// <summary>A node that had a store before keeps its id, and clients may have positions in that store's feed.</summary>
+    /// <summary>
+    /// A node that had a store before keeps its id, and clients may have positions in that store's feed.
+    /// </summary>
     private bool IsNew => _incoming.IsVacant && !store.HadStore(node.Config.DataDir)
         && !node.Cluster.Topology.MapOf(_kind).Ranges.Any(range => range.IsServedBy(node.Cluster.Self));
 
@@ -63,8 +65,12 @@ internal sealed class StoreAdoption(NodeContext node, PeerConditions peers, Mode
     private bool IsOn(RangeKind kind) =>
         (kind == RangeKind.Assertions ? node.Config.Assertions : node.Config.TimeSeries) != false;
 
-    /// <summary>Asks for the ranges of the models that are yet to start, so that the cluster reports their missing copies.</summary>
-    /// <remarks>This node then counts as one that is away. So it waits until the others are a majority without it.</remarks>
+    /// <summary>
+    /// Asks for the ranges of the models that are yet to start, so that the cluster reports their missing copies.
+    /// </summary>
+    /// <remarks>
+    /// This node then counts as one that is away. So it waits until the others are a majority without it.
+    /// </remarks>
     private void Announce()
     {
         RangeKind[] kinds = _kind == RangeKind.Assertions ? [_kind, RangeKind.TimeSeries] : [_kind];
@@ -131,6 +137,7 @@ internal sealed class StoreAdoption(NodeContext node, PeerConditions peers, Mode
     private async Task CopyAsync(NodeRecord source, Checkpoint checkpoint, CancellationToken cancellation)
     {
         var (total, done, began) = (checkpoint.Lengths.Values.Sum(), 0L, node.Time.GetTimestamp());
+        var step = $"copying the files of {NameOf(source)}";
         NodeLog.StoreAdopting(node.Log, store.Name, NameOf(source), total);
         foreach (var (name, length) in checkpoint.Lengths)
         {
@@ -145,7 +152,7 @@ internal sealed class StoreAdoption(NodeContext node, PeerConditions peers, Mode
                 _incoming.Append(part.Span);
                 done += part.Length;
                 var perSecond = (long)(done / node.Time.GetElapsedTime(began).TotalSeconds);
-                node.Status.Opening = new(store.Name, $"copying the files of {NameOf(source)}", done, total, perSecond, null);
+                node.Status.Opening = new(store.Name, step, done, total, perSecond, null);
             }
         }
 
@@ -168,8 +175,8 @@ internal sealed class StoreAdoption(NodeContext node, PeerConditions peers, Mode
         }
 
         Task<FilePart>? Ask() => offset >= length ? null : CallAsync(
-            source, CheckpointCalls.Read, new() { Model = (uint)_kind, Id = checkpoint.Id, Name = name, Offset = offset },
-            cancellation);
+            source, CheckpointCalls.Read,
+            new() { Model = (uint)_kind, Id = checkpoint.Id, Name = name, Offset = offset }, cancellation);
     }
 
     private async Task<TResponse> CallAsync<TRequest, TResponse>(

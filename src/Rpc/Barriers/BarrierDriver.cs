@@ -4,7 +4,9 @@ using Trefoil.Sharding.Ranges;
 
 namespace Trefoil.Rpc.Barriers;
 
-/// <summary>Runs one data model's <see cref="BarrierRound"/> with a lock, a timer and the network. Thread-safe.</summary>
+/// <summary>
+/// Runs one data model's <see cref="BarrierRound"/> with a lock, a timer and the network. Thread-safe.
+/// </summary>
 internal sealed class BarrierDriver : IDisposable
 {
     /// <summary>How long a read that must not be marked waits for its owners to catch up.</summary>
@@ -178,7 +180,8 @@ internal sealed class BarrierDriver : IDisposable
             {
                 foreach (var request in search.Step(round, Now))
                 {
-                    asked.Add((request, request.Owner == round.Map.Self ? Begin(round, request) : PassThereAsync(request)));
+                    var isOwn = request.Owner == round.Map.Self;
+                    asked.Add((request, isOwn ? Begin(round, request) : PassThereAsync(request)));
                 }
 
                 return true;

@@ -4,7 +4,9 @@ using Trefoil.Rpc.Barriers.Messages;
 
 namespace Trefoil.Rpc.Barriers;
 
-/// <summary>Sends the polls of both data models as frames, which may be lost, and awaits the answers. Thread-safe.</summary>
+/// <summary>
+/// Sends the polls of both data models as frames, which may be lost, and awaits the answers. Thread-safe.
+/// </summary>
 /// <remarks>A poll ends on the thread that brings its answer. Repeating one is harmless.</remarks>
 internal sealed class PollFrames : IDisposable
 {
@@ -94,7 +96,8 @@ internal sealed class PollFrames : IDisposable
         Open(poll => _time.GetElapsedTime(poll.SentAt) >= Period).ForEach(poll => _send(poll.Peer, poll.Frame));
     }
 
-    private void Fail(Func<OpenPoll, bool> which) => Open(which).ForEach(poll => Answered(new() { Id = poll.Frame.Id }));
+    private void Fail(Func<OpenPoll, bool> which) =>
+        Open(which).ForEach(poll => Answered(new() { Id = poll.Frame.Id }));
 
     private List<OpenPoll> Open(Func<OpenPoll, bool> which)
     {

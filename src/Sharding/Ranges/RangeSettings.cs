@@ -53,7 +53,9 @@ internal sealed record RangeSettings(
             values[0], values[1] == 0 ? null : values[1], TimeSpan.FromSeconds(values[2]), values[3], split, merge, TimeSpan.FromSeconds(coolDown));
     }
 
-    /// <summary>Whether a range lacks an owner, and a member stays. It then keeps a stray copy, which it will need.</summary>
+    /// <summary>
+    /// Whether a range lacks an owner, and a member stays. It then keeps a stray copy, which it will need.
+    /// </summary>
     public static bool MayGoTo(Topology topology, RangeKind kind, RangeDescriptor range, NodeId member) =>
         range.Owners.Count < Of(topology, kind).WantedOwners
         && topology.Find(member) is not null && !topology.IsDraining(member) && !topology.IsLeaving(member);

@@ -3,7 +3,9 @@ using Trefoil.Storage.Files;
 
 namespace Trefoil.Storage.Ordered;
 
-/// <summary>Turns the files of a peer's <see cref="StoreCheckpoint"/> into a store and an empty WAL. One owner.</summary>
+/// <summary>
+/// Turns the files of a peer's <see cref="StoreCheckpoint"/> into a store and an empty WAL. One owner.
+/// </summary>
 /// <remarks>
 /// Renaming the directory is the last step. Until then there is no store, and <see cref="Discard"/> undoes everything,
 /// also after a crash. Each method throws <see cref="IOException"/> if the disk fails.
@@ -68,7 +70,9 @@ internal sealed class IncomingStore(string dataDir, string store, string log) : 
         _disk.SyncDirectory(ParentOf(store));
     }
 
-    /// <summary>Deletes an unfinished copy, if there is one. Its WAL goes first, since only the copy explains that.</summary>
+    /// <summary>
+    /// Deletes an unfinished copy, if there is one. Its WAL goes first, since only the copy explains that.
+    /// </summary>
     public void Discard()
     {
         Dispose();

@@ -185,7 +185,9 @@ internal sealed unsafe class RocksStore : IOrderedStore
     /// <summary>Where its files are.</summary>
     internal string Location => _directory;
 
-    /// <summary>Flushes, and links the files into a new directory. False if that fails, which leaves the store as it is.</summary>
+    /// <summary>
+    /// Flushes, and links the files into a new directory. False if that fails, which leaves the store as it is.
+    /// </summary>
     internal bool TryCheckpoint(string directory)
     {
         var checkpoint = RocksNative.CreateCheckpoint(_handle, out var error);
@@ -256,7 +258,9 @@ internal sealed unsafe class RocksStore : IOrderedStore
         }
     }
 
-    /// <summary>Flushes, and merges level 0 into a level with none in use above it. Waits as <see cref="Compact()"/> does.</summary>
+    /// <summary>
+    /// Flushes, and merges level 0 into a level with none in use above it. Waits as <see cref="Compact()"/> does.
+    /// </summary>
     /// <remarks>A failure of the disk is reported by the next write.</remarks>
     internal void CompactLevel0(int level, int tableBytes)
     {

@@ -7,8 +7,8 @@ internal sealed record CheckpointFiles(Guid Id, IReadOnlyDictionary<string, long
 
 /// <summary>Keeps a checkpoint of a store while peers copy it. Thread-safe.</summary>
 /// <remarks>
-/// It is made of hard links, which keep tables that the store has replaced. So it goes when nobody reads it any more, and
-/// when the disk is short of room.
+/// It is made of hard links, which keep tables that the store has replaced. So it goes when nobody reads it any more,
+/// and when the disk is short of room.
 /// </remarks>
 internal sealed class StoreCheckpoint : IDisposable
 {
@@ -76,7 +76,8 @@ internal sealed class StoreCheckpoint : IDisposable
             }
 
             _usedAt = _time.GetTimestamp();
-            using var file = File.OpenHandle(Path.Combine(_directory, name), share: FileShare.ReadWrite | FileShare.Delete);
+            var path = Path.Combine(_directory, name);
+            using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
             return RandomAccess.Read(file, into, offset);
         }
     }

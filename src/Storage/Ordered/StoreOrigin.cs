@@ -10,7 +10,9 @@ internal sealed record StoreOrigin(HybridTime Clock, ulong Lsn)
 {
     private const string Name = "origin";
 
-    /// <summary>Null for a store that is no copy. It only spares work and advances a clock, so damage reads as null.</summary>
+    /// <summary>
+    /// Null for a store that is no copy. It only spares work and advances a clock, so damage reads as null.
+    /// </summary>
     public static StoreOrigin? Read(string directory)
     {
         if (AtomicFile.Read(new FileDisk(directory), Name) is not AtomicFileResult.Found found)

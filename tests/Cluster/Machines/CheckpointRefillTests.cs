@@ -13,9 +13,12 @@ public sealed class CheckpointRefillTests
 {
     private const int TextBytes = 30_000, PerWrite = 100;
 
-    /// <summary>So many texts make a store that is worth copying, and the larger number one whose copy can be paused.</summary>
+    /// <summary>
+    /// So many texts make a store that is worth copying, and the larger number one whose copy can be paused.
+    /// </summary>
     private const int Few = 1400, Many = 4000;
 
+    private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
     private const string Secret = "q7Zk2Wx9Vb4Nm6Lp";
 
     [Fact]
@@ -49,7 +52,8 @@ public sealed class CheckpointRefillTests
         await nodes[2].LogsAsync("ready:");
 
         Assert.False(Has(nodes[2], $"{store}.incoming"));
-        await Eventually.True("no checkpoint", () => !nodes.All.Any(node => Has(node, $"{store}.checkpoint")), Deadline);
+        await Eventually.True(
+            "no checkpoint", () => !nodes.All.Any(node => Has(node, $"{store}.checkpoint")), Deadline);
         await AssertWholeAsync(nodes, claims: Many + 1, points: Many);
     }
 
@@ -112,8 +116,9 @@ public sealed class CheckpointRefillTests
 
     private static bool Has(SeededNode node, string directory) => Directory.Exists($"{node.Data}/db/{directory}");
 
-    private static bool HasSecret(SeededNode node) => Directory.GetFiles(node.Data, "*.sst", SearchOption.AllDirectories)
-        .Any(file => File.Exists(file) && File.ReadAllBytes(file).AsSpan().IndexOf(Encoding.ASCII.GetBytes(Secret)) >= 0);
+    private static bool HasSecret(SeededNode node) =>
+        Directory.GetFiles(node.Data, "*.sst", SearchOption.AllDirectories).Where(File.Exists)
+            .Any(file => File.ReadAllBytes(file).AsSpan().IndexOf(Encoding.ASCII.GetBytes(Secret)) >= 0);
 
     private static Task<ToolResult> EraseAsync(SeededNode node) =>
         Tool.RunLongAsync(Tool.Trefoil, ["assert", "erase", "--subject", "person", "--url", node.Api]);
@@ -137,7 +142,8 @@ public sealed class CheckpointRefillTests
             }
 
             await Eventually.True(
-                "flushed stores", () => nodes.All.All(node => IsLarge(node, "assertions") && IsLarge(node, "ts")), Deadline);
+                "flushed stores", () => nodes.All.All(node => IsLarge(node, "assertions") && IsLarge(node, "ts")),
+                Deadline);
             return nodes;
         }
         catch
@@ -146,7 +152,7 @@ public sealed class CheckpointRefillTests
             throw;
         }
 
-        string Text() => random.GetString("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_", TextBytes);
+        string Text() => random.GetString(Letters, TextBytes);
 
         static bool IsLarge(SeededNode node, string store) => new DirectoryInfo($"{node.Data}/db/{store}")
             .GetFiles("*.sst").Sum(file => file.Exists ? file.Length : 0) > 34 << 20;

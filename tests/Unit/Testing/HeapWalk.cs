@@ -24,7 +24,9 @@ internal static class HeapWalk
         return seen;
     }
 
-    /// <summary>What the heap takes for these objects. Each is measured by allocating its like on this thread.</summary>
+    /// <summary>
+    /// What the heap takes for these objects. Each is measured by allocating its like on this thread.
+    /// </summary>
     public static long BytesOf(IEnumerable<object> objects) => objects.Sum(found =>
     {
         AllocateLike(found); // The first time, the runtime also fills its caches.

@@ -39,7 +39,9 @@ internal sealed class PeerTransport : IDisposable
     /// <inheritdoc cref="FrameTransport.UnreachableForPolls"/>
     public Action<HostPort>? UnreachableForPolls { set => _frames.UnreachableForPolls = value; }
 
-    /// <summary>Called from reader threads with the polls of read barriers and their answers, and who sent them.</summary>
+    /// <summary>
+    /// Called from reader threads with the polls of read barriers and their answers, and who sent them.
+    /// </summary>
     public Action<NodeId, PollFrame>? PollReceived { get; set; }
 
     /// <summary>Called from reader threads with what members of this node's shard say; null: nobody here replicates.</summary>
@@ -175,7 +177,9 @@ internal sealed class PeerTransport : IDisposable
             }
         }
 
-        /// <summary>Static nodes need not have the same cluster name. The receiver checks that the sender is a member.</summary>
+        /// <summary>
+        /// Static nodes need not have the same cluster name. The receiver checks that the sender is a member.
+        /// </summary>
         private bool TakePoll(NodeId sender, ReadOnlySpan<byte> payload)
         {
             try

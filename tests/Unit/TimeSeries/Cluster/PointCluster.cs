@@ -184,8 +184,8 @@ internal sealed class PointCluster : IAsyncDisposable
                 new MemoryDisk(), "wal/ts", new MemoryOrderedStore(), new TimeSeriesOptions { Placement = Placement },
                 new FakePointHost());
             Service = new TimeSeriesService(
-                opened.Store, new FakePointHost { Memory = Memory }, Read, TimeProvider.System, new QueryLimits(), error => throw error,
-                OneNode.Links(TimeProvider.System) with { Barriers = barriers, Schema = _peers });
+                opened.Store, new FakePointHost { Memory = Memory }, Read, TimeProvider.System, new QueryLimits(),
+                error => throw error, OneNode.Links(TimeProvider.System) with { Barriers = barriers, Schema = _peers });
             Service.Queries.Sink = (database, policy, batch) =>
                 Replication.Coordinator.Write(database, policy, batch, level: null, Timeout.InfiniteTimeSpan).Done;
             Service.Answers = Agreed = new SchemaAnswers(Service, Observe, replaced);

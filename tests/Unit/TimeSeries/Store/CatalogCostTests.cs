@@ -95,7 +95,9 @@ public sealed class CatalogCostTests
         Assert.Empty(ObjectsOf(world.Store).OfType<RowShape>());
     }
 
-    /// <summary>The heap of the whole process is no measure, since a collection also frees what other tests left.</summary>
+    /// <summary>
+    /// The heap of the whole process is no measure, since a collection also frees what other tests left.
+    /// </summary>
     private static IReadOnlyCollection<object> ObjectsOf(object root) =>
         HeapWalk.From(root, found => found is not (IOrderedReader or Delegate));
 
