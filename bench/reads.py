@@ -132,7 +132,7 @@ def beside_local(program: str) -> None:
         newest = quote("SELECT * FROM m WHERE s = '42' ORDER BY time DESC LIMIT 10")
         address = f"http://127.0.0.1:{nodes[0].ports['line-protocol']}/query?db=crash&q={newest}"
         rounds = [[requests_per_second(address + rule) for rule in ("", "&local=true")] for _ in range(RATE_ROUNDS)]
-    complete, local = map(statistics.median, zip(*rounds, strict=True))
+    complete, local = (statistics.median(each[rule] for each in rounds) for rule in range(2))
     print(f"queries of points: {complete:.0f} a second, and {local:.0f} with local=true; "
           f"ratio {complete / local:.2f}, target 0.85")
 

@@ -20,7 +20,6 @@ internal sealed class CheckpointCalls(NodeContext node)
     public const int PartBytes = 1 << 20;
 
     private const string Service = "trefoil.checkpoints.v1.Checkpoints";
-    private const int IdBytes = 16;
 
     public static readonly RpcMethod<CheckpointRequest, Checkpoint> Take = new(Service, "Take", RpcRight.Peer);
     public static readonly RpcMethod<PartRequest, FilePart> Read = new(Service, "Read", RpcRight.Peer);
@@ -66,7 +65,7 @@ internal sealed class CheckpointCalls(NodeContext node)
         await source.WhenWhole(() => files = source.Checkpoint.Take()).WaitAsync(ended);
         return files is null ? Refused : new Checkpoint
         {
-            Id = ByteString.CopyFrom(files.Id.ToByteArray()),
+            Id = files.Id,
             Clock = source.Clock().Packed,
             Lengths = { files.Lengths.ToDictionary() },
         };
@@ -77,7 +76,7 @@ internal sealed class CheckpointCalls(NodeContext node)
 
     private RpcAnswer<FilePart> ReadPart(PartRequest request)
     {
-        if (request.Id.Length != IdBytes || !_models.TryGetValue(request.Model, out var source))
+        if (!_models.TryGetValue(request.Model, out var source))
         {
             return Refused;
         }
@@ -85,7 +84,7 @@ internal sealed class CheckpointCalls(NodeContext node)
         var part = GC.AllocateUninitializedArray<byte>(PartBytes);
         try
         {
-            return source.Checkpoint.Read(new(request.Id.Span), request.Name, request.Offset, part) is { } length
+            return source.Checkpoint.Read(request.Id, request.Name, request.Offset, part) is { } length
                 ? new FilePart { Content = UnsafeByteOperations.UnsafeWrap(part.AsMemory(0, length)) }
                 : Gone;
         }

@@ -1,9 +1,10 @@
+using System.Security.Cryptography;
 using Trefoil.Storage.Files;
 
 namespace Trefoil.Storage.Ordered;
 
 /// <summary>The files of one checkpoint, with their lengths.</summary>
-internal sealed record CheckpointFiles(Guid Id, IReadOnlyDictionary<string, long> Lengths);
+internal sealed record CheckpointFiles(ulong Id, IReadOnlyDictionary<string, long> Lengths);
 
 /// <summary>Keeps a checkpoint of a store while peers copy it. Thread-safe.</summary>
 /// <remarks>
@@ -57,7 +58,8 @@ internal sealed class StoreCheckpoint : IDisposable
             if (_files is null && !_isDisposed && _room.Level == DiskLevel.Ample && _store.TryCheckpoint(_directory))
             {
                 var files = new DirectoryInfo(_directory).GetFiles();
-                _files = new(Guid.NewGuid(), files.ToDictionary(file => file.Name, file => file.Length));
+                var id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+                _files = new(id, files.ToDictionary(file => file.Name, file => file.Length));
             }
 
             return _files;
@@ -66,7 +68,7 @@ internal sealed class StoreCheckpoint : IDisposable
 
     /// <summary>Reads as much of a file as fits. Null if that checkpoint is gone, or has no such part.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public int? Read(Guid id, string name, long offset, Span<byte> into)
+    public int? Read(ulong id, string name, long offset, Span<byte> into)
     {
         lock (_gate)
         {
