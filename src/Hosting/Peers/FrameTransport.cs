@@ -42,8 +42,9 @@ internal sealed class FrameTransport : IDisposable
     /// <summary>Called, from a transport thread, when a peer cannot be reached.</summary>
     public Action<HostPort>? Unreachable { get; set; }
 
-    /// <summary>The same, and the only one that is told of failures in <see cref="PeerLane.Polls"/>.</summary>
-    public Action<HostPort>? UnreachableForPolls { get; set; }
+    /// <summary>Called when a peer refuses a connection, also in <see cref="PeerLane.Polls"/>.</summary>
+    /// <remarks>A silent peer is not reported: polls must time out for reads to stop waiting for it.</remarks>
+    public Action<HostPort>? Refused { get; set; }
 
     /// <summary>Takes over connections that begin with HTTP/2, unread; null closes them.</summary>
     public Action<Socket>? Http2Accepted { get; set; }
@@ -122,20 +123,13 @@ internal sealed class FrameTransport : IDisposable
         }
     }
 
-    private PeerLink NewLink(HostPort to, PeerLane lane)
-    {
-        return new(to, Dns.GetHostAddresses, Counters, Report)
+    private PeerLink NewLink(HostPort to, PeerLane lane) =>
+        new(to, Dns.GetHostAddresses, Counters, peer => (lane == PeerLane.Polls ? null : Unreachable)?.Invoke(peer))
         {
             Security = _security,
             PausesAfterFailure = lane != PeerLane.Polls,
+            Refused = peer => Refused?.Invoke(peer),
         };
-
-        void Report(HostPort address)
-        {
-            (lane == PeerLane.Polls ? null : Unreachable)?.Invoke(address);
-            UnreachableForPolls?.Invoke(address);
-        }
-    }
 
     private void Accept()
     {

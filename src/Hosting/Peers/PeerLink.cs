@@ -39,6 +39,9 @@ internal sealed class PeerLink(
     /// <summary>Whether frames are dropped, without a report, for a moment after the peer was unreachable.</summary>
     public bool PausesAfterFailure { get; init; } = true;
 
+    /// <summary>Called too if the peer's machine says that nobody listens, but not if it is silent.</summary>
+    public Action<HostPort>? Refused { get; init; }
+
     /// <summary>Sends now if the connection takes it, else queues, else drops. Copies only what has to wait.</summary>
     public void Send(ReadOnlySpan<byte> frame)
     {
@@ -76,6 +79,7 @@ internal sealed class PeerLink(
     /// <remarks>Blocks.</remarks>
     public void Probe()
     {
+        Exception? failure = null;
         try
         {
             // A dying process closes its sockets one by one, so its listener may still accept, and then resets.
@@ -88,13 +92,14 @@ internal sealed class PeerLink(
                 }
             }
         }
-        catch (SocketException)
+        catch (SocketException error)
         {
             // The port refuses, which is the usual sign.
+            failure = error;
         }
 
         // A proxy in front of a dead process accepts every connection, and closes it at once.
-        unreachable(address);
+        Report(isRefusal: failure is null || IsRefusal(failure));
     }
 
     public void Dispose()
@@ -108,6 +113,18 @@ internal sealed class PeerLink(
             {
                 _tls?.Dispose();
             }
+        }
+    }
+
+    private static bool IsRefusal(Exception error) =>
+        error is SocketException { SocketErrorCode: SocketError.ConnectionRefused or SocketError.ConnectionReset };
+
+    private void Report(bool isRefusal)
+    {
+        unreachable(address);
+        if (isRefusal)
+        {
+            Refused?.Invoke(address);
         }
     }
 
@@ -218,7 +235,7 @@ internal sealed class PeerLink(
                 _working = false;
             }
 
-            unreachable(address);
+            Report(IsRefusal(error));
         }
     }
 

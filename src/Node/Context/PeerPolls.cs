@@ -15,7 +15,7 @@ internal sealed class PeerPolls(NodeContext node, PeerTransport transport)
     {
         var polls = new PollFrames(Send, node.Time);
         node.Stops.Push(Shutdown.Step(polls.Dispose));
-        transport.UnreachableForPolls = polls.Unreachable;
+        transport.Refused = polls.Refused;
         transport.PollReceived = (sender, frame) =>
         {
             if (frame.Request is null)

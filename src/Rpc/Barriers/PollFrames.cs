@@ -63,7 +63,7 @@ internal sealed class PollFrames : IDisposable
         poll?.Answer.SetResult(frame.Response);
     }
 
-    public void Unreachable(HostPort peer) => Fail(poll => poll.Peer == peer);
+    public void Refused(HostPort peer) => Fail(poll => poll.Peer == peer);
 
     public void Dispose()
     {

@@ -245,7 +245,7 @@ public sealed class PeerTransportTests : IDisposable
         var (sender, port, failures) = (Listen("a", "s").Transport, Loopback.FreePort(), 0);
         var (suspected, received) = (new ConcurrentQueue<HostPort>(), new ConcurrentQueue<(NodeId, ulong)>());
         sender.Unreachable = suspected.Enqueue;
-        sender.UnreachableForPolls = _ => Interlocked.Increment(ref failures);
+        sender.Refused = _ => Interlocked.Increment(ref failures);
         for (var poll = 1; poll <= 2; poll++)
         {
             sender.Send(new("127.0.0.1", port), Envelope("a"), new PollFrame { Id = (ulong)poll });
@@ -259,6 +259,23 @@ public sealed class PeerTransportTests : IDisposable
         await Eventually.True("it has arrived", () => !received.IsEmpty, Deadline);
         Assert.Equal([(Envelope("a").Sender, 3ul)], received);
         Assert.Empty(suspected);
+    }
+
+    [Theory]
+    [InlineData(SocketError.ConnectionRefused, 1)]
+    [InlineData(SocketError.TimedOut, 0)]
+    [InlineData(SocketError.HostUnreachable, 0)]
+    public void A_silent_peer_is_unreachable_but_has_not_refused(SocketError error, int expectedRefusals)
+    {
+        var (reports, refusals) = (0, 0);
+        using var link = new PeerLink(new("peer", 1), _ => throw new SocketException((int)error), new(), _ => reports++)
+        {
+            Refused = _ => refusals++,
+        };
+
+        link.Probe();
+
+        Assert.Equal((1, expectedRefusals), (reports, refusals));
     }
 
     public void Dispose()

@@ -71,7 +71,7 @@ public sealed class PollFramesTests : IDisposable
         var west = _polls.PollAsync(West, new(), Within);
 
         _polls.Answered(new() { Id = _sent[0].Id });
-        _polls.Unreachable(East);
+        _polls.Refused(East);
 
         Assert.Equal([null, null], await Task.WhenAll(refused, east));
         Assert.False(west.IsCompleted);

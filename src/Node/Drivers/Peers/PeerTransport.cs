@@ -36,8 +36,8 @@ internal sealed class PeerTransport : IDisposable
     /// <summary>Called, from a transport thread, when a peer cannot be reached.</summary>
     public Action<HostPort>? Unreachable { get => _frames.Unreachable; set => _frames.Unreachable = value; }
 
-    /// <inheritdoc cref="FrameTransport.UnreachableForPolls"/>
-    public Action<HostPort>? UnreachableForPolls { set => _frames.UnreachableForPolls = value; }
+    /// <inheritdoc cref="FrameTransport.Refused"/>
+    public Action<HostPort>? Refused { set => _frames.Refused = value; }
 
     /// <summary>
     /// Called from reader threads with the polls of read barriers and their answers, and who sent them.
