@@ -18,7 +18,7 @@ def main() -> None:
     parser = ArgumentParser(prog="./build.sh bench recovery", description=__doc__)
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="the parts to run (all)")
     parser.add_argument("--scales", nargs="+", type=float, default=[0.1, 1],
-                        help="1 is 2 GB of keys, 5 million claims and 100 million points (0.1 and 1)")
+                        help="1 is 2 GB of keys, 5 million claims, 100 million points and a million series (0.1 and 1)")
     parser.add_argument("--peers", default="artifacts/peers", help="where Valkey is installed")
     program, options = sys.argv[1], parser.parse_args(sys.argv[2:])
     if min(options.scales) < 0.001:

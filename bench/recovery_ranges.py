@@ -70,11 +70,11 @@ def points(name: str, count: int, series: int, step: int) -> Load:
 
 
 def loads(scale: float) -> list[Load]:
-    count = int(POINTS * scale)
+    count, series = int(POINTS * scale), max(1, int(MANY_SERIES * scale))
     return [
         claims(int(CLAIMS * scale)),
         points("year", count, FEW_SERIES, max(1, YEAR * FEW_SERIES // count)),
-        points("series", count, max(1, int(MANY_SERIES * scale)), 60),
+        points("series", 2 * series, series, 60),
     ]
 
 
