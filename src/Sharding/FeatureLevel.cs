@@ -75,6 +75,9 @@ internal static class FeatureLevel
     /// <summary>A node without a store copies a peer's checkpoint, and tells the archiver so.</summary>
     public const int Checkpoints = 6;
 
+    /// <summary>Stores of claims keep arrivals in runs, and erased ids in one row each.</summary>
+    public const int CompactClaims = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

@@ -16,39 +16,43 @@ namespace Trefoil.Assertions.Export;
 internal sealed class ArrivalScan(OrderedSnapshot snapshot, long nowMs)
 {
     private readonly RecordLookup _lookup = new(snapshot);
-    private readonly ByteWriter _key = new();
 
     /// <summary>Where the last page of this store ended. That stays valid even if its record is dropped.</summary>
     public byte[] LastPosition { get; set; } = [];
 
     /// <summary>The position of the newest arrival, or of the newest up to a number.</summary>
-    public static byte[] Head(OrderedSnapshot snapshot, ulong through = ulong.MaxValue - 1)
-    {
-        using var arrivals = snapshot.Scan([StoreKeys.Arrivals], StoreKeys.Arrival(new(), through + 1), reverse: true);
-        return arrivals.MoveNext() ? [.. arrivals.Key, .. arrivals.Value] : [];
-    }
+    public static byte[] Head(OrderedSnapshot snapshot, ulong through = ulong.MaxValue - 1) =>
+        ArrivalWalk.Newest(snapshot, through) is { } newest ? PositionOf(newest) : [];
 
     public ReadOnlyMemory<byte> Read(ScanRequest request)
     {
-        var (page, next) = (new ScanPage.Writer(request.Bytes), new ByteWriter());
+        var page = new ScanPage.Writer(request.Bytes);
         var after = NumberOf(request.After.Span);
-        next.Raw(after == 0 ? [] : request.After.Span);
-        using var arrivals = snapshot.Scan(StoreKeys.Arrival(_key, after + 1), [StoreKeys.Arrivals + 1]);
-        while (arrivals.MoveNext())
+        Arrival? last = null;
+        using var arrivals = new ArrivalWalk(snapshot, after);
+        bool hasMore;
+        while ((hasMore = arrivals.MoveNext()) && !page.IsFull)
         {
-            if (page.IsFull)
-            {
-                return page.End(LastPosition = next.ToArray(), hasMore: true);
-            }
-
-            var reader = new ByteReader(arrivals.Value);
-            Add(page, RecordKey.Read(ref reader));
-            next.Clear();
-            next.Raw(arrivals.Key);
-            next.Raw(arrivals.Value);
+            Add(page, arrivals.Current.Key);
+            last = arrivals.Current;
         }
 
-        return page.End(LastPosition = next.ToArray(), hasMore: false);
+        LastPosition = last is { } read ? PositionOf(read) : after == 0 ? [] : request.After.ToArray();
+        return page.End(LastPosition, hasMore);
+    }
+
+    private static byte[] PositionOf(Arrival arrival)
+    {
+        var position = new ByteWriter();
+        StoreKeys.Arrival(position, arrival.Number);
+        arrival.Key.Write(position);
+        return position.ToArray();
+    }
+
+    private bool IsTaken(ulong number)
+    {
+        using var arrivals = new ArrivalWalk(snapshot, number - 1);
+        return arrivals.MoveNext() && arrivals.Current.Number == number;
     }
 
     /// <summary>0 unless the position is one of this store.</summary>
@@ -65,7 +69,7 @@ internal sealed class ArrivalScan(OrderedSnapshot snapshot, long nowMs)
         // A record that has changed since has left its place for a later one.
         var number = StoreKeys.ArrivalOf(place);
         var last = key.Kind == RecordKind.Assertion ? _lookup.Claim(key.Id).Arrival : _lookup.Act(key).Arrival;
-        var hasLeft = last > number && !snapshot.Contains(place);
+        var hasLeft = last > number && !IsTaken(number);
         return last == number || hasLeft || position.SequenceEqual(LastPosition) ? number : 0;
     }
 

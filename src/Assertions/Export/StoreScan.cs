@@ -44,7 +44,8 @@ internal sealed class StoreScan(OrderedSnapshot snapshot, ScanRequest request) :
             }
 
             var claim = RecordLookup.ReadClaim(claims.Key, claims.Value, out var hasActs);
-            if (!TryAdd(key, claim.Id, claim, hasActs, ClaimEntry.SubjectOf(claim)))
+            _acts.Begin(claim.Id, hasActs);
+            if (!TryAdd(key, claim, ClaimEntry.SubjectOf(claim)))
             {
                 return _page.End(_position.Written, hasMore: true);
             }
@@ -56,29 +57,25 @@ internal sealed class StoreScan(OrderedSnapshot snapshot, ScanRequest request) :
     private ReadOnlyMemory<byte> ById()
     {
         var after = request.After.Span;
-        using var ids = snapshot.Scan(
-            [StoreKeys.Ids, .. after[..Math.Min(AssertionId.Size, after.Length)]], [StoreKeys.Ids + 1]);
+        using var ids = new IdWalk(snapshot, after[..Math.Min(AssertionId.Size, after.Length)], withErased: true);
         for (var skipped = 0; ids.MoveNext();)
         {
-            var id = AssertionId.Read(ids.Key[1..]);
-            if (!IdEntry.TryRead(ids.Value, out var entry))
-            {
-                throw RecordLookup.Damaged(new RecordKey(id, RecordKind.Assertion));
-            }
-
+            var id = ids.Id;
+            var entry = ids.Entry;
             var hasBody = !entry.Names.IsEmpty;
             if (hasBody && request.Kind == ScanKind.Subjectless)
             {
                 if (++skipped > (request.Bytes / 4) + 1)
                 {
-                    return _page.End(ids.Key[1..], hasMore: true);
+                    return _page.End(ids.Key, hasMore: true);
                 }
 
                 continue;
             }
 
             var claim = entry.Arrival == 0 ? null : new Record.Claim(id, entry.Ingested, hasBody ? Outline : default);
-            if (_page.IsFull || !TryAdd(ids.Key[1..], id, claim, entry.HasActs, subject: default))
+            _acts.Begin(id, entry.HasActRows, entry.RedactionState);
+            if (_page.IsFull || !TryAdd(ids.Key, claim, subject: default))
             {
                 return _page.End(_position.Written, hasMore: true);
             }
@@ -107,21 +104,15 @@ internal sealed class StoreScan(OrderedSnapshot snapshot, ScanRequest request) :
         return _page.End([], hasMore: false);
     }
 
-    /// <summary>Adds an assertion's records; false if the page ends among them.</summary>
-    private bool TryAdd(
-        ReadOnlySpan<byte> key, AssertionId id, Record.Claim? claim, bool hasActs, ReadOnlyMemory<byte> subject)
+    /// <summary>Adds a claim and the acts whose walk has begun; false if the page ends among them.</summary>
+    private bool TryAdd(ReadOnlySpan<byte> key, Record.Claim? claim, ReadOnlyMemory<byte> subject)
     {
         if (claim is not null && MoveTo(key, []))
         {
             _page.Add(_position.Written, new ClaimEntry(claim, subject));
         }
 
-        if (hasActs)
-        {
-            _acts.Begin(id);
-        }
-
-        while (hasActs && _acts.MoveNext())
+        while (_acts.MoveNext())
         {
             if (_page.IsOverfull)
             {

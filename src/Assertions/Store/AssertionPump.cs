@@ -90,6 +90,10 @@ internal sealed class AssertionPump : IDisposable
     internal Task<PostResult> DropAsync(StrayDrop drop) =>
         _writer.PostAsync(new Post([], 0) { Chore = () => _store.Drop(drop) }, Full, Closed);
 
+    /// <inheritdoc cref="AssertionStore.Migrate"/>
+    internal Task<PostResult> MigrateAsync() =>
+        _writer.PostAsync(new Post([], 0) { Chore = _store.Migrate }, Full, Closed);
+
     /// <summary>Takes no more posts, commits those that wait, ends the thread.</summary>
     public void Dispose() => _writer.Dispose();
 
@@ -115,7 +119,6 @@ internal sealed class AssertionPump : IDisposable
         var hasRedacted = false;
         foreach (var post in group)
         {
-            _store.Expect(post.Records);
             for (var i = 0; i < post.Records.Count; i++)
             {
                 post.Outcomes[i] = _store.Stage(post.Records[i]);

@@ -19,12 +19,12 @@ internal sealed partial class AssertionReader
     /// <param name="ended">Nobody waits for it any more: it throws.</param>
     public void VisitClaims(AssertionId? after, Func<ReadOnlySpan<byte>, bool>? isWanted, Func<AssertionId, bool> take, CancellationToken ended)
     {
-        using var cursor = _snapshot.Scan(after is { } last ? StoreKeys.Id(_key, last) : [StoreKeys.Ids], [StoreKeys.Ids + 1]);
-        while (cursor.MoveNext())
+        using var ids = new IdWalk(_snapshot, after?.ToArray(), withErased: false);
+        while (ids.MoveNext())
         {
             ended.ThrowIfCancellationRequested();
-            var id = AssertionId.Read(cursor.Key[1..]);
-            if (id != after && IdEntry.TryRead(cursor.Value, out var entry) && ClaimHome.Of(entry) is { Subject.IsEmpty: false } home
+            var id = ids.Id;
+            if (id != after && ClaimHome.Of(ids.Entry) is { Subject.IsEmpty: false } home
                 && (isWanted is null || isWanted(home.Subject)) && !take(id))
             {
                 return;

@@ -107,16 +107,10 @@ internal sealed partial class AssertionReader : IDisposable
     public IReadOnlyList<Arrival> ArrivedAfter(ulong arrival, int limit)
     {
         var arrivals = new List<Arrival>();
-        if (arrival == ulong.MaxValue)
+        using var walk = new ArrivalWalk(_snapshot, arrival);
+        while (arrivals.Count < limit && walk.MoveNext())
         {
-            return arrivals;
-        }
-
-        using var cursor = _snapshot.Scan(StoreKeys.Arrival(_key, arrival + 1), [StoreKeys.Arrivals + 1]);
-        while (arrivals.Count < limit && cursor.MoveNext())
-        {
-            var reader = new ByteReader(cursor.Value);
-            arrivals.Add(new Arrival(StoreKeys.ArrivalOf(cursor.Key), RecordKey.Read(ref reader)));
+            arrivals.Add(walk.Current);
         }
 
         return arrivals;
@@ -131,7 +125,7 @@ internal sealed partial class AssertionReader : IDisposable
         }
 
         var claim = new Arrival(entry.Arrival, new(id, RecordKind.Assertion));
-        var acts = Load(id, new KnownClaim(null, 0, entry.HasActs));
+        var acts = Load(id, new KnownClaim(null, 0, entry.HasActRows));
         return [claim, .. acts.Select(act => new Arrival(_lookup.Act(act.Key).Arrival, act.Key))];
     }
 
@@ -151,7 +145,7 @@ internal sealed partial class AssertionReader : IDisposable
             _found.Add(known.Claim);
         }
 
-        if (known.HasActs)
+        if (known.HasActRows)
         {
             _acts ??= _snapshot.Scan([StoreKeys.Acts], [StoreKeys.Acts + 1]);
             var prefix = StoreKeys.ActsOn(_key, id);
@@ -161,6 +155,11 @@ internal sealed partial class AssertionReader : IDisposable
                 var reader = new ByteReader(_acts.Key[1..]);
                 _found.Add(RecordLookup.ReadAct(RecordKey.Read(ref reader), _acts.Value).Act!);
             }
+        }
+
+        if (known.Redaction.Act is { } redaction)
+        {
+            _found.Add(redaction);
         }
 
         return _found;

@@ -72,19 +72,22 @@ internal sealed class AssertionStore : IDisposable
 
     internal Removed Removed => _staged.Removed;
 
+    /// <summary>Nothing is left in format 2. Ask on the writer's thread, or after a step has ended.</summary>
+    internal bool IsMigrated => _staged.Layout == StoreLayout.Migrated;
+
     internal PurgeRanges Unpurged => _staged.Unpurged;
 
     /// <summary>Opens the WAL in <paramref name="directory"/>, such as <c>wal/assertions</c>, and replays it into the
     /// sorted store as recovered from disk. On success, the new instance owns both.</summary>
     public static StoreOpenResult Open(IDisk disk, string directory, IOrderedStore ordered, AssertionStoreOptions options)
     {
-        var staged = new StagedRecords(ordered, new RangeTrees(ordered, options.LeastSavedRecords));
-        if (staged.Load() is var format and not StoreCounts.Format)
+        var staged = new StagedRecords(ordered, new RangeTrees(ordered, options.LeastSavedRecords), options);
+        if (!staged.TryLoad(out var format))
         {
-            return new StoreOpenResult.Refused(format > StoreCounts.Format
+            return new StoreOpenResult.Refused(format > StoreLayout.CompactFormat
                 ? UnknownFormat.Refusal($"The assertion store is in format {format}")
-                : $"The assertion store is in format {format}, and this version reads format "
-                + $"{StoreCounts.Format} only. Start the version that wrote it, save its claims "
+                : $"The assertion store is in format {format}, and this version reads formats "
+                + $"{StoreLayout.PlainFormat} and {StoreLayout.CompactFormat}. Start the version that wrote it, save its claims "
                 + "with 'trefoil assert export', then start this version with an empty data directory and 'trefoil assert import' them.");
         }
 
@@ -126,9 +129,6 @@ internal sealed class AssertionStore : IDisposable
     }
 
     internal Rivals Rivals { get; }
-
-    /// <inheritdoc cref="StagedRecords.Expect"/>
-    public void Expect(IReadOnlyList<Record> records) => _staged.Expect(records);
 
     /// <summary>Merges a record and queues it for the WAL. It must be validated (<see cref="RecordRules"/>) and must
     /// not change afterwards.</summary>
@@ -187,6 +187,18 @@ internal sealed class AssertionStore : IDisposable
         _wal.Commit(sync: true);
         _staged.Drop(drop, lsn);
         _failed = false;
+    }
+
+    /// <summary>Commits what is staged, and takes a step to format 3, which release 0.5.0 cannot open.</summary>
+    internal void Migrate()
+    {
+        Commit();
+        if (!IsMigrated)
+        {
+            _failed = true;
+            _staged.Migrate();
+            _failed = false;
+        }
     }
 
     /// <summary>Opens a single-threaded reader as of the last commit; dispose it. <paramref name="only"/> filters the

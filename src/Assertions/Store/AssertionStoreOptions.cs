@@ -21,6 +21,12 @@ internal sealed record AssertionStoreOptions
     /// <summary>From so many records on, the trees of the ranges are saved. A walk over fewer takes a moment.</summary>
     internal long LeastSavedRecords { get; init; } = 50_000;
 
+    /// <summary>The largest size of the <see cref="IdFilter"/>. Each id needs a byte.</summary>
+    internal long IdFilterBytes { get; init; } = 64 << 20;
+
+    /// <summary>The arrivals that a step of the <see cref="LayoutMigration"/> moves, while writes wait.</summary>
+    internal int MigrationArrivals { get; init; } = 4096;
+
     /// <summary>A random number for a new log: records are clients' bytes, and must not pass for groups of it (<c>WalOptions.Salt</c>).</summary>
     public uint Salt { get; init; }
 }

@@ -9,8 +9,14 @@ namespace Trefoil.Assertions.Store;
 /// <summary>What is known of an assertion. The default: nothing.</summary>
 /// <param name="Claim">Null if it is not known.</param>
 /// <param name="Arrival">Its last; 0 if it is not known.</param>
-/// <param name="HasActs">There are records of other kinds.</param>
-internal readonly record struct KnownClaim(Record.Claim? Claim, ulong Arrival, bool HasActs);
+/// <param name="HasActRows">There may be rows in <see cref="StoreKeys.Acts"/>.</param>
+/// <param name="Redaction">The redaction that its id's row has. In format 2, a redaction has an act's row.</param>
+internal readonly record struct KnownClaim(
+    Record.Claim? Claim, ulong Arrival, bool HasActRows, KnownAct Redaction = default)
+{
+    /// <summary>Its id stands in <see cref="StoreKeys.Erased"/>.</summary>
+    public bool IsErased => Redaction.Act is not null;
+}
 
 /// <summary>An act as it is stored.</summary>
 /// <param name="Act">Null if there is none.</param>
@@ -95,7 +101,6 @@ internal sealed class RecordLookup(IOrderedReader pairs)
         return (Record.Learned)ReadAct(key, cursor.Value).Act!;
     }
 
-    /// <summary>One lookup if nothing is known of the id, else two.</summary>
     public KnownClaim Claim(AssertionId id)
     {
         if (!TryEntry(id, out var entry))
@@ -103,21 +108,10 @@ internal sealed class RecordLookup(IOrderedReader pairs)
             return default;
         }
 
-        if (entry.Arrival == 0)
-        {
-            return new KnownClaim(null, 0, entry.HasActs);
-        }
-
-        if (entry.Names.IsEmpty)
-        {
-            return new KnownClaim(new Record.Claim(id, entry.Ingested, default), entry.Arrival, entry.HasActs);
-        }
-
-        _value.Clear();
-        var place = StoreKeys.Claim(_key, entry.Names, StoreKeys.PlaceTime(entry.Ingested, entry.IsUpdate), id);
-        return pairs.TryGet(place, _value)
-            ? new KnownClaim(ReadClaim(place, _value.Written, out _), entry.Arrival, entry.HasActs)
-            : throw Damaged(new RecordKey(id, RecordKind.Assertion));
+        var claim = entry.Arrival == 0 ? null
+            : entry.Names.IsEmpty ? new Record.Claim(id, entry.Ingested, default)
+            : WithBody(id, entry);
+        return new KnownClaim(claim, entry.Arrival, entry.HasActRows, entry.RedactionOf(id));
     }
 
     /// <summary>Whether the claim itself is known, redacted or not.</summary>
@@ -125,16 +119,27 @@ internal sealed class RecordLookup(IOrderedReader pairs)
 
     public KnownAct Act(RecordKey key)
     {
+        if (key.Kind == RecordKind.Redaction && TryEntry(key.Id, isErased: true, out var entry))
+        {
+            return entry.RedactionOf(key.Id);
+        }
+
         _value.Clear();
         return pairs.TryGet(StoreKeys.Act(_key, key), _value) ? ReadAct(key, _value.Written) : default;
     }
 
     /// <summary>What stands under an id; valid until the next lookup. False if nothing is known of it.</summary>
-    public bool TryEntry(AssertionId id, out IdEntry entry)
+    public bool TryEntry(AssertionId id, out IdEntry entry) =>
+        TryEntry(id, isErased: false, out entry) || TryEntry(id, isErased: true, out entry);
+
+    public static OrderedStoreFailure Damaged(RecordKey key) =>
+        new($"The record {key.Kind} of {key.Id} is corrupt: suspect the disk, and restore this node from a replica.", isCorruption: true);
+
+    private bool TryEntry(AssertionId id, bool isErased, out IdEntry entry)
     {
         entry = default;
         _entry.Clear();
-        if (!pairs.TryGet(StoreKeys.Id(_key, id), _entry))
+        if (!pairs.TryGet(StoreKeys.Id(_key, id, isErased), _entry))
         {
             return false;
         }
@@ -142,6 +147,12 @@ internal sealed class RecordLookup(IOrderedReader pairs)
         return IdEntry.TryRead(_entry.Written, out entry) ? true : throw Damaged(new RecordKey(id, RecordKind.Assertion));
     }
 
-    public static OrderedStoreFailure Damaged(RecordKey key) =>
-        new($"The record {key.Kind} of {key.Id} is corrupt: suspect the disk, and restore this node from a replica.", isCorruption: true);
+    private Record.Claim WithBody(AssertionId id, IdEntry entry)
+    {
+        _value.Clear();
+        var place = StoreKeys.Claim(_key, entry.Names, StoreKeys.PlaceTime(entry.Ingested, entry.IsUpdate), id);
+        return pairs.TryGet(place, _value)
+            ? ReadClaim(place, _value.Written, out _)
+            : throw Damaged(new RecordKey(id, RecordKind.Assertion));
+    }
 }

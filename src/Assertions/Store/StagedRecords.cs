@@ -9,11 +9,8 @@ namespace Trefoil.Assertions.Store;
 /// <summary>The next batch for the sorted store: records merged with stored ones, and their index entries.</summary>
 /// <remarks>Staged records affect later staging but are invisible to readers. The same records in the same order give
 /// the same batch, so replay is deterministic.</remarks>
-internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
+internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges, AssertionStoreOptions options)
 {
-    /// <summary>Fewer records are looked up one by one.</summary>
-    private const int LeastToExpect = 16;
-
     private readonly RecordLookup _stored = new(store);
     private readonly Dictionary<AssertionId, KnownClaim> _claims = []; // these two are looked up, never walked
     private readonly Dictionary<RecordKey, KnownAct> _acts = [];
@@ -21,6 +18,7 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
     private readonly List<Record.Claim> _redacted = [];
     private readonly List<Record.Claim> _dropped = [];
     private readonly OrderedBatch _batch = new();
+    private readonly IdFilter _ids = new(store, options.IdFilterBytes);
     private readonly RecordChanges _changes = new();
     private readonly ByteWriter _key = new();
     private readonly ByteWriter _value = new();
@@ -50,51 +48,40 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
     /// <summary>The models, excluding staged records. Thread-safe.</summary>
     public ModelCatalog Models => _models;
 
+    public StoreLayout Layout => Arrivals.Layout;
+
     public bool IsEmpty => _batch.Count == 0;
 
     public int Bytes => _batch.Bytes;
 
-    /// <summary>Loads the store and returns its format, which must be <see cref="StoreCounts.Format"/>.</summary>
-    public byte Load()
+    private StagedArrivals Arrivals => field ??= new(store, _batch);
+
+    /// <summary>Loads the store. False if it has a format that this version does not read.</summary>
+    public bool TryLoad(out byte format)
     {
+        format = StoreLayout.PlainFormat;
         _value.Clear();
         if (!store.TryGet([StoreKeys.Meta], _value))
         {
-            return StoreCounts.Format;
+            return true;
         }
 
-        var format = StoreCounts.Read(_value.Written, out var counts);
+        format = StoreCounts.Read(_value.Written, out var counts);
+        if (counts is null)
+        {
+            return false;
+        }
+
         (_counts, _bodies, _total, _redactions) = (counts, counts.Claims, counts.Records, counts.Redactions);
-        if (format == StoreCounts.Format)
-        {
-            using var snapshot = store.Snapshot();
-            _models = _models.With(RecordLookup.Models(snapshot, []));
-            _lastDrop = Removed.LastDropIn(snapshot);
-        }
-
-        return format;
+        using var snapshot = store.Snapshot();
+        _models = _models.With(RecordLookup.Models(snapshot, []));
+        _lastDrop = Removed.LastDropIn(snapshot);
+        Arrivals.Layout = StoreLayout.Read(snapshot, format);
+        return true;
     }
 
-    /// <summary>Finds out in one search which of many claims are new. All the records must be staged next.</summary>
-    public void Expect(IReadOnlyList<Record> records)
-    {
-        if (records.Count < LeastToExpect)
-        {
-            return;
-        }
-
-        var claims = records.OfType<Record.Claim>().ToList();
-        _value.Clear();
-        claims.ForEach(claim => _value.Raw(StoreKeys.Id(_key, claim.Id)));
-        var areStored = store.ContainsEach(_value.Written, 1 + AssertionId.Size);
-        for (var i = 0; i < claims.Count; i++)
-        {
-            if (!areStored[i])
-            {
-                _claims.TryAdd(claims[i].Id, default);
-            }
-        }
-    }
+    /// <summary>Takes a step of the <see cref="LayoutMigration"/>. Nothing may be staged.</summary>
+    public void Migrate() => Arrivals.Layout = LayoutMigration.Step(store, Counts, Layout, options.MigrationArrivals);
 
     /// <summary>Merges a record with the known state and stages the changes under this arrival number.</summary>
     public RecordOutcome Add(Record record, ulong arrival) =>
@@ -113,9 +100,8 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         }
 
         var counts = new StoreCounts(_bodies, _total, _redactions);
-        _value.Clear();
-        counts.Write(_value);
-        _batch.Put([StoreKeys.Meta], _value.Written);
+        counts.Write(_batch, Layout);
+        Arrivals.Finish();
         _batch.Sort();
         _batch.AppliedLsn = lsn;
         Contested.Write(_batch, _redacted.Concat(_dropped.Where(Contested.Lists)), () => Ranges.Write(_batch, _changes));
@@ -128,6 +114,7 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         _learned.Clear();
         _batch.Clear();
         _changes.Clear();
+        _ids.Fill(_claims.Count, counts);
         _claims.Clear();
         _acts.Clear();
         Volatile.Write(ref _counts, counts);
@@ -162,7 +149,7 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         Index(claim, present: false);
         foreach (var (arrival, key) in records)
         {
-            _batch.Delete(StoreKeys.Arrival(_key, arrival));
+            Arrivals.Remove(arrival);
             _batch.Delete(key.Kind == RecordKind.Assertion ? StoreKeys.Id(_key, key.Id) : StoreKeys.Act(_key, key));
         }
 
@@ -175,8 +162,8 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
     {
         var known = Find(claim.Id);
         var merged = known.Claim is null ? claim : (Record.Claim)RecordMerge.Merge(known.Claim, claim);
-        var mayBeRedacted = known.HasActs && !merged.Body.IsEmpty;
-        if (mayBeRedacted && Find(new RecordKey(claim.Id, RecordKind.Redaction)).Act is not null)
+        var mayHaveRedactionRow = known.HasActRows && !merged.Body.IsEmpty;
+        if (known.IsErased || (mayHaveRedactionRow && Find(new RecordKey(claim.Id, RecordKind.Redaction)).Act is not null))
         {
             merged = RecordMerge.Redacted(merged);
         }
@@ -186,9 +173,9 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
             return RecordOutcome.Unchanged;
         }
 
-        Put(known.Claim, new KnownClaim(merged, arrival, known.HasActs), merged.Id);
+        Put(known.Claim, known with { Claim = merged, Arrival = arrival }, merged.Id);
         _changes.Add(known.Claim, merged, ClaimHome.Of(merged));
-        return Arrive(merged, known.Arrival, arrival);
+        return Arrive(merged, known.Arrival, arrival, known.IsErased);
     }
 
     private RecordOutcome AddAct(Record act, ulong arrival)
@@ -200,17 +187,51 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
             return RecordOutcome.Unchanged;
         }
 
-        _value.Clear();
-        RecordLookup.WriteAct(_value, merged, arrival);
-        _batch.Put(StoreKeys.Act(_key, merged.Key), _value.Written);
-        _acts[merged.Key] = new KnownAct(merged, arrival);
-        _changes.Add(known.Act, merged, merged is Record.Learned ? ClaimHome.Everywhere : Accompany(merged));
+        var now = _acts[merged.Key] = new KnownAct(merged, arrival);
+        var isErasure = merged is Record.Redaction && Layout.IsCompact;
+        _changes.Add(known.Act, merged, isErasure ? Erase(now, hadRedaction: known.Act is not null) : PutAct(now));
         if (merged is Record.Learned model)
         {
             _learned.Add(model);
         }
 
-        return Arrive(merged, known.Arrival, arrival);
+        return Arrive(merged, known.Arrival, arrival, isErasure);
+    }
+
+    /// <summary>Gives an act its own row. Returns where the records of its claim belong.</summary>
+    private ClaimHome PutAct(KnownAct stored)
+    {
+        var act = stored.Act!;
+        _value.Clear();
+        RecordLookup.WriteAct(_value, act, stored.Arrival);
+        _batch.Put(StoreKeys.Act(_key, act.Key), _value.Written);
+        return act is Record.Learned ? ClaimHome.Everywhere : Accompany(act);
+    }
+
+    /// <summary>Drops a claim's body, and moves its id to the erased ones with the redaction.</summary>
+    private ClaimHome Erase(KnownAct redaction, bool hadRedaction)
+    {
+        var id = redaction.Act!.Id;
+        var known = Find(id);
+        var claim = known.Claim is null ? null : RecordMerge.Redacted(known.Claim);
+        Put(known.Claim, known with { Claim = claim, Redaction = redaction }, id);
+        if (known.IsErased)
+        {
+            return ClaimHome.Of(claim);
+        }
+
+        _batch.Delete(StoreKeys.Id(_key, id));
+        if (hadRedaction)
+        {
+            _batch.Delete(StoreKeys.Act(_key, redaction.Act.Key)); // The migration had not reached it.
+        }
+
+        if (claim is not null)
+        {
+            Arrivals.MarkErased(new(known.Arrival, claim.Key));
+        }
+
+        return ClaimHome.Of(claim);
     }
 
     /// <summary>Marks a claim on its first act; a redaction drops its body. Returns where its records belong.</summary>
@@ -219,7 +240,7 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         var redacts = act is Record.Redaction;
         if (!_claims.TryGetValue(act.Id, out var known))
         {
-            if (!redacts && _stored.TryEntry(act.Id, out var entry) && entry.HasActs)
+            if (!redacts && _stored.TryEntry(act.Id, out var entry) && entry.HasActRows)
             {
                 return ClaimHome.Of(entry);
             }
@@ -228,19 +249,19 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         }
 
         var claim = redacts && known.Claim is not null ? RecordMerge.Redacted(known.Claim) : known.Claim;
-        if (redacts || !known.HasActs)
+        if (redacts || !known.HasActRows)
         {
-            Put(known.Claim, new KnownClaim(claim, known.Arrival, HasActs: true), act.Id);
+            Put(known.Claim, known with { Claim = claim, HasActRows = true }, act.Id);
         }
 
         return ClaimHome.Of(claim);
     }
 
-    private RecordOutcome Arrive(Record record, ulong before, ulong arrival)
+    private RecordOutcome Arrive(Record record, ulong before, ulong arrival, bool isErased)
     {
         if (before != 0)
         {
-            _batch.Delete(StoreKeys.Arrival(_key, before));
+            Arrivals.Remove(before);
         }
         else
         {
@@ -248,19 +269,24 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
             _redactions += record is Record.Redaction ? 1 : 0;
         }
 
-        _value.Clear();
-        record.Key.Write(_value);
-        _batch.Put(StoreKeys.Arrival(_key, arrival), _value.Written);
+        Arrivals.Add(new(arrival, record.Key), isErased);
         return before == 0 ? RecordOutcome.Created : RecordOutcome.Changed;
     }
 
-    private KnownClaim Find(AssertionId id) => _claims.TryGetValue(id, out var staged) ? staged : _stored.Claim(id);
+    private KnownClaim Find(AssertionId id) =>
+        _claims.TryGetValue(id, out var staged) ? staged
+        : _ids.MayContain(id) ? _stored.Claim(id)
+        : default;
 
-    private KnownAct Find(RecordKey key) => _acts.TryGetValue(key, out var staged) ? staged : _stored.Act(key);
+    private KnownAct Find(RecordKey key) =>
+        _acts.TryGetValue(key, out var staged) ? staged
+        : key.Kind == RecordKind.Model || _ids.MayContain(key.Id) ? _stored.Act(key)
+        : default;
 
     private void Put(Record.Claim? old, KnownClaim now, AssertionId id)
     {
-        if ((old is not null || now.HasActs) && !ClaimHome.Of(old).Is(ClaimHome.Of(now.Claim)))
+        var hasOtherRecords = old is not null || now.HasActRows || now.IsErased;
+        if (hasOtherRecords && !ClaimHome.Of(old).Is(ClaimHome.Of(now.Claim)))
         {
             _changes.Moved.Add(id);
         }
@@ -279,13 +305,14 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges)
         if (now.Claim is { Body.IsEmpty: false } claim)
         {
             _value.Clear();
-            RecordLookup.WriteClaim(_value, claim, now.HasActs);
+            RecordLookup.WriteClaim(_value, claim, now.HasActRows);
             _batch.Put(Place(claim), _value.Written);
         }
 
         _value.Clear();
-        IdEntry.Write(_value, now.Claim, now.Arrival, now.HasActs);
-        _batch.Put(StoreKeys.Id(_key, id), _value.Written);
+        IdEntry.Write(_value, now);
+        _batch.Put(StoreKeys.Id(_key, id, now.IsErased), _value.Written);
+        _ids.Add(id);
         _claims[id] = now;
     }
 

@@ -1,4 +1,5 @@
 using Trefoil.Primitives;
+using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Store;
 
@@ -8,23 +9,25 @@ namespace Trefoil.Assertions.Store;
 /// <param name="Redactions">Of these, redactions.</param>
 internal sealed record StoreCounts(long Claims, long Records, long Redactions)
 {
-    /// <summary>Of the keys and values in the ordered store. Another number is another layout.</summary>
-    internal const byte Format = 2;
-
-    internal void Write(ByteWriter writer)
+    /// <summary>Stores them, behind the number of the store's format.</summary>
+    internal void Write(OrderedBatch batch, StoreLayout layout)
     {
-        writer.Byte(Format);
+        var writer = new ByteWriter(1 + (3 * sizeof(ulong)));
+        writer.Byte(layout.Format);
         writer.UInt64((ulong)Claims);
         writer.UInt64((ulong)Records);
         writer.UInt64((ulong)Redactions);
+        batch.Put([StoreKeys.Meta], writer.Written);
     }
 
-    /// <summary>Returns the format that the bytes are in, 0 if they are none; the counts only if it is <see cref="Format"/>.</summary>
-    internal static byte Read(ReadOnlySpan<byte> bytes, out StoreCounts counts)
+    /// <summary>Returns the bytes' format, 0 if they are damaged. The counts are null if it is unknown.</summary>
+    internal static byte Read(ReadOnlySpan<byte> bytes, out StoreCounts? counts)
     {
         var reader = new ByteReader(bytes);
         var format = reader.Byte();
-        counts = format == Format ? new StoreCounts((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64()) : new StoreCounts(0, 0, 0);
-        return format == Format && !reader.Ended ? (byte)0 : format;
+        var isKnown = format is StoreLayout.PlainFormat or StoreLayout.CompactFormat;
+        var read = new StoreCounts((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64());
+        counts = isKnown && reader.Ended ? read : null;
+        return isKnown && !reader.Ended ? (byte)0 : format;
     }
 }

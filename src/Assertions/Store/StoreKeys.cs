@@ -5,13 +5,16 @@ using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Store;
 
-/// <summary>What stands under which key of the ordered store. Persisted: <see cref="StoreCounts.Format"/> changes with it.</summary>
+/// <summary>What stands under which key of the ordered store. Persisted: <see cref="StoreLayout.Format"/> changes with it.</summary>
 /// <remarks>
 /// <code>
-/// a arrival(8)                              → record key          in order of arrival: what a feed walks; a record stands at its last one
+/// a arrival(8) 0                            → ArrivalRun          what a feed walks; a record is at its last arrival
+/// a arrival(8)                              → record key          the same in format 2
 /// c parent id(32) id(32)                    → kind of link        who refers to a claim
 /// d                                         → arrival(8)          the last drop of stray claims, from feature level 5
-/// i id(32)                                  → IdEntry             which claims are known, and where each stands
+/// e id(32)                                  → IdEntry             the ids that have a redaction, from format 3
+/// g                                         → arrival(8)          the watermark, during the migration to format 3
+/// i id(32)                                  → IdEntry             all other ids, and where each claim stands
 /// l id(32) kind(1)                          → arrival(8) state    the learned models, from feature level 2
 /// m                                         → StoreCounts
 /// p                                         → count(8) [drop(8)]  the purged redactions, from level 4, and the purged drop
@@ -20,13 +23,15 @@ namespace Trefoil.Assertions.Store;
 /// u subject 0 predicate 0 author(32) rank(8) id(32) → time(24)    the updates, highest setAt first, from level 4
 /// </code>
 /// A claim stands where it is read: those that compete are neighbours, and a lens reads them in one walk. c and s hold exactly the claims that have
-/// a body; c can be derived from s, a and i from s and r. <see cref="Sync.SavedTrees"/> has t, and <see cref="ContestedKeys"/> w to z.
+/// a body; c can be derived from s. <see cref="Sync.SavedTrees"/> has t, and <see cref="ContestedKeys"/> w to z.
 /// </remarks>
 internal static class StoreKeys
 {
     public const byte Arrivals = (byte)'a';
     public const byte Links = (byte)'c';
     public const byte Dropped = (byte)'d';
+    public const byte Erased = (byte)'e';
+    public const byte Watermark = (byte)'g';
     public const byte Ids = (byte)'i';
     public const byte Models = (byte)'l';
     public const byte Meta = (byte)'m';
@@ -46,7 +51,8 @@ internal static class StoreKeys
     /// <summary>Bytes behind subject and predicate in a key of <see cref="Subjects"/>, their zero included.</summary>
     public const int SubjectTail = 1 + HybridTime.Size + AssertionId.Size;
 
-    public static ReadOnlySpan<byte> Id(ByteWriter key, AssertionId id) => Begin(key, Ids, id);
+    public static ReadOnlySpan<byte> Id(ByteWriter key, AssertionId id, bool isErased = false) =>
+        Begin(key, isErased ? Erased : Ids, id);
 
     public static ReadOnlySpan<byte> Act(ByteWriter key, RecordKey act)
     {
@@ -68,6 +74,16 @@ internal static class StoreKeys
         key.Raw(bytes);
         return key.Written;
     }
+
+    /// <summary>The key of the run that an arrival belongs to. It follows the single rows of that run.</summary>
+    public static ReadOnlySpan<byte> Run(ByteWriter key, ulong arrival)
+    {
+        Arrival(key, ArrivalRun.EndOf(arrival));
+        key.Byte(0);
+        return key.Written;
+    }
+
+    public static bool IsRun(ReadOnlySpan<byte> key) => key.Length > 1 + sizeof(ulong);
 
     public static ulong ArrivalOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadUInt64BigEndian(key[1..]);
 

@@ -9,20 +9,53 @@ namespace Trefoil.Assertions.Sync;
 /// <summary>Walks over the acts on one assertion after the other, as bytes. One cursor serves all: to seek is cheaper than to begin.</summary>
 internal sealed class ActWalk(OrderedSnapshot snapshot) : IDisposable
 {
+    private const int RedactionKeySize = AssertionId.Size + 1;
+
     private readonly OrderedCursor _cursor = snapshot.Scan([StoreKeys.Acts], [StoreKeys.Acts + 1]);
     private readonly ByteWriter _prefix = new();
+    private readonly ByteWriter _redaction = new(); // its key and its state
+    private bool _isInRows;
+    private bool _redactionFollows;
 
     /// <summary>The record's key, as <see cref="RecordKey.Write(ByteWriter)"/> wrote it.</summary>
-    public ReadOnlySpan<byte> Key => _cursor.Key[1..];
+    public ReadOnlySpan<byte> Key => _isInRows ? _cursor.Key[1..] : _redaction.Written[..RedactionKeySize];
 
     /// <summary>Its state, as <see cref="RecordCodec.WriteState"/> wrote it.</summary>
-    public ReadOnlySpan<byte> State => _cursor.Value[sizeof(ulong)..];
+    public ReadOnlySpan<byte> State =>
+        _isInRows ? _cursor.Value[sizeof(ulong)..] : _redaction.Written[RedactionKeySize..];
 
     public RecordKind Kind => (RecordKind)Key[AssertionId.Size];
 
-    public void Begin(AssertionId id) => _cursor.Seek(StoreKeys.ActsOn(_prefix, id));
+    /// <param name="id">The assertion.</param>
+    /// <param name="hasRows">Its <see cref="IdEntry.HasActRows"/>.</param>
+    /// <param name="redaction">Its <see cref="IdEntry.RedactionState"/>, which comes last.</param>
+    public void Begin(AssertionId id, bool hasRows, ReadOnlySpan<byte> redaction = default)
+    {
+        (_isInRows, _redactionFollows) = (hasRows, !redaction.IsEmpty);
+        if (hasRows)
+        {
+            _cursor.Seek(StoreKeys.ActsOn(_prefix, id));
+        }
 
-    public bool MoveNext() => _cursor.MoveNext() && _cursor.Key.StartsWith(_prefix.Written);
+        if (_redactionFollows)
+        {
+            _redaction.Clear();
+            new RecordKey(id, RecordKind.Redaction).Write(_redaction);
+            _redaction.Raw(redaction);
+        }
+    }
+
+    public bool MoveNext()
+    {
+        _isInRows = _isInRows && _cursor.MoveNext() && _cursor.Key.StartsWith(_prefix.Written);
+        if (_isInRows)
+        {
+            return true;
+        }
+
+        (var isAtRedaction, _redactionFollows) = (_redactionFollows, false);
+        return isAtRedaction;
+    }
 
     public void Dispose() => _cursor.Dispose();
 }

@@ -16,7 +16,6 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
     private readonly OrderedSnapshot _snapshot = store.Snapshot();
     private readonly RecordDigests _digests = new();
     private RecordLookup? _lookup;
-    private OrderedCursor? _ids;
     private OrderedCursor? _models;
     private ActWalk? _acts;
 
@@ -24,20 +23,18 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
     public List<(ulong Digest, RecordKey Key)> List(ushort leaf)
     {
         var found = new List<(ulong, RecordKey)>();
-        _ids ??= _snapshot.Scan([StoreKeys.Ids], [StoreKeys.Ids + 1]);
-        _ids.Seek([StoreKeys.Ids, (byte)(leaf >> 8), (byte)leaf]);
-        while (_ids.MoveNext() && AssertionId.Read(_ids.Key[1..]) is var id && RecordDigests.LeafOf(id) == leaf)
+        using var ids = new IdWalk(_snapshot, [(byte)(leaf >> 8), (byte)leaf], range is null, isPrefix: true);
+        while (ids.MoveNext())
         {
-            if (!IdEntry.TryRead(_ids.Value, out var entry) || !Contains(ClaimHome.Of(entry)))
+            var id = ids.Id;
+            var entry = ids.Entry;
+            if (!Contains(ClaimHome.Of(entry)))
             {
                 continue;
             }
 
             found.Add((_digests.OfClaim(id, entry.Ingested, !entry.Names.IsEmpty).Short, new RecordKey(id, RecordKind.Assertion)));
-            if (entry.HasActs)
-            {
-                ListActs(id, found);
-            }
+            ListActs(id, entry, found);
         }
 
         if (range is null)
@@ -58,16 +55,15 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
 
     public void Dispose()
     {
-        _ids?.Dispose();
         _models?.Dispose();
         _acts?.Dispose();
         _snapshot.Dispose();
     }
 
-    private void ListActs(AssertionId id, List<(ulong, RecordKey)> found)
+    private void ListActs(AssertionId id, IdEntry entry, List<(ulong, RecordKey)> found)
     {
         _acts ??= new ActWalk(_snapshot);
-        _acts.Begin(id);
+        _acts.Begin(id, entry.HasActRows, entry.RedactionState);
         while (_acts.MoveNext())
         {
             var key = new ByteReader(_acts.Key);

@@ -85,7 +85,7 @@ internal sealed class RangePage(OrderedSnapshot snapshot, RangeDescriptor range,
     /// <summary>Acts that no longer fit into the message are left to the comparison that follows the scan.</summary>
     private void AddActs(AssertionId id)
     {
-        _acts.Begin(id);
+        _acts.Begin(id, hasRows: true);
         while (_bytes < SyncLimits.AnswerBytes && _records.Count < SyncLimits.RecordsPerRequest && _acts.MoveNext())
         {
             Add([.. _acts.Key, .. _acts.State]);

@@ -56,10 +56,8 @@ internal sealed class RangeScan(OrderedSnapshot snapshot, MetaRange map) : IDisp
             {
                 var (at, id) = RecordLookup.ReadPlace(claims.Key, claims.Value);
                 tree.Add(id, _digests.OfClaim(id, at, hasBody: true), subject, RecordDigests.SizeOf(RecordKind.Assertion, RecordLookup.BodyLengthOf(claims.Value)));
-                if (RecordLookup.HasActs(claims.Value))
-                {
-                    CountActs(id, subject, tree);
-                }
+                _acts.Begin(id, RecordLookup.HasActs(claims.Value));
+                CountActs(id, subject, tree);
             }
         }
     }
@@ -72,24 +70,21 @@ internal sealed class RangeScan(OrderedSnapshot snapshot, MetaRange map) : IDisp
             tree.Add(model.Id, _digests.Of(model), [], RecordDigests.SizeOf(model));
         }
 
-        using var ids = snapshot.Scan([StoreKeys.Ids], [StoreKeys.Ids + 1]);
+        using var ids = new IdWalk(snapshot, [], withErased: true);
         while (ids.MoveNext())
         {
-            if (IdEntry.TryRead(ids.Value, out var entry) && ClaimHome.Of(entry) is { IsKnown: true, Subject.IsEmpty: true })
+            if (ids.Entry is var entry && ClaimHome.Of(entry) is { IsKnown: true, Subject.IsEmpty: true })
             {
-                var id = AssertionId.Read(ids.Key[1..]);
+                var id = ids.Id;
                 tree.Add(id, _digests.OfClaim(id, entry.Ingested, hasBody: false), [], RecordDigests.SizeOf(RecordKind.Assertion));
-                if (entry.HasActs)
-                {
-                    CountActs(id, [], tree);
-                }
+                _acts.Begin(id, entry.HasActRows, entry.RedactionState);
+                CountActs(id, [], tree);
             }
         }
     }
 
     private void CountActs(AssertionId id, ReadOnlySpan<byte> subject, RangeTree tree)
     {
-        _acts.Begin(id);
         while (_acts.MoveNext())
         {
             tree.Add(id, _digests.OfAct(_acts.Key, _acts.State), subject, RecordDigests.SizeOf(_acts.Kind));

@@ -95,7 +95,11 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         }
 
         stops.Push(clock.DisposeAsync);
-        var options = new AssertionStoreOptions { Salt = (uint)random.Next() };
+        var options = new AssertionStoreOptions
+        {
+            Salt = (uint)random.Next(),
+            IdFilterBytes = ResourceLimits.Rocks.BlockCacheBytes,
+        };
         var store = ModelStore.Claims.TryRead(() => AssertionStore.Open(disk, Log, _ordered, options), out var failure);
         if (store is not StoreOpenResult.Opened { Store: var recovered, Report: var report })
         {
@@ -124,7 +128,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
 
         KeepHints(hints, _service, _cluster);
         ServePeers(node.Calls, source, time, random.Fork(), stops);
-        Index(stops);
+        RunUntilStop(_service.IndexAsync, NodeLog.IndexingFaulted);
+        RunUntilStop(MigrateAsync, NodeLog.ClaimMigrationFaulted);
         port.Api.Open(_service, _cluster); // only now does the cluster know that this node must catch up
         var origin = StoreOrigin.Read(ModelStore.Claims.DirectoryIn(_config.DataDir));
         new ClaimReads(_service, _ordered, () => _hints.Pending) { Origin = origin }.AddTo(node.Backup);
@@ -162,17 +167,27 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private BarrierDriver NewBarriers(Func<ClusterMap> map) => PeerCalls.NewBarriers(
         node, RangeKind.Assertions, () => map().Ownership, BarrierSchema.None, id => map().Find(id)?.Rpc);
 
-    /// <summary>Indexes contested subjects in the background. After a fault, queries still do it themselves.</summary>
-    private void Index(Stack<Func<ValueTask>> stops)
+    private async Task MigrateAsync(CancellationToken stop)
+    {
+        var hasMovedMany = await LayoutMigrator.RunAsync(_service!, stop) > 1;
+        if (hasMovedMany)
+        {
+            _purger!.Compact();
+            NodeLog.ClaimsMigrated(_log, _service!.Counts.Records);
+        }
+    }
+
+    /// <summary>Runs background work that the node can serve without, so a fault is only logged.</summary>
+    private void RunUntilStop(Func<CancellationToken, Task> work, Action<ILogger, Exception> faulted)
     {
         var stop = new CancellationTokenSource();
-        var indexing = _service!.IndexAsync(stop.Token).ContinueWith(
-            task => NodeLog.IndexingFaulted(_log, task.Exception!.GetBaseException()),
+        var running = work(stop.Token).ContinueWith(
+            task => faulted(_log, task.Exception!.GetBaseException()),
             CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
-        stops.Push(async () =>
+        node.Stops.Push(async () =>
         {
             await stop.CancelAsync();
-            await indexing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stop.Dispose();
         });
     }

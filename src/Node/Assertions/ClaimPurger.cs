@@ -50,6 +50,9 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
 
     public void Request() => _reclaimer.RequestPurge();
 
+    /// <summary>Frees the space of all deleted rows.</summary>
+    public void Compact() => _reclaimer.Request();
+
     public void Hurry() => _reclaimer.Hurry();
 
     public List<AssertionId> Hinted(KeySelection selection) => _hints.Search(hints =>

@@ -103,6 +103,12 @@ internal static partial class NodeLog
     [LoggerMessage(303, LogLevel.Error, "assertions: indexing of contested subjects failed; their queries will do it")]
     public static partial void IndexingFaulted(ILogger log, Exception fault);
 
+    [LoggerMessage(353, LogLevel.Information, "assertions: all {Records} records are in the compact format now")]
+    public static partial void ClaimsMigrated(ILogger log, long records);
+
+    [LoggerMessage(354, LogLevel.Error, "assertions: the migration to the compact format failed; a restart resumes it")]
+    public static partial void ClaimMigrationFaulted(ILogger log, Exception fault);
+
     [LoggerMessage(49, LogLevel.Warning,
         "hints of {Model}: {Expired} dropped at max_hint_age, {Refused} not kept at max_hint_size, {Unreadable} unreadable. "
         + "Anti-entropy repairs the absent nodes instead")]

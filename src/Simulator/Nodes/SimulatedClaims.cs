@@ -81,6 +81,7 @@ internal sealed class SimulatedClaims
             TrimBytes = 2000,
             MaxUnflushedBytes = 12_000,
             LeastSavedRecords = 8,
+            MigrationArrivals = 1,
             Salt = (uint)_random.Next(),
         };
         var opened = AssertionStore.Open(_world.Sabotage.ClaimDisk(_node, _node.Space.Limit(Disk)), Directory, _ordered, options);
@@ -230,6 +231,7 @@ internal sealed class SimulatedClaims
         After(_node.SyncTime(), () =>
         {
             Store.Commit();
+            Migrate();
             _held.AddRange(Store.Removed.LastDrop == removed.LastDrop ? records : records.Where(Has));
             held(outcomes);
         });
@@ -250,6 +252,15 @@ internal sealed class SimulatedClaims
 
         _found.Clear();
         Store.Drop(drop);
+    }
+
+    /// <summary>Each node begins after another number of arrivals, so a run has both formats and their mix.</summary>
+    private void Migrate()
+    {
+        if (Store.LastArrival >= (ulong)_node.Index * ArrivalRun.PlaceMask)
+        {
+            Store.Migrate();
+        }
     }
 
     private bool Knows(Record record)

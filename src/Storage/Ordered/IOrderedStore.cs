@@ -41,18 +41,6 @@ internal interface IOrderedStore : IOrderedReader, IDisposable
     /// <exception cref="OrderedStoreFailure">The disk failed: the store takes no more writes, and recovery starts from what was flushed.</exception>
     void Write(OrderedBatch batch);
 
-    /// <summary>As <see cref="IOrderedReader.Contains"/>, for many keys of one length that follow each other.</summary>
-    bool[] ContainsEach(ReadOnlySpan<byte> keys, int keyLength)
-    {
-        var found = new bool[keys.Length / keyLength];
-        for (var i = 0; i < found.Length; i++)
-        {
-            found[i] = Contains(keys.Slice(i * keyLength, keyLength));
-        }
-
-        return found;
-    }
-
     /// <summary>The store as it is now. Dispose it: as long as it lives, what it sees takes room.</summary>
     OrderedSnapshot Snapshot();
 

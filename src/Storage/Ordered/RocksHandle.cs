@@ -11,15 +11,12 @@ internal sealed class RocksHandle : SafeHandle
         : base(0, ownsHandle: true)
     {
         SetHandle(store);
-        Family = RocksNative.DefaultFamily(store);
         RocksOptionsNative.SetReadTier(ReadFlushed, PersistedTier);
         RocksOptionsNative.DisableLog(Write, 1);
         RocksOptionsNative.SetWait(Flush, 1);
     }
 
     public override bool IsInvalid => handle == 0;
-
-    public nint Family { get; }
 
     public nint Read { get; } = RocksOptionsNative.CreateRead();
 
@@ -31,7 +28,6 @@ internal sealed class RocksHandle : SafeHandle
 
     protected override bool ReleaseHandle()
     {
-        RocksNative.DestroyFamily(Family);
         RocksNative.Close(handle);
         RocksOptionsNative.DestroyRead(Read);
         RocksOptionsNative.DestroyRead(ReadFlushed);

@@ -23,17 +23,6 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_get_pinned")]
     public static partial nint Get(RocksHandle store, nint options, byte* key, nuint length, out nint error);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_batched_multi_get_cf")]
-    public static partial void GetMany(
-        RocksHandle store, nint options, nint family, nuint count, nint* keys, nuint* lengths, nint* pinned,
-        nint* errors, byte areSorted);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_get_default_column_family_handle")]
-    public static partial nint DefaultFamily(nint store);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_column_family_handle_destroy")]
-    public static partial void DestroyFamily(nint family);
-
     [LibraryImport(Library, EntryPoint = "rocksdb_pinnableslice_value"), SuppressGCTransition]
     public static partial byte* PinnedValue(nint pinned, out nuint length);
 

@@ -94,35 +94,6 @@ internal sealed unsafe class RocksStore : IOrderedStore
     public bool Contains(ReadOnlySpan<byte> key) => Get(_handle.Read, key, null);
 
     /// <inheritdoc/>
-    /// <remarks>RocksDB sorts them, so neighbours share the search for a table's filter.</remarks>
-    public bool[] ContainsEach(ReadOnlySpan<byte> keys, int keyLength)
-    {
-        var count = keys.Length / keyLength;
-        var (starts, lengths, values, errors) = (new nint[count], new nuint[count], new nint[count], new nint[count]);
-        Array.Fill(lengths, (nuint)keyLength);
-        fixed (byte* first = keys)
-        fixed (nint* start = starts, value = values, error = errors)
-        fixed (nuint* length = lengths)
-        {
-            for (var i = 0; i < count; i++)
-            {
-                starts[i] = (nint)(first + (i * keyLength));
-            }
-
-            RocksNative.GetMany(_handle, _handle.Read, _handle.Family, (nuint)count, start, length, value, error, 0);
-        }
-
-        Array.ForEach(Array.FindAll(values, value => value != 0), RocksNative.DestroyPinned);
-        if (Array.FindAll(errors, error => error != 0) is [var failure, .. var further])
-        {
-            Array.ForEach(further, RocksNative.Free);
-            ThrowIf(failure);
-        }
-
-        return Array.ConvertAll(values, value => value != 0);
-    }
-
-    /// <inheritdoc/>
     public OrderedCursor Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) =>
         new RocksCursor(this, _handle, snapshot: 0, from, to, reverse);
 

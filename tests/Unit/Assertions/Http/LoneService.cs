@@ -26,6 +26,7 @@ internal static class LoneService
     {
         var opened = (StoreOpenResult.Opened)AssertionStore.Open(
             new MemoryDisk(), StoreWorld.LogDirectory, new MemoryOrderedStore(), new AssertionStoreOptions());
+        opened.Store.Migrate();
         var node = self ?? Self;
         var host = new FakeClaimHost(level, closed);
         clock ??= () => new HybridTime(1, 0, node);

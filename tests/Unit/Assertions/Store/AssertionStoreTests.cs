@@ -133,7 +133,7 @@ public class AssertionStoreTests
             [(2ul, RecordKind.Assertion), (41ul, RecordKind.Vote), (42ul, RecordKind.Assertion)],
             reader.ArrivedAfter(0, 100).Select(arrival => (arrival.Number, arrival.Key.Kind)));
 
-        // Of two claims one vote: two claims, two ids, one act, three arrivals, counts.
+        // Of two claims one vote: two claims, two ids, one act, one run of arrivals, counts.
         var pairs = 0;
         using var raw = world.Ordered.Scan(default, default);
         while (raw.MoveNext())
@@ -141,7 +141,7 @@ public class AssertionStoreTests
             pairs++;
         }
 
-        Assert.Equal(2 + 2 + 1 + 3 + 1, pairs);
+        Assert.Equal(2 + 2 + 1 + 1 + 1, pairs);
     }
 
     [Fact]

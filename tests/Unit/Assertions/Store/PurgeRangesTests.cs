@@ -15,13 +15,19 @@ public sealed class PurgeRangesTests
     private const string Name = "Xq7Lw2Zk9Vb4Ny6T", Secret = "mC1gP0sEoA5uKiB7";
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Removed_claims_leave_every_file_while_most_tables_stay(bool areDropped)
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void Removed_claims_leave_every_file_while_most_tables_stay(bool areDropped, bool isCompact)
     {
         using var directory = new RocksDirectory();
         var rocks = (RocksStore)directory.Open(new() { WriteBufferBytes = 4 << 20, SmallTableBytes = 64 << 10 });
         using var store = ((StoreOpenResult.Opened)AssertionStore.Open(new MemoryDisk(), LogDirectory, rocks, new())).Store;
+        if (isCompact)
+        {
+            store.Migrate();
+        }
+
         var first = Claim($"s/5{Name}", "p", Secret, 1);
         Record.Claim[] removed = [first, Claim($"s/5{Name}", "p", "other", 2, first.Id)];
         Post(store, [.. removed, .. Enumerable.Range(0, 40_000).Select(i => Claim($"s/{i}", "p", $"{i}", 3))]);

@@ -6,11 +6,11 @@ using static Trefoil.Unit.Assertions.Store.StoreWorld;
 namespace Trefoil.Unit.Assertions.Store;
 
 /// <summary>Random records of few assertions, so that they meet: every kind, states in any order, repeated.</summary>
-internal sealed class RecordHistory(Prng random)
+internal sealed class RecordHistory(Prng random, int claims = 8)
 {
     private static readonly string[] Subjects = ["a", "a/b", "a/b/c", "a-b", "fda://a"];
 
-    private readonly Record.Claim[] _claims = [.. Enumerable.Range(0, 8)
+    private readonly Record.Claim[] _claims = [.. Enumerable.Range(0, claims)
         .Select(i => Claim(Subjects[i % Subjects.Length], i % 2 == 0 ? "p" : "q", $"{i}", 0)).Select(SomeAsUpdates)];
 
     public Record Next()

@@ -103,6 +103,10 @@ public class StoreCrashTests
             world.Store.Commit();
             acknowledged.AddRange(group);
             Remember(world, arrivals);
+            if (random.Chance(0.1))
+            {
+                world.Store.Migrate();
+            }
         }
 
         if (random.Chance(0.3))

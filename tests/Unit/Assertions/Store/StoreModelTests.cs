@@ -32,7 +32,7 @@ public class StoreModelTests
     /// <summary>Stores the records in commits of random size, with clean and unclean ends between, and gives all records back as bytes.</summary>
     private static string[] Fill(Prng random, Record[] records)
     {
-        using var world = StoreWorld.Open();
+        using var world = random.Chance(0.5) ? StoreWorld.Open() : StoreWorld.OpenPlain();
         var model = new RecordModel();
         foreach (var record in records)
         {

@@ -13,7 +13,15 @@ internal sealed class StoreWorld : IDisposable
     public const string LogDirectory = "wal/assertions";
 
     /// <summary>Small, so that tests meet every boundary.</summary>
-    public static readonly AssertionStoreOptions Small = new() { SegmentBytes = 2000, TrimBytes = 500, MaxUnflushedBytes = 6000, ReplayBatchBytes = 700, LeastSavedRecords = 6 };
+    public static readonly AssertionStoreOptions Small = new()
+    {
+        SegmentBytes = 2000,
+        TrimBytes = 500,
+        MaxUnflushedBytes = 6000,
+        ReplayBatchBytes = 700,
+        LeastSavedRecords = 6,
+        MigrationArrivals = 1,
+    };
 
     public MemoryDisk Disk { get; } = new();
 
@@ -23,7 +31,17 @@ internal sealed class StoreWorld : IDisposable
 
     public StoreReport Report { get; private set; } = null!;
 
+    /// <summary>In format 3.</summary>
     public static StoreWorld Open()
+    {
+        var world = OpenPlain();
+        world.Store.Migrate();
+        world.Ordered.Flush();
+        return world;
+    }
+
+    /// <summary>In format 2.</summary>
+    public static StoreWorld OpenPlain()
     {
         var world = new StoreWorld();
         world.Start();

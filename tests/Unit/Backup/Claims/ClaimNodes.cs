@@ -62,6 +62,7 @@ internal sealed class ClaimNodes(RangeCluster ranges) : IClusterLink, IAsyncDisp
 
         var ordered = new MemoryOrderedStore();
         var opened = (StoreOpenResult.Opened)AssertionStore.Open(new MemoryDisk(), StoreWorld.LogDirectory, ordered, new());
+        opened.Store.Migrate();
         var service = new AssertionService(
             opened.Store, self, new FakeClaimHost(), () => new(1, 0, self), TimeProvider.System, error => throw error);
         var rpc = await RpcWorld.StartAsync([]);

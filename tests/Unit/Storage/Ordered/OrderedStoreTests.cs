@@ -24,19 +24,6 @@ public class OrderedStoreTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void Many_keys_are_looked_up_at_once_in_their_own_order(string kind)
-    {
-        using var test = StoreUnderTest.Open(kind);
-        test.Put("zz=1", "bb=");
-        test.Store.Flush();
-        test.Put("aa=2");
-
-        Assert.Equal([true, false, true, true, true], test.Store.ContainsEach("zzccaabbzz"u8, 2));
-        Assert.Empty(test.Store.ContainsEach([], 2));
-    }
-
-    [Theory]
-    [MemberData(nameof(Kinds))]
     public void The_last_change_of_a_key_in_a_batch_counts(string kind)
     {
         using var test = StoreUnderTest.Open(kind);
