@@ -52,7 +52,12 @@ public readonly record struct NodeId(ulong High, ulong Low) : IComparable<NodeId
     public int CompareTo(NodeId other) => High != other.High ? High.CompareTo(other.High) : Low.CompareTo(other.Low);
 
     /// <summary>32 lower-case hex digits.</summary>
-    public override string ToString() => $"{High:x16}{Low:x16}";
+    public override string ToString()
+    {
+        Span<byte> bytes = stackalloc byte[Size];
+        Write(bytes);
+        return Convert.ToHexStringLower(bytes);
+    }
 
     public static bool operator <(NodeId left, NodeId right) => left.CompareTo(right) < 0;
 

@@ -14,7 +14,11 @@ namespace Trefoil.Assertions.Cluster;
 /// <param name="Set">A range, or the records without a subject.</param>
 /// <param name="Peer">The other node.</param>
 /// <param name="Root">For a handoff, the digest of the records here when it began.</param>
-internal sealed record ClaimComparison(RepairJob Job, SetName Set, ClusterPeer Peer, SetDigest Root);
+internal sealed record ClaimComparison(RepairJob Job, SetName Set, ClusterPeer Peer, SetDigest Root)
+{
+    /// <inheritdoc cref="SyncSession.Settles"/>
+    public bool Settles { get; init; }
+}
 
 /// <summary>A range that this node does not own, and the digest of the records that it holds of it.</summary>
 /// <remarks>
@@ -87,7 +91,10 @@ internal sealed class ClaimRepair(BarrierRound barriers, Prng random)
 
         var set = job.Target.Ranges is [var range] ? new SetName(range.Id, range.Generation) : RangeTrees.Bodiless;
         return new(
-            job, set, _map!.Find(job.Pair.Node)!, _strays.Find(stray => stray.Range.Id == set.Id)?.Root ?? default);
+            job, set, _map!.Find(job.Pair.Node)!, _strays.Find(stray => stray.Range.Id == set.Id)?.Root ?? default)
+        {
+            Settles = Round.MayPause(now),
+        };
     }
 
     /// <summary>A comparison has made a step, from one report to another.</summary>

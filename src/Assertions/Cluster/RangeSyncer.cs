@@ -173,7 +173,8 @@ internal sealed class RangeSyncer : IAsyncDisposable
         await _driver.GuardAsync(async () =>
         {
             accepted = await _cluster.Records.AcceptedThroughAsync(peer.Rpc, AskTimeout, _driver.Stopping);
-            report = await _sides.CompareAsync(set, peer, job.Target.IsHandoff, Advance, _driver.Stopping);
+            Func<Task>? pause = comparison.Settles ? PauseAsync : null;
+            report = await _sides.CompareAsync(set, peer, job.Target.IsHandoff, Advance, pause, _driver.Stopping);
         });
         lock (_driver.Gate)
         {
@@ -200,6 +201,23 @@ internal sealed class RangeSyncer : IAsyncDisposable
             }
 
             before = after;
+        }
+    }
+
+    /// <summary>Ends early once somebody waits for a comparison.</summary>
+    private async Task PauseAsync()
+    {
+        for (var end = Now + SettlingLeaves.Pause; Now < end && !_driver.Stopping.IsCancellationRequested && MayPause();)
+        {
+            await _driver.DelayAsync(AntiEntropyDriver.Tick / 4);
+        }
+
+        bool MayPause()
+        {
+            lock (_driver.Gate)
+            {
+                return Round.MayPause(Now);
+            }
         }
     }
 

@@ -14,15 +14,17 @@ internal sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnsw
     /// <summary>Makes a set of records equal on both, as far as that goes; or only gives the peer what it lacks.</summary>
     public Task<SyncReport> CompareAsync(
         SetName set, ClusterPeer peer, CancellationToken ended, bool givesOnly = false) =>
-        CompareAsync(set, peer, givesOnly, _ => { }, ended);
+        CompareAsync(set, peer, givesOnly, _ => { }, pause: null, ended);
 
-    /// <summary>The same, and reports after each step.</summary>
+    /// <summary>The same, and reports after each step. With a pause, it waits for writes in flight.</summary>
     internal async Task<SyncReport> CompareAsync(
-        SetName set, ClusterPeer peer, bool givesOnly, Action<SyncReport> advanced, CancellationToken ended)
+        SetName set, ClusterPeer peer, bool givesOnly, Action<SyncReport> advanced, Func<Task>? pause,
+        CancellationToken ended)
     {
         var session = new SyncSession(set, givesOnly)
         {
             CopiesInBulk = true,
+            Settles = pause is not null,
             Addressee = givesOnly ? peer.Id : NodeId.None,
         };
         using var turn = givesOnly ? null : turns.Begin(new SyncPair(set.Id, peer.Id));
@@ -30,6 +32,11 @@ internal sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnsw
         {
             while (!ended.IsCancellationRequested && session.Next() is { } step)
             {
+                if (step.MayPause)
+                {
+                    await pause!();
+                }
+
                 session.Handle(step.Side == SyncSide.Local ? await here(step.Request) : await AskAsync(turn, peer, step.Request, ended));
                 turn?.TakesAll = session.TakesAll;
                 advanced(session.Report);

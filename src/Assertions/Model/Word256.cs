@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Globalization;
 using Trefoil.Primitives;
 
 namespace Trefoil.Assertions.Model;
@@ -70,7 +69,12 @@ internal readonly record struct Word256(ulong A, ulong B, ulong C, ulong D) : IC
     /// <summary>The first 32 bits: ids are hashes already, and the value must not depend on the process.</summary>
     public override int GetHashCode() => (int)(A ^ (A >> 32));
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{A:x16}{B:x16}{C:x16}{D:x16}");
+    public override string ToString()
+    {
+        Span<byte> bytes = stackalloc byte[Size];
+        Write(bytes);
+        return Convert.ToHexStringLower(bytes);
+    }
 
     private static bool Made(bool isHex, ReadOnlySpan<byte> bytes, out Word256 word)
     {

@@ -24,29 +24,23 @@ internal sealed class IdFilter(IOrderedStore store, long mostBytes)
     private ulong[] _words = [];
     private long _added;
 
+    /// <summary>The smaller filter, which answers until this one has read the store; empty if there is none.</summary>
+    private ulong[] _previous = [];
+
     /// <summary>The filter has all stored ids below this one; null once it has all.</summary>
-    private AssertionId? _unread = default(AssertionId);
+    private AssertionId? _unread;
 
     public bool MayContain(AssertionId id)
     {
-        if (id >= _unread)
-        {
-            return true;
-        }
-
-        var (word, bits) = PlaceOf(id);
-        return (_words[word] & bits) == bits;
+        var words = id >= _unread ? _previous : _words;
+        return words.Length == 0 || (WordOf(words, id, out var bits) & bits) == bits;
     }
 
     /// <summary>Call it for each id before its first row is stored.</summary>
     public void Add(AssertionId id)
     {
-        if (_words.Length > 0)
-        {
-            var (word, bits) = PlaceOf(id);
-            _added += (_words[word] & bits) == bits ? 0 : 1;
-            _words[word] |= bits;
-        }
+        _added += TrySet(_words, id) ? 1 : 0;
+        TrySet(_previous, id);
     }
 
     /// <summary>Reads further ids after a commit of so many records. Nothing may be staged.</summary>
@@ -57,17 +51,43 @@ internal sealed class IdFilter(IOrderedStore store, long mostBytes)
             return;
         }
 
-        if (_added >= _words.LongLength * IdsPerWord && _words.Length < _mostWords)
+        var isFull = _unread is null && _added >= _words.LongLength * IdsPerWord;
+        if (isFull && _words.Length < _mostWords)
         {
             var ids = Math.Max(_added, counts.Claims + counts.Redactions) + records;
-            _words = new ulong[Math.Min(_mostWords, (long)BitOperations.RoundUpToPowerOf2((ulong)(ids / IdsPerWord) + 1))];
+            var words = (long)BitOperations.RoundUpToPowerOf2((ulong)(ids / IdsPerWord) + 1);
+            (_previous, _words) = (_words, new ulong[Math.Min(_mostWords, words)]);
             (_added, _unread) = (0, default(AssertionId));
         }
 
         if (_unread is { } from)
         {
             _unread = Read(from, records * IdsReadPerRecord);
+            _previous = _unread is null ? [] : _previous;
         }
+    }
+
+    /// <summary>False if the filter had all bits of the id.</summary>
+    private static bool TrySet(ulong[] words, AssertionId id)
+    {
+        if (words.Length == 0)
+        {
+            return false;
+        }
+
+        ref var word = ref WordOf(words, id, out var bits);
+        var isNew = (word & bits) != bits;
+        word |= bits;
+        return isNew;
+    }
+
+    /// <summary>The words follow the order of the ids, so reading the store walks through them in order.</summary>
+    private static ref ulong WordOf(ulong[] words, AssertionId id, out ulong bits)
+    {
+        Span<byte> bytes = stackalloc byte[AssertionId.Size];
+        id.Write(bytes);
+        bits = (1UL << bytes[^1]) | (1UL << bytes[^2]) | (1UL << bytes[^3]) | (1UL << bytes[^4]);
+        return ref words[(BinaryPrimitives.ReadUInt32BigEndian(bytes) * words.LongLength) >> 32];
     }
 
     private AssertionId? Read(AssertionId from, int count)
@@ -80,20 +100,9 @@ internal sealed class IdFilter(IOrderedStore store, long mostBytes)
                 return ids.Id;
             }
 
-            Add(ids.Id);
+            _added += TrySet(_words, ids.Id) ? 1 : 0;
         }
 
         return null;
-    }
-
-    private (int Word, ulong Bits) PlaceOf(AssertionId id)
-    {
-        Span<byte> bytes = stackalloc byte[AssertionId.Size];
-        id.Write(bytes);
-        var word = BinaryPrimitives.ReadInt32BigEndian(bytes) >>> 1;
-        var bits = (1UL << bytes[^1]) | (1UL << bytes[^2]) | (1UL << bytes[^3]) | (1UL << bytes[^4]);
-
-        // The word follows the order of the ids, so filling the filter walks through its memory in order.
-        return ((int)(((long)word * _words.Length) >> 31), bits);
     }
 }

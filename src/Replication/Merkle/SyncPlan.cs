@@ -188,6 +188,10 @@ internal sealed class SyncPlan(Prng random, TimeSpan? interval = null)
         return next;
     }
 
+    /// <summary>Whether a comparison that is not a routine one is due or under way.</summary>
+    internal bool IsHurried(TimeSpan now) =>
+        _entries.Values.Any(entry => !entry.IsRoutine && (entry.IsUnderWay || entry.Due <= now));
+
     /// <summary>A node has everything that was here at this instant; null until each set was compared with it.</summary>
     internal TimeSpan? CompleteSince(NodeId node)
     {

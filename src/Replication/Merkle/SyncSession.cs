@@ -15,7 +15,11 @@ internal enum SyncSide
 /// <summary>The next thing to do for a session.</summary>
 /// <param name="Side">Who is asked.</param>
 /// <param name="Request">What.</param>
-internal sealed record SyncStep(SyncSide Side, SyncRequest Request);
+internal sealed record SyncStep(SyncSide Side, SyncRequest Request)
+{
+    /// <summary>It should wait for <see cref="SettlingLeaves.Pause"/>, unless somebody waits for the repair.</summary>
+    public bool MayPause { get; init; }
+}
 
 /// <summary>Makes the records of a range equal on two nodes, at a cost that follows the difference and not the size.</summary>
 /// <remarks>
@@ -40,6 +44,7 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
     private readonly Stack<Nodes> _open = [];
     private readonly Transfer _incoming = new(SyncSide.Remote, SyncSide.Local);
     private readonly Transfer _outgoing = new(SyncSide.Local, SyncSide.Remote);
+    private readonly SettlingLeaves _settling = new();
     private SyncStep? _asked;
     private SyncAnswer.Subtree? _mine;
     private long _movedBefore; // records, when the roots were compared last
@@ -54,6 +59,9 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
 
     /// <summary>Both sides answer scans, as stores of claims do and the schema of points does not.</summary>
     internal bool CopiesInBulk { get; init; }
+
+    /// <summary>Nobody waits for it, so it gives writes in flight the time to arrive.</summary>
+    internal bool Settles { get; init; }
 
     /// <summary>This side is taking all of the peer's records by a scan.</summary>
     internal bool TakesAll => _incoming.IsScanning;
@@ -101,6 +109,14 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
 
     private SyncStep Descent()
     {
+        var looksAgain = false;
+        if (_open.Count == 0)
+        {
+            var (level, numbers) = _settling.EndLook();
+            Push(level, numbers);
+            looksAgain = level < DigestTree.Levels;
+        }
+
         if (_open.Count == 0)
         {
             Report = Report with { Passes = Report.Passes + 1 };
@@ -110,7 +126,7 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
         var nodes = _open.Peek();
         var request = new SyncRequest.GetSubtree(set, nodes.Level, nodes.Numbers) { Addressee = Addressee };
         return _mine is null
-            ? new SyncStep(SyncSide.Local, request)
+            ? new SyncStep(SyncSide.Local, request) { MayPause = looksAgain }
             : new SyncStep(
                 SyncSide.Remote, request with { BeginnerRecords = CopiesInBulk && nodes.Level == 0 ? _mine.Count : 0 });
     }
@@ -204,12 +220,22 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
             }
         }
 
-        // The last chunk first, so that the leftmost is on top.
-        for (var end = differing.Count; end > 0;)
+        if (Settles && request.Level + 1 == DigestTree.Levels)
         {
-            var start = (end - 1) / SyncLimits.NodesPerRequest * SyncLimits.NodesPerRequest;
-            _open.Push(new Nodes(request.Level + 1, differing[start..end]));
-            end = start;
+            _settling.Add(differing);
+        }
+        else
+        {
+            Push(request.Level + 1, differing);
+        }
+    }
+
+    private void Push(int level, List<ushort> numbers)
+    {
+        // The last chunk first, so that the leftmost is on top.
+        foreach (var chunk in numbers.Chunk(SyncLimits.NodesPerRequest).Reverse())
+        {
+            _open.Push(new Nodes(level, chunk));
         }
     }
 

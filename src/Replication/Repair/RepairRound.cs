@@ -139,6 +139,9 @@ internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Func
         barriers.IsReturning = barriers.IsReturning && !HasCaughtUp;
     }
 
+    /// <summary>Nobody waits for any job, so those that run may wait for writes in flight.</summary>
+    public bool MayPause(TimeSpan now) => !IsUrgent && !_plan.IsHurried(now);
+
     /// <inheritdoc cref="SyncPlan.NextUrgent"/>
     public TimeSpan NextUrgent(TimeSpan now)
     {

@@ -79,6 +79,7 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
         var session = new SyncSession(comparison.Set, givesOnly: target.IsHandoff)
         {
             CopiesInBulk = true,
+            Settles = comparison.Settles,
             Addressee = target.IsHandoff ? comparison.Peer.Id : NodeId.None,
         };
         Continue();
@@ -88,6 +89,10 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
             if (session.Next() is not { } step)
             {
                 End(comparison, session.Report, checkCopy);
+            }
+            else if (step.MayPause && _repair.Round.MayPause(Now))
+            {
+                node.Claims.After(SettlingLeaves.Pause, () => node.Claims.Answer(step.Request, keptFor: default, Take));
             }
             else if (step.Side == SyncSide.Local)
             {

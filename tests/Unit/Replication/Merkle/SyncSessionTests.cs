@@ -139,6 +139,54 @@ public class SyncSessionTests(ITestOutputHelper output)
         Assert.True(Run(here, there).IsEqual);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public void A_session_that_settles_repairs_what_is_lost_and_leaves_writes_in_flight_to_arrive(int lost)
+    {
+        var (here, there) = (new ModelSet(), new ModelSet());
+        var inFlight = new Queue<ulong>();
+        var next = 0ul;
+        for (; next < (ulong)lost; next++)
+        {
+            there.Add(next);
+        }
+
+        Write(300);
+        var session = new SyncSession(Name) { Settles = true };
+        while (session.Next() is { } step)
+        {
+            if (step.MayPause)
+            {
+                Write(100);
+                Deliver(100);
+            }
+
+            session.Handle((step.Side == SyncSide.Local ? here : there).Answer(step.Request));
+        }
+
+        Assert.True(session.Report.IsComplete);
+        Assert.Equal(lost, session.Report.RecordsReceived);
+        Assert.InRange(session.Report.RecordsSent, 0, 3);
+
+        void Write(int count)
+        {
+            for (; count > 0; count--, next++)
+            {
+                here.Add(next);
+                inFlight.Enqueue(next);
+            }
+        }
+
+        void Deliver(int count)
+        {
+            for (; count > 0; count--)
+            {
+                there.Add(inFlight.Dequeue());
+            }
+        }
+    }
+
     [Fact]
     public void Who_keeps_a_few_records_for_another_gives_them_and_takes_none()
     {
