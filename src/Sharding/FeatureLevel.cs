@@ -78,6 +78,9 @@ internal static class FeatureLevel
     /// <summary>Stores of claims keep arrivals in runs, and erased ids in one row each.</summary>
     public const int CompactClaims = 6;
 
+    /// <summary>A position in the feed names the store whose arrivals it counts.</summary>
+    public const int FeedStores = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

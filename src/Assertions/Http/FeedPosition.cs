@@ -12,8 +12,9 @@ namespace Trefoil.Assertions.Http;
 /// <param name="SentThroughMs">Every record of the part that was accepted up to this time has been sent.</param>
 /// <param name="ReplayEnd">Up to this arrival the node replays its history, and leaves those records out.</param>
 /// <param name="Share">The <see cref="FeedShare.Fingerprint"/> of the part.</param>
+/// <param name="Store">The <see cref="AssertionService.FeedStore"/> that has numbered the arrivals.</param>
 internal readonly record struct FeedPosition(
-    NodeId Node, ulong After, long SentThroughMs, ulong ReplayEnd, ulong Share = FeedShare.Everything)
+    NodeId Node, ulong After, long SentThroughMs, ulong ReplayEnd, ulong Share = FeedShare.Everything, ulong Store = 0)
 {
     /// <summary>An arrival that only the node itself can tell.</summary>
     private const ulong Unknown = ulong.MaxValue;
@@ -46,13 +47,14 @@ internal readonly record struct FeedPosition(
     public static FeedPosition? Read(string text)
     {
         var fields = text.Split('-');
-        return fields is [var name, var arrival, var time, var end, .. { Length: <= 1 } rest]
+        return fields is [var name, var arrival, var time, var end, .. { Length: <= 2 } rest]
             && NodeId.TryParse(name, out var node)
             && Number(arrival) is { } after
             && Number(time) is { } sent and <= long.MaxValue
             && Number(end) is { } replayEnd
-            && (rest is [var fingerprint] ? Number(fingerprint) : FeedShare.Everything) is { } share
-                ? new(node, after, (long)sent, replayEnd, share)
+            && (rest is [var fingerprint, ..] ? Number(fingerprint) : FeedShare.Everything) is { } share
+            && (rest is [_, var identity] ? Number(identity) : 0) is { } store
+                ? new(node, after, (long)sent, replayEnd, share, store)
                 : null;
 
         static ulong? Number(string digits) =>
@@ -60,10 +62,14 @@ internal readonly record struct FeedPosition(
     }
 
     /// <summary>This position on its own node, whose newest arrival is <paramref name="last"/>.</summary>
-    public FeedPosition Resolved(ulong last) =>
-        IsNow ? this with { After = last, ReplayEnd = 0 }
-        : After <= last ? this
-        : this with { After = 0, ReplayEnd = SentThroughMs > 0 ? last : 0 };
+    /// <remarks>A store that has replaced a damaged one counts from 1 again, so it replays its history.</remarks>
+    public FeedPosition Resolved(ulong last, ulong store)
+    {
+        var isOtherStore = Store != store && Store != 0 && store != 0;
+        return IsNow ? this with { After = last, ReplayEnd = 0, Store = store }
+            : After <= last && !isOtherStore ? this with { Store = store }
+            : this with { After = 0, ReplayEnd = SentThroughMs > 0 ? last : 0, Store = store };
+    }
 
     /// <summary>The position of a feed that has sent all that was stored when this time was stable.</summary>
     public FeedPosition Drained(long stableThroughMs) =>
@@ -82,5 +88,6 @@ internal readonly record struct FeedPosition(
 
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{Node}-{After}-{SentThroughMs}-{ReplayEnd}")
-        + (Share == FeedShare.Everything ? "" : string.Create(CultureInfo.InvariantCulture, $"-{Share}"));
+        + (Share == FeedShare.Everything && Store == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"-{Share}"))
+        + (Store == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"-{Store}"));
 }

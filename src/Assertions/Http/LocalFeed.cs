@@ -25,7 +25,7 @@ internal sealed class LocalFeed(
         FeedPosition from, IReadOnlyList<NodeId>? among, TimeSpan wait, CancellationToken ended)
     {
         var began = service.Time.GetTimestamp();
-        var start = among is null ? from : from.Resolved(service.LastArrival);
+        var start = among is null ? from : from.Resolved(service.LastArrival, service.FeedStore);
         for (var at = start; ;)
         {
             ended.ThrowIfCancellationRequested();

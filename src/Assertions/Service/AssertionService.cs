@@ -54,6 +54,12 @@ internal sealed class AssertionService : IDisposable
 
     internal IClaimHost Host { get; }
 
+    /// <summary>Tells this node's store from its earlier ones.</summary>
+    internal uint StoreIdentity { get; init; }
+
+    /// <summary>The store that positions in the feed name; 0 if they name none.</summary>
+    internal ulong FeedStore => Host.Level >= FeatureLevel.FeedStores ? StoreIdentity : 0;
+
     internal ContestedIndexer Indexer { get; }
 
     internal ArrivalTimes ArrivalTimes { get; } = new();

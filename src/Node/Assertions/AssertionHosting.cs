@@ -109,6 +109,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _service = new AssertionService(recovered, source.Self, new ClaimHost(node), clock.Read, time, node.DiskFailed)
         {
             Signatures = new(_config.Security.RequiresSignatures),
+            StoreIdentity = ((RocksStore)_ordered).Identity(),
             WallClock = SteadyClock.WallOf(time),
         };
         _service.Pump.Room = new(node.Status.Room.Disk);

@@ -76,6 +76,9 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_set_db_options", StringMarshalling = StringMarshalling.Utf8)]
     public static partial void SetOptions(RocksHandle store, int count, string[] names, string[] values, out nint error);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_get_db_identity")]
+    public static partial byte* Identity(RocksHandle store, out nuint length);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_get_latest_sequence_number")]
     public static partial ulong LatestSequence(RocksHandle store);
 

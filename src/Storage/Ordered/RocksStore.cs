@@ -178,6 +178,15 @@ internal sealed unsafe class RocksStore : IOrderedStore
         ThrowIf(error);
     }
 
+    /// <summary>A hash of the random name that RocksDB gave the store at its creation. It is never 0.</summary>
+    internal uint Identity()
+    {
+        var name = RocksNative.Identity(_handle, out var length);
+        var hash = Hash64.Of(new ReadOnlySpan<byte>(name, (int)length));
+        RocksNative.Free((nint)name);
+        return (uint)hash | 1;
+    }
+
     /// <summary>It rises with each write.</summary>
     internal ulong Sequence => RocksNative.LatestSequence(_handle);
 

@@ -29,6 +29,21 @@ public class RocksStoreTests
     }
 
     [Fact]
+    public void A_store_keeps_its_identity_and_another_has_its_own()
+    {
+        using RocksDirectory one = new(), other = new();
+
+        Assert.Equal(IdentityOf(one), IdentityOf(one));
+        Assert.NotEqual(IdentityOf(one), IdentityOf(other));
+
+        static uint IdentityOf(RocksDirectory directory)
+        {
+            using var store = (RocksStore)directory.Open();
+            return store.Identity();
+        }
+    }
+
+    [Fact]
     public void Tables_are_written_in_format_version_5_which_every_release_reads()
     {
         using var directory = new RocksDirectory();
