@@ -39,6 +39,7 @@ SECTIONS = {
     "huge": ("one hash of a million fields", kv_memory.huge),
     "maxmemory": ("100 MiB, mixed sizes", kv_memory.maxmemory),
     "durable": ("two replicas, every write synced", kv_cluster.durable),
+    "values": ("large values with two replicas, every write synced", kv_cluster.values),
     "zones": ("two distant replicas, every write synced", kv_zones.zones),
     "replicated": ("two replicas, synced every second", kv_cluster.replicated),
     "paths": ("three nodes, direct and relayed", kv_paths.paths),

@@ -10,9 +10,9 @@ from contextlib import ExitStack, nullcontext
 from dataclasses import replace
 from threading import Event
 
-from kv_load import drive, in_order, many, scaled, sets
+from kv_load import benchmark, drive, in_order, many, scaled, sets
 from kv_programs import Programs
-from kv_report import Result, Row, Runs, medians
+from kv_report import Result, Row, Runs, interleaved, medians
 from kv_throughput import OVERHEAD_BAR, ROUNDS, Case, against_best, compare, judge
 from recovery_net import Host, inside
 from servers import Server, Setup, call, cpu_seconds, expect, info, memory
@@ -21,6 +21,8 @@ from sizing import MIB, Node, cluster, wait
 FILL_KEYS, FILL_SECONDS, CATCH_UP_SECONDS = 20_000_000, 180, 15
 DURABLE_BARS = {Case("SET", 1, 1): 1.0, Case("SET", 1): 1.2, Case("SET", 16): 2.5}
 P99_BAR = 1.25
+VALUE_BARS = {100_000: None, 1_000_000: 1.2}
+VALUE_KEYS, VALUE_CLIENTS, VALUE_RUN_BYTES = 50, 8, 600_000_000
 RELAYED = "relayed"
 IDLE_BAR, IDLE_MIB = 0.5, 70  # Percent of a core, and resident size.
 IDLE_WAIT, IDLE_SECONDS = 150, 30
@@ -97,6 +99,25 @@ def durable(options: Namespace, programs: Programs) -> Result:
         result.rows.append(Row("  p99, ms", p99, ratio, f"<= {P99_BAR} x {rival}", ratio <= P99_BAR))
         result.rows.append(Row("  through another node, 1000/s", medians(relayed, "rps", 1000)))
         result.runs[what] = runs | {RELAYED: relayed["trefoil"]}
+    return result
+
+
+def values(options: Namespace, programs: Programs) -> Result:
+    """Each run writes enough for snapshots to be part of it."""
+    result = Result()
+    with ExitStack() as stack:
+        nodes = stack.enter_context(cluster(options.program))
+        servers = [as_server(nodes), valkey_with_replicas(programs, stack, "always")]
+        for size, bar in VALUE_BARS.items():
+            count = max(VALUE_CLIENTS, round(VALUE_RUN_BYTES / size * options.scale))
+            runs: Runs = {server.name: [] for server in servers}
+            for turn in range(options.rounds or ROUNDS):
+                for server in interleaved(servers, turn):
+                    runs[server.name].append(
+                        benchmark(server, "SET", 1, size, count, VALUE_KEYS, clients=VALUE_CLIENTS))
+                    call(server.port, "wait", "2", "20000")
+            result.runs[what := f"SET of {size} bytes -c {VALUE_CLIENTS}"] = runs
+            result.rows += judge(what, runs, bar)
     return result
 
 

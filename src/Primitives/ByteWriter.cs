@@ -13,6 +13,9 @@ internal sealed class ByteWriter(int capacity = 256)
     /// <summary>Bytes written so far.</summary>
     public int Length { get; private set; }
 
+    /// <summary>It grows beyond so many bytes.</summary>
+    public int Capacity => _buffer.Length;
+
     /// <summary>What was written; valid until the next write.</summary>
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, Length);
 

@@ -190,7 +190,8 @@ internal sealed partial class ReplicaNode
             {
                 if (lsn == follow.NextLsn && bytes.Length > follow.Partial.Length)
                 {
-                    follow.Partial = new ByteWriter(Math.Max(length, bytes.Length));
+                    follow.Partial = follow.Partial.Capacity >= length ? follow.Partial : new ByteWriter(length);
+                    follow.Partial.Clear();
                     follow.Partial.Raw(bytes);
                 }
 
@@ -269,8 +270,8 @@ internal sealed partial class ReplicaNode
 
     private static void ClearPartial(Following follow)
     {
-        const int KeepBytes = 1 << 20;
-        if (follow.Partial.Length > KeepBytes)
+        const int KeepBytes = 2 << 20;
+        if (follow.Partial.Capacity > KeepBytes)
         {
             follow.Partial = new ByteWriter();
         }

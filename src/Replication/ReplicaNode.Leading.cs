@@ -11,6 +11,11 @@ internal sealed partial class ReplicaNode
 
     private const int KeptWriterBytes = 2 << 20;
 
+    /// <summary>A larger buffer is kept for so long after it was last needed.</summary>
+    private static readonly TimeSpan LargeWriterStay = TimeSpan.FromSeconds(1);
+
+    private TimeSpan _writerWasLargeAt;
+
     private Leadership? _lead;
     private (LogCursor From, LogCursor To, ReadOnlyMemory<byte> Bytes) _shipped;
 
@@ -198,8 +203,7 @@ internal sealed partial class ReplicaNode
 
         _log.Retain(OldestNeeded(lead)); // First: a follower may still need what was kept for its snapshot.
         TendTransfers(lead, effects);
-        _writer = _writer.Length > KeptWriterBytes ? new ByteWriter(4096) : _writer;
-        _writer.Clear();
+        ClearWriter();
         _shipped = default;
         PlanBatch(lead);
         foreach (var follower in lead.Followers)
@@ -340,6 +344,14 @@ internal sealed partial class ReplicaNode
         }
 
         _log.LimitSyncs(lead.Batching.SyncLimit);
+    }
+
+    private void ClearWriter()
+    {
+        _writerWasLargeAt = _writer.Length > KeptWriterBytes / 2 ? _now : _writerWasLargeAt;
+        var isTooLarge = _writer.Capacity > KeptWriterBytes && _now - _writerWasLargeAt > LargeWriterStay;
+        _writer = isTooLarge ? new ByteWriter(4096) : _writer;
+        _writer.Clear();
     }
 
     private ReadOnlyMemory<byte> WrittenSince(int start) =>

@@ -14,6 +14,12 @@ internal sealed class SnapshotSchedule(KeyStorage storage, ServerSettings settin
     /// <summary>Less than a segment of the WAL is not worth a snapshot.</summary>
     private const long WorthFreeing = 64 << 20;
 
+    /// <summary>A WAL of large records is replayed fast, so it may be this many times its minimum size.</summary>
+    private const int LargeRecordFactor = 8;
+
+    /// <summary>A record takes no longer to replay than so many bytes of a large one.</summary>
+    private const int RecordBytes = 4096;
+
     /// <summary>A rewrite was requested during a save, and runs after it.</summary>
     public bool IsScheduled { get; set; }
 
@@ -48,7 +54,9 @@ internal sealed class SnapshotSchedule(KeyStorage storage, ServerSettings settin
     private bool LogHasGrown()
     {
         var size = storage.Log.Size;
-        return storage.Log.IsWritten && settings.LogRewritePercentage > 0 && size >= settings.LogRewriteMinBytes
+        var ofRecords = Math.Clamp((long)storage.Log.Changes * RecordBytes, size / LargeRecordFactor, size);
+        var counted = storage.Room.IsTight ? size : ofRecords;
+        return storage.Log.IsWritten && settings.LogRewritePercentage > 0 && counted >= settings.LogRewriteMinBytes
             && size >= storage.Snapshots.LastBytes / 100 * settings.LogRewritePercentage;
     }
 
