@@ -49,16 +49,15 @@ internal ref struct ArrivalRun(ReadOnlySpan<byte> row)
     /// <summary>The highest arrival that the run of an arrival can have. It is that run's key.</summary>
     public static ulong EndOf(ulong arrival) => arrival | PlaceMask;
 
-    public static ArrivalForm FormOf(RecordKind kind, bool isErased) => kind switch
-    {
-        RecordKind.Assertion => isErased ? ArrivalForm.ErasedClaim : ArrivalForm.Claim,
-        RecordKind.Redaction => ArrivalForm.Redaction,
-        _ => ArrivalForm.Act,
-    };
-
     /// <summary>Encodes an entry into a buffer that has a byte more than <see cref="RecordKey.MaxSize"/>.</summary>
-    public static ReadOnlySpan<byte> Encode(Arrival arrival, ArrivalForm form, Span<byte> buffer)
+    public static ReadOnlySpan<byte> Encode(Arrival arrival, bool isErased, Span<byte> buffer)
     {
+        var form = arrival.Key.Kind switch
+        {
+            RecordKind.Assertion => isErased ? ArrivalForm.ErasedClaim : ArrivalForm.Claim,
+            RecordKind.Redaction => ArrivalForm.Redaction,
+            _ => ArrivalForm.Act,
+        };
         buffer[0] = (byte)(((int)form << PlaceBits) | (int)(arrival.Number & PlaceMask));
         var keyBytes = arrival.Key.Write(buffer[1..]);
         return buffer[..(1 + (form == ArrivalForm.Act ? keyBytes : IdStartBytes))];

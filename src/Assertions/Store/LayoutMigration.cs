@@ -59,7 +59,7 @@ internal sealed class LayoutMigration
             }
 
             _batch.Delete(rows.Key);
-            _arrivals.Add(arrival, IsErased(arrival.Key.Id));
+            _arrivals.Insert(arrival, IsErased(arrival.Key.Id));
             last = arrival.Number;
         }
 

@@ -14,21 +14,27 @@ internal sealed class StagedArrivals(IOrderedReader store, OrderedBatch batch)
 
     public StoreLayout Layout { get; set; }
 
-    /// <param name="arrival">No record has its number.</param>
+    /// <param name="arrival">It is the newest.</param>
     /// <param name="isErased">The record's id stands in <see cref="StoreKeys.Erased"/>.</param>
-    public void Add(Arrival arrival, bool isErased)
+    public void Append(Arrival arrival, bool isErased)
     {
         Span<byte> buffer = stackalloc byte[1 + RecordKey.MaxSize];
         if (Layout.IsCompact)
         {
-            var run = RunOf(arrival.Number);
-            var entry = ArrivalRun.Encode(arrival, ArrivalRun.FormOf(arrival.Key.Kind, isErased), buffer);
-            run.InsertRange(Find(run, arrival.Number).Start, entry);
+            RunOf(arrival.Number).AddRange(ArrivalRun.Encode(arrival, isErased, buffer));
         }
         else
         {
             batch.Put(StoreKeys.Arrival(_key, arrival.Number), buffer[..arrival.Key.Write(buffer)]);
         }
+    }
+
+    /// <summary>Puts an older arrival into its run, which has no entry for it.</summary>
+    public void Insert(Arrival arrival, bool isErased)
+    {
+        var run = RunOf(arrival.Number);
+        var entry = ArrivalRun.Encode(arrival, isErased, stackalloc byte[1 + RecordKey.MaxSize]);
+        run.InsertRange(Find(run, arrival.Number).Start, entry);
     }
 
     public void Remove(ulong number)
@@ -46,7 +52,7 @@ internal sealed class StagedArrivals(IOrderedReader store, OrderedBatch batch)
     {
         if (TryRemoveFromRun(claim.Number))
         {
-            Add(claim, isErased: true);
+            Insert(claim, isErased: true);
         }
     }
 

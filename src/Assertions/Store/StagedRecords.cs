@@ -269,7 +269,7 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges, Asse
             _redactions += record is Record.Redaction ? 1 : 0;
         }
 
-        Arrivals.Add(new(arrival, record.Key), isErased);
+        Arrivals.Append(new(arrival, record.Key), isErased);
         return before == 0 ? RecordOutcome.Created : RecordOutcome.Changed;
     }
 
