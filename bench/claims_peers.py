@@ -4,8 +4,10 @@ Both sync two copies before they answer, and get the same claims in batches over
 claims, which arrive far apart. The table has a hash as its primary key, and indexes on (subject, predicate, time) and
 on time. CPU time includes the work that follows the last write: Trefoil's index of conflicts and its compactions, and
 PostgreSQL's VACUUM and checkpoint. A read gets the newest claim of each predicate of a random subject.
+Signatures are made beforehand. Each node verifies them, while PostgreSQL gets the same rows as without them.
 """
 import hashlib
+import itertools
 import json
 import signal
 import subprocess
@@ -18,6 +20,8 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
 from pathlib import Path
 
+import claims_paths
+from claims_clients import Fields, encoder
 from kv import positive, without_paths
 from kv_report import Row, Runs, interleaved, medians, show
 from postgres import Postgres, three_copies
@@ -25,14 +29,13 @@ from sizing import BATCH, LAUNCHED, Figures, Node, cluster, wait
 from ts import beside
 from ts_nodes import RATE_CLIENTS, RATE_SECONDS, requests_per_second
 
-CLAIMS_EACH, CONNECTIONS, READ_ROUNDS = 10, 4, 5
+CLAIMS_EACH, CONNECTIONS, READ_ROUNDS = claims_paths.CLAIMS_EACH, 4, 5
 FIRST_SUBJECT = 10_000_000  # All subjects then have the same length.
 QUIET_SECONDS, QUIET_CPU_SECONDS, LONGEST_SETTLING = 8, 1, 3600
 MOST_BYTES = 150
 
-LINE = (b'{"subject":"drug/d%d/safety","predicate":"causes","object":{"Text":"effect number %d"},"confidence":0.%d,'
-        b'"sourceClass":%d,"sourceUri":"https://example.org/study/%09d"}')
-ROW = b"('\\x%s','drug/d%d/safety','causes','effect number %d',0.%d,%d,'https://example.org/study/%09d')"
+CLASSES = ("Regulatory", "PeerReviewed", "Observational", "Expert", "Community", "Anecdotal")
+ROW = "('\\x%s','%s','causes','%s',%s,%d,'%s')"
 INSERT = b"INSERT INTO claims VALUES %s ON CONFLICT DO NOTHING;\n"
 TABLE = b"""
 CREATE TABLE claims (
@@ -53,12 +56,21 @@ request = function() return wrk.format(nil, "/v1/query?subject=drug/d" .. math.r
 def batches(options: Namespace) -> tuple[list[bytes], list[bytes]]:
     """The same claims as JSON lines and as statements."""
     subjects, bodies, statements = options.claims // CLAIMS_EACH, [], []
-    for first in range(0, options.claims, BATCH):
-        claims = [(FIRST_SUBJECT + n % subjects, (n % subjects + (0 if options.agree else n // subjects)) % 7,
-                   50 + n % 50, n % 6, n) for n in range(first, first + BATCH)]
-        bodies.append(b"\n".join(LINE % claim for claim in claims))
-        statements.append(INSERT % b",".join(
-            ROW % (hashlib.sha256(LINE % claim).hexdigest().encode(), *claim) for claim in claims))
+
+    def claim(n: int) -> Fields:
+        value = (n % subjects + (0 if options.agree else n // subjects)) % 7
+        return (f"drug/d{FIRST_SUBJECT + n % subjects}/safety", f"effect number {value}", f"0.{50 + n % 50}",
+                CLASSES[n % 6], f"https://example.org/study/{n:09}")
+
+    def row(subject: str, text: str, confidence: str, tier: str, source: str) -> str:
+        digest = hashlib.sha256(source.encode()).hexdigest()
+        return ROW % (digest, subject, text, confidence, CLASSES.index(tier), source)
+
+    with encoder(options.signed) as encode:
+        for first in range(0, options.claims, BATCH):
+            claims = list(map(claim, range(first, first + BATCH)))
+            bodies.append(encode(claims))
+            statements.append(INSERT % ",".join(itertools.starmap(row, claims)).encode())
     return bodies, statements
 
 
@@ -126,11 +138,14 @@ def read(nodes: list[Node], server: Postgres, subjects: int) -> Runs:
     return runs
 
 
-def measure(options: Namespace) -> list[Row]:
+def measure(options: Namespace) -> tuple[list[Row], list[Row]]:
+    """The rows of the load, and those of single clients."""
     bodies, statements = batches(options)
     with three_copies() as server, cluster(options.program) as nodes:
         loads = {"trefoil": [load_trefoil(nodes, bodies)], "postgres": [load_postgres(server, statements)]}
         reads = read(nodes, server, options.claims // CLAIMS_EACH)
+        numbers = range(FIRST_SUBJECT, FIRST_SUBJECT + options.claims // CLAIMS_EACH)
+        paths = claims_paths.measure(options, nodes, server, numbers) if options.paths else []
     disk = medians(loads, "disk")
     return [
         beside("postgres", "claims written per second", medians(loads, "rate"), least=1.5),
@@ -138,22 +153,29 @@ def measure(options: Namespace) -> list[Row]:
         beside("postgres", f"reads by subject per second, {RATE_CLIENTS} clients", medians(reads, "rate"), least=0.7),
         Row("disk for one copy of a claim, bytes", disk, disk["trefoil"] / disk["postgres"], f"<= {MOST_BYTES}",
             disk["trefoil"] <= MOST_BYTES),
-    ]
+    ], paths
 
 
 def main() -> None:
     parser = ArgumentParser(prog="./build.sh bench claims-peers", description=__doc__)
     parser.add_argument("claims", nargs="?", type=positive, default=400_000, help=f"a multiple of {BATCH} (400000)")
     parser.add_argument("--agree", action="store_true", help="the claims of a subject agree, instead of conflicting")
+    parser.add_argument("--signed", action="store_true", help="each claim has its author's signature")
+    parser.add_argument("--paths", action="store_true", help="then time one client through each interface")
     parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
     options = parser.parse_args()
     if options.claims % BATCH:
         parser.error(f"claims must be a multiple of {BATCH}")
+    if options.paths and options.claims < CLAIMS_EACH * claims_paths.SUBJECTS:
+        parser.error(f"--paths needs at least {CLAIMS_EACH * claims_paths.SUBJECTS} claims")
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stops the servers, as Ctrl-C does.
     if options.program == LAUNCHED:
         subprocess.run(["./trefoil", "--version"], stdout=subprocess.DEVNULL, check=True)  # Builds on first use.
-    rows = measure(options)
+    rows, paths = measure(options)
     show(f"{options.claims} claims that {'agree' if options.agree else 'conflict'}", rows)
+    if paths:
+        show("one client", paths)
+    rows += paths
     path = Path(time.strftime("bench/results/claims-peers-%Y%m%d-%H%M%S.json"))
     path.write_text(json.dumps({"options": without_paths(options), "rows": list(map(asdict, rows))}, indent=1) + "\n")
     print(f"raw numbers in {path}")

@@ -13,7 +13,7 @@ bench() {
     if [[ $name == failover ]]; then need_packages python3-redis nodejs npm ruby-sidekiq && need_deploy_tools; fi
     if [[ $name == kv ]]; then need_packages haproxy gcc libc6-dev; fi
     if [[ $name == ts-nodes || $name == ts-peers || $name == native || $name == reads ]]; then need_packages wrk; fi
-    if [[ $name == claims-peers ]]; then need_packages postgresql wrk; fi
+    if [[ $name == claims-peers ]]; then need_packages postgresql wrk python3-cryptography nodejs npm; fi
     if [[ $name == toolkit ]]; then need_packages curl serf; fi
     shift
     "bench/$name.sh" "$@"

@@ -16,8 +16,8 @@ while IFS= read -r file; do
         if [[ $file != tests/* ]]; then python_source+=("$file"); fi
     elif [[ $file =~ \.[cm]?[jt]sx?$ ]]; then
         scripts+=("$file")
-        # The dashboard, and the claim client with its sample, are checked with their own packages and settings.
-        if [[ ! $file =~ ^(tests|ui|clients|docs/samples/Claims)/ ]]; then typescript_source+=("$file"); fi
+        # The dashboard, and the claim client with its scripts, are checked with their own packages and settings.
+        if [[ ! $file =~ ^(tests|ui|clients|docs/samples/Claims|bench/ClaimPaths)/ ]]; then typescript_source+=("$file"); fi
     fi
 done < <(find . \( -name .git -o -name artifacts -o -name node_modules \) -prune -o -type f \
     \( -name '*.sh' -o -name '*.py' -o -name '*js' -o -name '*ts' -o -name '*[jt]sx' -o -perm -u+x \) -print | sort)
