@@ -207,7 +207,8 @@ internal sealed class RangeSyncer : IAsyncDisposable
     /// <summary>Ends early once somebody waits for a comparison.</summary>
     private async Task PauseAsync()
     {
-        for (var end = Now + SettlingLeaves.Pause; Now < end && !_driver.Stopping.IsCancellationRequested && MayPause();)
+        var end = Now + SettlingLeaves.Pause;
+        while (Now < end && !_driver.Stopping.IsCancellationRequested && MayPause())
         {
             await _driver.DelayAsync(AntiEntropyDriver.Tick / 4);
         }

@@ -29,7 +29,7 @@ internal sealed class ArrivalScan(OrderedSnapshot snapshot, long nowMs)
         var page = new ScanPage.Writer(request.Bytes);
         var after = NumberOf(request.After.Span);
         Arrival? last = null;
-        using var arrivals = new ArrivalWalk(snapshot, after);
+        using var arrivals = new ArrivalWalk(snapshot, after, _lookup);
         bool hasMore;
         while ((hasMore = arrivals.MoveNext()) && !page.IsFull)
         {

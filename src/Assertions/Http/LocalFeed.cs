@@ -58,9 +58,10 @@ internal sealed class LocalFeed(
         }
     }
 
-    private static ReadOnlyMemory<byte> DataOf(Arrival arrival, Record record, AssertionReader reader)
+    private static ReadOnlyMemory<byte> DataOf(
+        Arrival arrival, Record record, AssertionReader reader, ArrayBufferWriter<byte> data)
     {
-        var data = new ArrayBufferWriter<byte>();
+        data.ResetWrittenCount();
         using (var json = Exchange.Json(data))
         {
             json.WriteStartObject();
@@ -97,8 +98,9 @@ internal sealed class LocalFeed(
         using var reader = service.Read();
         var arrivals = request is { IsStrict: true, Prefix.IsEmpty: false }
             ? listed.After(reader, request.Prefix, start.After, PageArrivals)
-            : reader.ArrivedAfter(start.After, PageArrivals);
-        var (at, bytes, entries) = (start, 0, new List<FeedEntry>());
+            : reader.Arrivals(start.After).Take(PageArrivals);
+        var (at, bytes, read, entries) = (start, 0, 0, new List<FeedEntry>());
+        var buffer = new ArrayBufferWriter<byte>();
         var lastEarly = start.LastEarlyArrival(service.ArrivalTimes);
         foreach (var arrival in arrivals)
         {
@@ -108,15 +110,16 @@ internal sealed class LocalFeed(
             }
 
             at = at with { After = arrival.Number };
+            read++;
             if (!IsOutsidePrefix(reader, arrival.Key) && reader.Find(arrival.Key) is { } record
                 && !at.WasSent(record, lastEarly) && IsIn(share, reader, record) && IsWanted(reader, record))
             {
-                entries.Add(new(at, RecordJson.NameOf(record), DataOf(arrival, record, reader)));
+                entries.Add(new(at, RecordJson.NameOf(record), DataOf(arrival, record, reader, buffer)));
                 bytes += entries[^1].Data.Length;
             }
         }
 
-        var isDrained = arrivals.Count < PageArrivals;
+        var isDrained = read < PageArrivals;
         return new(start, entries, isDrained ? at.Drained(stableThroughMs) : at, isDrained);
     }
 

@@ -6,7 +6,10 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.Assertions.Store;
 
 /// <summary>Walks over a snapshot's arrivals in their order, whether they stand in runs or in single rows.</summary>
-internal sealed class ArrivalWalk(OrderedSnapshot snapshot, ulong after) : IDisposable
+/// <param name="snapshot">The store.</param>
+/// <param name="after">The arrival before the first.</param>
+/// <param name="lookup">One of the same snapshot, which is given the rows of ids that the walk has read.</param>
+internal sealed class ArrivalWalk(OrderedSnapshot snapshot, ulong after, RecordLookup? lookup = null) : IDisposable
 {
     private readonly OrderedCursor _rows = snapshot.Scan(
         after == ulong.MaxValue ? [StoreKeys.Arrivals + 1] : StoreKeys.Arrival(new(), after + 1),
@@ -110,7 +113,9 @@ internal sealed class ArrivalWalk(OrderedSnapshot snapshot, ulong after) : IDisp
         {
             if ((isRedaction ? found.RedactionArrival : found.Arrival) == number)
             {
-                return new(AssertionId.Read(cursor.Key[1..]), isRedaction ? RecordKind.Redaction : RecordKind.Assertion);
+                var id = AssertionId.Read(cursor.Key[1..]);
+                lookup?.Expect(id, cursor.Value);
+                return new(id, isRedaction ? RecordKind.Redaction : RecordKind.Assertion);
             }
         }
 

@@ -104,17 +104,22 @@ internal sealed partial class AssertionReader : IDisposable
     }
 
     /// <summary>Records that came or changed after an arrival, in order; each once, at its last arrival.</summary>
-    public IReadOnlyList<Arrival> ArrivedAfter(ulong arrival, int limit)
+    /// <remarks>The record of an arrival is found fastest before the next arrival is taken.</remarks>
+    public IEnumerable<Arrival> Arrivals(ulong after)
     {
-        var arrivals = new List<Arrival>();
-        using var walk = new ArrivalWalk(_snapshot, arrival);
-        while (arrivals.Count < limit && walk.MoveNext())
+        using var walk = new ArrivalWalk(_snapshot, after, _lookup);
+        while (walk.MoveNext())
         {
-            arrivals.Add(walk.Current);
+            yield return walk.Current;
         }
-
-        return arrivals;
     }
+
+    /// <summary>The first of <see cref="Arrivals"/>.</summary>
+    public IReadOnlyList<Arrival> ArrivedAfter(ulong arrival, int limit) => [.. Arrivals(arrival).Take(limit)];
+
+    /// <summary>A claim's subject and predicate, with a zero between them; empty if it is unknown or redacted.</summary>
+    /// <remarks>Valid until the next lookup.</remarks>
+    internal ReadOnlySpan<byte> NamesOf(AssertionId id) => _lookup.TryEntry(id, out var entry) ? entry.Names : default;
 
     /// <summary>The last arrivals of a claim and of its acts; empty if it is unknown or redacted.</summary>
     internal List<Arrival> ArrivalsOf(AssertionId id)

@@ -87,7 +87,8 @@ internal sealed class AssertionStore : IDisposable
             return new StoreOpenResult.Refused(format > StoreLayout.CompactFormat
                 ? UnknownFormat.Refusal($"The assertion store is in format {format}")
                 : $"The assertion store is in format {format}, and this version reads formats "
-                + $"{StoreLayout.PlainFormat} and {StoreLayout.CompactFormat}. Start the version that wrote it, save its claims "
+                + $"{StoreLayout.PlainFormat} and {StoreLayout.CompactFormat}. "
+                + "Start the version that wrote it, save its claims "
                 + "with 'trefoil assert export', then start this version with an empty data directory and 'trefoil assert import' them.");
         }
 

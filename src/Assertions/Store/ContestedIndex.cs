@@ -218,19 +218,19 @@ internal sealed class ContestedIndex(IOrderedStore store)
     private bool Collect(ref ulong through, SortedSet<ClaimKey> changed)
     {
         using var reader = new AssertionReader(store);
-        var (lookup, arrivals) = (new RecordLookup(reader.Pairs), reader.ArrivedAfter(through, StepSize));
-        foreach (var (number, record) in arrivals)
+        var read = 0;
+        foreach (var (number, record) in reader.Arrivals(through).Take(StepSize))
         {
-            through = number;
+            (through, read) = (number, read + 1);
             if (record.Kind is RecordKind.Assertion or RecordKind.Retraction or RecordKind.Lifecycle
-                && lookup.TryEntry(record.Id, out var entry) && !entry.Names.IsEmpty)
+                && reader.NamesOf(record.Id) is { IsEmpty: false } names)
             {
-                changed.Add(ContestedKeys.KeyOf(entry.Names));
+                changed.Add(ContestedKeys.KeyOf(names));
             }
         }
 
-        through = arrivals.Count == StepSize ? through : Math.Max(through, reader.Through);
-        return arrivals.Count == StepSize;
+        through = read == StepSize ? through : Math.Max(through, reader.Through);
+        return read == StepSize;
     }
 
     private List<byte[]> RedactionNotes(SortedSet<ClaimKey> changed)
@@ -250,16 +250,15 @@ internal sealed class ContestedIndex(IOrderedStore store)
     private bool CollectDue(List<byte[]> notes, SortedSet<ClaimKey> changed)
     {
         using var reader = new AssertionReader(store);
-        var lookup = new RecordLookup(reader.Pairs);
         var start = notes is [.., [ContestedKeys.Progress, ..] last] ? [.. last, 0] : ContestedKeys.Due(0, default);
         using var cursor = reader.Pairs.Scan(start, ContestedKeys.Due(_rankedAtMs + 1, default));
         var read = 0;
         for (; read < StepSize && cursor.MoveNext(); read++)
         {
             notes.Add(cursor.Key.ToArray());
-            if (lookup.TryEntry(ContestedKeys.ReadDue(cursor.Key).Id, out var entry) && !entry.Names.IsEmpty)
+            if (reader.NamesOf(ContestedKeys.ReadDue(cursor.Key).Id) is { IsEmpty: false } names)
             {
-                changed.Add(ContestedKeys.KeyOf(entry.Names));
+                changed.Add(ContestedKeys.KeyOf(names));
             }
         }
 

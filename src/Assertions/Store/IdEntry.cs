@@ -100,6 +100,7 @@ internal readonly ref struct IdEntry
         }
 
         var key = new RecordKey(id, RecordKind.Redaction);
-        return new(RecordCodec.TryReadState(key, RedactionState.ToArray()) ?? throw RecordLookup.Damaged(key), RedactionArrival);
+        var redaction = RecordCodec.TryReadState(key, RedactionState.ToArray());
+        return new(redaction ?? throw RecordLookup.Damaged(key), RedactionArrival);
     }
 }

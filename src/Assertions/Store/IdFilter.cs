@@ -5,7 +5,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Store;
 
-/// <summary>A Bloom filter of the stored ids, which spares most new claims their lookup. Only the writer uses it.</summary>
+/// <summary>The writer's Bloom filter of the stored ids, which spares most new claims their lookup.</summary>
 /// <remarks>
 /// Large commits pay for filling it from the store, a few ids for each record, so a node without such commits has none.
 /// Ids are hashes already: one part of an id picks a word, and another the bits in it.

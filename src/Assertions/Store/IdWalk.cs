@@ -4,7 +4,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Store;
 
-/// <summary>Walks over the rows of ids in the order of the ids. Without the erased ones, it reads none of them.</summary>
+/// <summary>Walks over the rows of ids in their order, with or without the table of erased ones.</summary>
 internal sealed class IdWalk : IDisposable
 {
     private readonly OrderedCursor _ids;

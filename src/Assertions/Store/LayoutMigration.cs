@@ -5,7 +5,7 @@ using Trefoil.Storage.Ordered;
 
 namespace Trefoil.Assertions.Store;
 
-/// <summary>One step from format 2 to 3. It moves the next arrivals into runs, and their redactions to the ids.</summary>
+/// <summary>A step from format 2 to 3. It moves the next arrivals into runs, and redactions to their ids.</summary>
 /// <remarks>
 /// A step is one atomic batch that also raises the watermark, so a crash loses only whole steps. Readers understand
 /// both formats, and no record, digest or arrival number changes. Nothing may be staged meanwhile.

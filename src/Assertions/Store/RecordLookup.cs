@@ -31,6 +31,9 @@ internal sealed class RecordLookup(IOrderedReader pairs)
     private readonly ByteWriter _value = new();
     private readonly ByteWriter _entry = new();
 
+    /// <summary>A snapshot does not change, so the last id's row and claim are kept for further questions.</summary>
+    private (AssertionId Id, KnownClaim? Known)? _last;
+
     /// <summary>The value of a claim that has a body.</summary>
     public static void WriteClaim(ByteWriter writer, Record.Claim claim, bool hasActs)
     {
@@ -103,6 +106,11 @@ internal sealed class RecordLookup(IOrderedReader pairs)
 
     public KnownClaim Claim(AssertionId id)
     {
+        if (_last is (var last, { } kept) && last == id)
+        {
+            return kept;
+        }
+
         if (!TryEntry(id, out var entry))
         {
             return default;
@@ -111,7 +119,17 @@ internal sealed class RecordLookup(IOrderedReader pairs)
         var claim = entry.Arrival == 0 ? null
             : entry.Names.IsEmpty ? new Record.Claim(id, entry.Ingested, default)
             : WithBody(id, entry);
-        return new KnownClaim(claim, entry.Arrival, entry.HasActRows, entry.RedactionOf(id));
+        var known = new KnownClaim(claim, entry.Arrival, entry.HasActRows, entry.RedactionOf(id));
+        Keep(id, known);
+        return known;
+    }
+
+    /// <summary>Takes the row of an id that a cursor has found, so that it need not be looked up.</summary>
+    public void Expect(AssertionId id, ReadOnlySpan<byte> row)
+    {
+        _entry.Clear();
+        _entry.Raw(row);
+        Keep(id, null);
     }
 
     /// <summary>Whether the claim itself is known, redacted or not.</summary>
@@ -130,7 +148,9 @@ internal sealed class RecordLookup(IOrderedReader pairs)
 
     /// <summary>What stands under an id; valid until the next lookup. False if nothing is known of it.</summary>
     public bool TryEntry(AssertionId id, out IdEntry entry) =>
-        TryEntry(id, isErased: false, out entry) || TryEntry(id, isErased: true, out entry);
+        (_last?.Id == id && IdEntry.TryRead(_entry.Written, out entry))
+        || TryEntry(id, isErased: false, out entry)
+        || TryEntry(id, isErased: true, out entry);
 
     public static OrderedStoreFailure Damaged(RecordKey key) =>
         new($"The record {key.Kind} of {key.Id} is corrupt: suspect the disk, and restore this node from a replica.", isCorruption: true);
@@ -138,14 +158,18 @@ internal sealed class RecordLookup(IOrderedReader pairs)
     private bool TryEntry(AssertionId id, bool isErased, out IdEntry entry)
     {
         entry = default;
+        _last = null;
         _entry.Clear();
         if (!pairs.TryGet(StoreKeys.Id(_key, id, isErased), _entry))
         {
             return false;
         }
 
+        Keep(id, null);
         return IdEntry.TryRead(_entry.Written, out entry) ? true : throw Damaged(new RecordKey(id, RecordKind.Assertion));
     }
+
+    private void Keep(AssertionId id, KnownClaim? known) => _last = pairs is OrderedSnapshot ? (id, known) : null;
 
     private Record.Claim WithBody(AssertionId id, IdEntry entry)
     {

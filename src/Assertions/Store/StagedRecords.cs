@@ -162,8 +162,9 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges, Asse
     {
         var known = Find(claim.Id);
         var merged = known.Claim is null ? claim : (Record.Claim)RecordMerge.Merge(known.Claim, claim);
-        var mayHaveRedactionRow = known.HasActRows && !merged.Body.IsEmpty;
-        if (known.IsErased || (mayHaveRedactionRow && Find(new RecordKey(claim.Id, RecordKind.Redaction)).Act is not null))
+        var mayHaveRedactionRow = known is { HasActRows: true, IsErased: false } && !merged.Body.IsEmpty;
+        var redaction = mayHaveRedactionRow ? Find(new RecordKey(claim.Id, RecordKind.Redaction)) : known.Redaction;
+        if (redaction.Act is not null)
         {
             merged = RecordMerge.Redacted(merged);
         }

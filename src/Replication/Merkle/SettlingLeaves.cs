@@ -1,6 +1,6 @@
 namespace Trefoil.Replication.Merkle;
 
-/// <summary>Holds back the leaves that differ, for as long as writes in flight keep making some of them equal.</summary>
+/// <summary>Holds back the leaves that differ, while writes in flight keep making some of them equal.</summary>
 /// <remarks>
 /// Listing a leaf reads the store on both sides, while its digest is in memory. A leaf that was equal at any time of a
 /// comparison needs no repair: each side then had all that the other had at the start.

@@ -167,7 +167,8 @@ internal static class ConfigTable
             s => SavePoint.Show(s.SavePoints), (server, value) => server.Settings.SavePoints = SavePoint.Parse(value)!),
         Number("auto-aof-rewrite-percentage", "WAL size, in percent of the last snapshot, that triggers a new snapshot (0 = never).",
             Whole(0), s => s.LogRewritePercentage, (s, v) => s.LogRewritePercentage = (int)v),
-        Number("auto-aof-rewrite-min-size", "Minimum WAL size for auto_aof_rewrite_percentage to apply.", Size(0),
+        Number("auto-aof-rewrite-min-size",
+            "Minimum WAL size for auto_aof_rewrite_percentage to apply. Up to 8 times that with large values.", Size(0),
             s => s.LogRewriteMinBytes, (s, v) => s.LogRewriteMinBytes = v),
     ];
 
