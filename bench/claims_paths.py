@@ -31,9 +31,8 @@ OPERATIONS = {
     "subject": ("read a subject", 300, 1, "SELECT DISTINCT ON (predicate) * FROM claims "
                 f"WHERE subject = {RANDOM_SUBJECT} ORDER BY predicate DESC, time DESC"),
     "prefix": ("read a prefix", 20, BATCH_SUBJECTS,
-               "SELECT DISTINCT ON (subject, predicate) * FROM claims WHERE subject >= (SELECT regexp_replace("
-               "min(subject), '/s.*', '/') FROM claims WHERE subject > 'team/') ORDER BY subject, predicate, time DESC "
-               f"LIMIT {BATCH_SUBJECTS}"),
+               "SELECT DISTINCT ON (subject, predicate) * FROM claims WHERE subject >= 'team/0/' "
+               "AND subject < 'team/00' ORDER BY subject DESC, predicate DESC, time DESC"),
     "history": ("read a history", 300, 1,
                 f"SELECT * FROM claims WHERE subject = {RANDOM_SUBJECT} ORDER BY predicate, time"),
     "feed": (f"read {EVENTS} events", 1, EVENTS, f"SELECT * FROM claims ORDER BY time LIMIT {EVENTS}"),
@@ -58,6 +57,7 @@ def measure(options: Namespace, nodes: list[Node], server: Postgres, numbers: ra
     unused = (f"drug/d{number}/safety" for number in random.Random(1).sample(numbers, SUBJECTS))
     port, rows = nodes[0].ports["api"], []
     bodies: dict[str, bytes] = {}
+    server.ask(OPERATIONS["batch"][3].replace(":n", "0").encode())  # What its prefix query reads.
     with ExitStack() as stack:
         gateway, gateway_port = start_gateway(options.program, nodes[0].ports["resp"])
         stack.enter_context(gateway)
