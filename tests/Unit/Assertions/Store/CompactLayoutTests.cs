@@ -180,7 +180,7 @@ public sealed class CompactLayoutTests
         static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexString(bytes.Span);
     }
 
-    private static int FormatOf(IOrderedReader store)
+    private static int FormatOf(MemoryOrderedStore store)
     {
         var value = new ByteWriter();
         store.TryGet([StoreKeys.Meta], value);
