@@ -3,9 +3,14 @@ using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Server;
 
-public sealed class SnapshotScheduleTests
+public sealed class SnapshotScheduleTests : IDisposable
 {
     private const int MinimumBytes = 200_000;
+
+    /// <summary>The WAL's thread syncs while the test writes, which a disk in memory does not allow.</summary>
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("trefoil-schedule-");
+
+    public void Dispose() => _directory.Delete(recursive: true);
 
     [Theory]
     [InlineData(1000, false, 1)]
@@ -13,7 +18,7 @@ public sealed class SnapshotScheduleTests
     [InlineData(50_000, true, 1)]
     public void A_WAL_of_large_records_may_grow_further_while_the_disk_has_room(int valueBytes, bool isTight, int factor)
     {
-        using var stored = new StoredSession(new MemoryDisk());
+        using var stored = new StoredSession(new FileDisk(_directory.FullName));
         stored.Call($"CONFIG SET auto-aof-rewrite-min-size {MinimumBytes}");
         stored.Storage.Room.Measure(free: isTight ? 1L << 30 : 1L << 40, reserve: 0);
 
