@@ -50,6 +50,7 @@ missing_packages() {
             python3-rq) /usr/bin/python3 -c 'import rq.results' ;;
             python3-cryptography | python3-pip | python3-wheel | python3-setuptools) /usr/bin/python3 -c "import ${package#*-}" ;;
             ruby-sidekiq) ruby -e 'require "sidekiq"' ;;
+            postgresql) compgen -G '/usr/lib/postgresql/*/bin/postgres' ;;
             influxdb) command -v influxd ;;
             influxdb-client) command -v influx ;;
             prometheus) command -v promtool && command -v prometheus ;;

@@ -20,5 +20,5 @@ var (host, failure) = await NodeHost.StartAsync(config, NullLoggerFactory.Instan
 await using var node = host ?? throw new InvalidOperationException(failure!.Message);
 
 await using var client = new ClusterClient([new HostPort("127.0.0.1", port)], new ClusterClientOptions(), time);
-await client.SendAsync("SET", "greeting", "hello");
+Console.WriteLine((await client.SendAsync("SET", "greeting", "hello")).Text); // OK, or the error
 Console.WriteLine((await client.SendAsync("GET", "greeting")).Text); // hello

@@ -1,3 +1,4 @@
+using Trefoil.Assertions.Http;
 using Trefoil.Cli.Output;
 
 namespace Trefoil.Cli.Assert;
@@ -46,7 +47,7 @@ internal static class FeedVerbs
             // Retry only if the feed was open before. Otherwise the node is the wrong one or down, which is an error.
             if (failure is not null && end.MayPass && wasOpen)
             {
-                var after = Screen.Safe(position.Split('-') is [_, var arrival, _, _] ? arrival : position);
+                var after = FeedPosition.Read(position) is { } only ? $"{only.After}" : Screen.Safe(position);
                 if (!isSaid)
                 {
                     error.WriteLine(

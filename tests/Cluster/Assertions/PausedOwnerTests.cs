@@ -28,7 +28,8 @@ public sealed class PausedOwnerTests
         try
         {
             using var answer = await hasty.PostAsync(Route, content, TestContext.Current.CancellationToken);
-            Assert.Equal(HttpStatusCode.GatewayTimeout, answer.StatusCode);
+            var body = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+            Assert.True(answer.StatusCode == HttpStatusCode.GatewayTimeout, $"{answer.StatusCode}: {body}");
         }
         finally
         {
@@ -47,7 +48,7 @@ public sealed class PausedOwnerTests
 
         var (status, body) = await cluster.SendAsync(1, HttpMethod.Post, Route, Claim("default"));
 
-        Assert.Equal(HttpStatusCode.GatewayTimeout, status);
+        Assert.True(status == HttpStatusCode.GatewayTimeout, $"{status}: {body}");
         Assert.Contains("copies_missing", body, StringComparison.Ordinal);
         Assert.True(clock.Elapsed > TimeSpan.FromSeconds(9), $"the default is 10 s, but it gave up after {clock.Elapsed}");
     }

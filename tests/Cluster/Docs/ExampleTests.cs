@@ -61,7 +61,7 @@ public sealed class ExampleTests
             var run = await Tool.RunAsync(
                 "dotnet", Path.Combine(AppContext.BaseDirectory, "Trefoil.EmbeddedKeys.dll"), directory, $"{Ports.Take(5)}");
 
-            Assert.Equal("hello\n", run.Ok().Output);
+            Assert.Equal("OK\nhello\n", run.Ok().Output);
             Assert.Contains(
                 $"```csharp\n{Read("samples/EmbeddedKeys/Program.cs")}```", Read("embedding.md"), StringComparison.Ordinal);
         }

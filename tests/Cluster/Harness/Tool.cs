@@ -42,8 +42,17 @@ internal static class Tool
     });
 
     /// <summary>Sends a signal such as <c>-STOP</c> with the shell's builtin, which needs no further package.</summary>
-    public static async Task SignalAsync(int pid, string signal) =>
+    /// <remarks>The main thread takes <c>-STOP</c>. Until it gets a core, the other threads go on serving.</remarks>
+    public static async Task SignalAsync(int pid, string signal)
+    {
         (await RunAsync("bash", "-c", $"kill {signal} {pid}")).Ok();
+        if (signal == "-STOP" && OperatingSystem.IsLinux())
+        {
+            await Eventually.True($"process {pid} stops", IsStopped, Deadline);
+        }
+
+        bool IsStopped() => File.ReadAllText($"/proc/{pid}/status").Contains("State:\tT", StringComparison.Ordinal);
+    }
 
     public static Task<ToolResult> TrefoilAsync(params string[] arguments) => RunAsync(Trefoil, arguments);
 

@@ -6,7 +6,7 @@ using Trefoil.KeyValue.Settings;
 using Trefoil.Primitives;
 using Trefoil.Replication;
 using Trefoil.Sharding;
-using Trefoil.Storage.Files;
+using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Trefoil.Unit.KeyValue.Server;
 using Xunit;
 
@@ -168,7 +168,7 @@ public sealed class ReplicationReplyTests
 
         var keys = new Keyspace();
         var options = new KeyStorageOptions { Sync = SyncPolicy.No, SegmentBytes = 1 << 20 };
-        using var storage = Assert.IsType<KeyStorageResult.Opened>(KeyStorage.Open(new MemoryDisk(), options, keys, new Prng(1), TimeProvider.System)).Storage;
+        using var storage = Assert.IsType<KeyStorageResult.Opened>(KeyStorage.Open(new GatedDisk(), options, keys, new Prng(1), TimeProvider.System)).Storage;
         storage.Start(failure => throw failure);
         using var server = new KeyValueServer(keys, cluster, TimeProvider.System, new ServerSettings(), new Prng(1), storage);
         using var session = new RespSession(cluster, server);

@@ -1,6 +1,5 @@
 using Trefoil.KeyValue.Engine.Persistence;
 using Trefoil.Primitives;
-using Trefoil.Storage.Files;
 using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Xunit;
 
@@ -77,7 +76,7 @@ public sealed class AdministrationTests
     [Fact]
     public void A_flushed_slot_stays_empty_after_a_restart()
     {
-        var disk = new MemoryDisk();
+        var disk = new GatedDisk();
         using (var node = new StoredSession(disk))
         {
             node.Call("SET a 1");

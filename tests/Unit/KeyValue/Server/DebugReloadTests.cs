@@ -1,5 +1,5 @@
 using Trefoil.KeyValue.Engine.Persistence;
-using Trefoil.Storage.Files;
+using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Server;
@@ -13,7 +13,7 @@ public sealed class DebugReloadTests
     [InlineData("LOADAOF")]
     public void Keys_and_functions_come_back_from_disk_and_the_log_goes_on(string verb)
     {
-        var disk = new MemoryDisk();
+        var disk = new GatedDisk();
         string digest;
         using (var node = new StoredSession(disk))
         {
@@ -45,7 +45,7 @@ public sealed class DebugReloadTests
     [Fact]
     public void A_damaged_snapshot_is_reported_and_the_keys_stay()
     {
-        var disk = new MemoryDisk();
+        var disk = new GatedDisk();
         using var node = new StoredSession(disk);
         node.Call("SET a 1");
         node.Call("SAVE");
@@ -61,7 +61,7 @@ public sealed class DebugReloadTests
     [Fact]
     public void Files_that_lack_records_are_reported_and_the_keys_stay()
     {
-        var disk = new MemoryDisk();
+        var disk = new GatedDisk();
         using (var before = new StoredSession(disk, appendOnly: false))
         {
             before.Call("SET a 1");
@@ -79,7 +79,7 @@ public sealed class DebugReloadTests
     [Fact]
     public void It_is_refused_where_it_could_lose_keys_or_wait_for_itself()
     {
-        using var node = new StoredSession(new MemoryDisk(), appendOnly: false);
+        using var node = new StoredSession(new GatedDisk(), appendOnly: false);
         node.Call("SET a 1");
 
         Assert.Contains("appendonly is no", node.Call("DEBUG LOADAOF"));

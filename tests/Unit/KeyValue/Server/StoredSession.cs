@@ -3,15 +3,16 @@ using Trefoil.KeyValue.Engine.Store;
 using Trefoil.KeyValue.Server;
 using Trefoil.KeyValue.Settings;
 using Trefoil.Primitives;
-using Trefoil.Storage.Files;
+using Trefoil.Unit.KeyValue.Engine.Persistence;
 using Xunit;
 
 namespace Trefoil.Unit.KeyValue.Server;
 
 /// <summary>A <see cref="RespSession"/> whose server has a WAL and snapshots.</summary>
+/// <remarks>The WAL has a thread of its own, so the disk must be one that threads may share.</remarks>
 internal sealed class StoredSession : IDisposable
 {
-    public StoredSession(IDisk disk, bool appendOnly = true)
+    public StoredSession(GatedDisk disk, bool appendOnly = true)
     {
         var (keys, cluster, time) = (new Keyspace(), RespSession.Whole(), TimeProvider.System);
         var options = new KeyStorageOptions { AppendOnly = appendOnly, SegmentBytes = 1 << 20 };
