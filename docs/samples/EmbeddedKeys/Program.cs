@@ -19,6 +19,8 @@ var time = TimeProvider.System;
 var (host, failure) = await NodeHost.StartAsync(config, NullLoggerFactory.Instance, time, CancellationToken.None);
 await using var node = host ?? throw new InvalidOperationException(failure!.Message);
 
-await using var client = new ClusterClient([new HostPort("127.0.0.1", port)], new ClusterClientOptions(), time);
+// On a busy machine, a new node can need more than the default 5 s before it serves keys.
+var options = new ClusterClientOptions { Deadline = TimeSpan.FromSeconds(60) };
+await using var client = new ClusterClient([new HostPort("127.0.0.1", port)], options, time);
 Console.WriteLine((await client.SendAsync("SET", "greeting", "hello")).Text); // OK, or the error
 Console.WriteLine((await client.SendAsync("GET", "greeting")).Text); // hello
