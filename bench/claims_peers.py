@@ -4,7 +4,9 @@ Both sync two copies before they answer, and get the same claims in batches over
 claims, which arrive far apart. The table has a hash as its primary key, and indexes on (subject, predicate, time) and
 on time. CPU time includes the work that follows the last write: Trefoil's index of conflicts and its compactions, and
 PostgreSQL's VACUUM and checkpoint. A read gets the newest claim of each predicate of a random subject.
+With --last, the earlier claims are stored first and not timed. PostgreSQL builds its indexes after those.
 Signatures are made beforehand. Each node verifies them, while PostgreSQL gets the same rows as without them.
+Signed claims come in smaller batches, as the client libraries send them.
 """
 import hashlib
 import itertools
@@ -32,18 +34,26 @@ from ts_nodes import RATE_CLIENTS, RATE_SECONDS, requests_per_second
 CLAIMS_EACH, CONNECTIONS, READ_ROUNDS = claims_paths.CLAIMS_EACH, 4, 5
 FIRST_SUBJECT = 10_000_000  # All subjects then have the same length.
 QUIET_SECONDS, QUIET_CPU_SECONDS, LONGEST_SETTLING = 8, 1, 3600
-MOST_BYTES = 150
+MOST_BYTES, SIGNED_BATCH = 150, 1000
 
 CLASSES = ("Regulatory", "PeerReviewed", "Observational", "Expert", "Community", "Anecdotal")
 ROW = "('\\x%s','%s','causes','%s',%s,%d,'%s')"
 INSERT = b"INSERT INTO claims VALUES %s ON CONFLICT DO NOTHING;\n"
 TABLE = b"""
 CREATE TABLE claims (
-    id bytea PRIMARY KEY, subject text, predicate text, object text, confidence real, source_class smallint,
+    id bytea, subject text, predicate text, object text, confidence real, source_class smallint,
     source_uri text, time timestamptz DEFAULT clock_timestamp());
-CREATE INDEX ON claims (subject, predicate, time);
-CREATE INDEX ON claims (time);
 """
+
+# Random inserts leave the pages of a B-tree 70 % full, so an index of existing rows is built that way too.
+INDEXES = b"""
+ALTER TABLE claims ADD PRIMARY KEY (id) WITH (fillfactor = 70);
+CREATE INDEX subjects ON claims (subject, predicate, time) WITH (fillfactor = 70);
+CREATE INDEX ON claims (time);
+ALTER INDEX claims_pkey RESET (fillfactor);
+ALTER INDEX subjects RESET (fillfactor);
+"""
+TIDY = b"VACUUM ANALYZE claims; CHECKPOINT;"
 SELECT = """\\set n random({first}, {last})
 SELECT DISTINCT ON (predicate) * FROM claims WHERE subject = 'drug/d' || :n || '/safety'
 ORDER BY predicate DESC, time DESC;
@@ -67,18 +77,18 @@ def batches(options: Namespace) -> tuple[list[bytes], list[bytes]]:
         return ROW % (digest, subject, text, confidence, CLASSES.index(tier), source)
 
     with encoder(options.signed) as encode:
-        for first in range(0, options.claims, BATCH):
-            claims = list(map(claim, range(first, first + BATCH)))
+        for first in range(0, options.claims, options.batch):
+            claims = list(map(claim, range(first, first + options.batch)))
             bodies.append(encode(claims))
             statements.append(INSERT % ",".join(itertools.starmap(row, claims)).encode())
     return bodies, statements
 
 
-def writes_per_second(write: Callable[[list[bytes]], object], parts: list[bytes]) -> float:
+def seconds_to_write(write: Callable[[list[bytes]], object], parts: list[bytes]) -> float:
     began = time.perf_counter()
     with ThreadPoolExecutor(CONNECTIONS) as clients:
         list(clients.map(write, [parts[client::CONNECTIONS] for client in range(CONNECTIONS)]))
-    return len(parts) * BATCH / (time.perf_counter() - began)
+    return time.perf_counter() - began
 
 
 def settled(cpu_seconds: Callable[[], float]) -> float:
@@ -93,28 +103,42 @@ def settled(cpu_seconds: Callable[[], float]) -> float:
     return readings[-1]
 
 
-def load_trefoil(nodes: list[Node], bodies: list[bytes]) -> Figures:
+def load_trefoil(options: Namespace, nodes: list[Node], bodies: list[bytes]) -> Figures:
     def cpu_seconds() -> float:
         return sum(node.cpu_seconds() for node in nodes)
 
     def write(own: list[bytes]) -> None:
         for body in own:
-            if (answer := nodes[0].post("api", "/v1/assertions:batch", body)).count(b'"id"') != BATCH:
+            if (answer := nodes[0].post("api", "/v1/assertions:batch", body)).count(b'"id"') != options.batch:
                 sys.exit(f"claims were refused: {answer[:300]!r}")
 
-    before, claims = cpu_seconds(), len(bodies) * BATCH
-    figures = {"rate": writes_per_second(write, bodies), "cpu": (settled(cpu_seconds) - before) / claims}
+    claims, timed = options.claims, options.last // options.batch
+    if options.last < claims:
+        seconds_to_write(write, bodies[:-timed])
+        settled(cpu_seconds)
+    before = cpu_seconds()
+    rate = options.last / seconds_to_write(write, bodies[-timed:])
+    figures = {"rate": rate, "cpu": (settled(cpu_seconds) - before) / options.last}
     if any(b"trefoil_assertions_claims %d\n" % claims not in node.call("api", "/metrics")[1] for node in nodes):
         sys.exit("a node lacks claims")
     return figures | {"disk": max(node.disk("db/assertions") for node in nodes) / claims}
 
 
-def load_postgres(server: Postgres, statements: list[bytes]) -> Figures:
+def load_postgres(options: Namespace, server: Postgres, statements: list[bytes]) -> Figures:
+    def write(own: list[bytes]) -> None:
+        server.ask(b"".join(own))
+
+    claims, timed = options.claims, options.last // options.batch
     server.ask(TABLE)
-    before, claims = server.cpu_seconds(), len(statements) * BATCH
-    rate = writes_per_second(lambda own: server.ask(b"".join(own)), statements)
-    server.ask(b"VACUUM ANALYZE claims; CHECKPOINT;")
-    figures = {"rate": rate, "cpu": (settled(server.cpu_seconds) - before) / claims}
+    seconds_to_write(write, statements[:-timed])
+    server.ask(INDEXES)
+    if options.last < claims:
+        server.ask(TIDY)
+        settled(server.cpu_seconds)
+    before = server.cpu_seconds()
+    rate = options.last / seconds_to_write(write, statements[-timed:])
+    server.ask(TIDY)
+    figures = {"rate": rate, "cpu": (settled(server.cpu_seconds) - before) / options.last}
     if server.ask(b"SELECT count(*) FROM claims") != str(claims):
         sys.exit("PostgreSQL lacks claims")
     return figures | {"disk": int(server.ask(b"SELECT pg_total_relation_size('claims')")) / claims}
@@ -142,7 +166,11 @@ def measure(options: Namespace) -> tuple[list[Row], list[Row]]:
     """The rows of the load, and those of single clients."""
     bodies, statements = batches(options)
     with three_copies() as server, cluster(options.program) as nodes:
-        loads = {"trefoil": [load_trefoil(nodes, bodies)], "postgres": [load_postgres(server, statements)]}
+        loads = {"trefoil": [load_trefoil(options, nodes, bodies)]}
+        print(f"Trefoil is loaded: {loads['trefoil'][0]}", file=sys.stderr)  # Millions of claims take long.
+        bodies.clear()  # The servers need the memory for their files.
+        loads["postgres"] = [load_postgres(options, server, statements)]
+        statements.clear()
         reads = read(nodes, server, options.claims // CLAIMS_EACH)
         numbers = range(FIRST_SUBJECT, FIRST_SUBJECT + options.claims // CLAIMS_EACH)
         paths = claims_paths.measure(options, nodes, server, numbers) if options.paths else []
@@ -159,20 +187,25 @@ def measure(options: Namespace) -> tuple[list[Row], list[Row]]:
 def main() -> None:
     parser = ArgumentParser(prog="./build.sh bench claims-peers", description=__doc__)
     parser.add_argument("claims", nargs="?", type=positive, default=400_000, help=f"a multiple of {BATCH} (400000)")
+    parser.add_argument("--last", type=positive, metavar="N", help="time only the last N claims (all)")
     parser.add_argument("--agree", action="store_true", help="the claims of a subject agree, instead of conflicting")
     parser.add_argument("--signed", action="store_true", help="each claim has its author's signature")
     parser.add_argument("--paths", action="store_true", help="then time one client through each interface")
     parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
     options = parser.parse_args()
-    if options.claims % BATCH:
-        parser.error(f"claims must be a multiple of {BATCH}")
+    options.last = options.last or options.claims
+    options.batch = SIGNED_BATCH if options.signed else BATCH
+    if options.claims % BATCH or options.last % BATCH:
+        parser.error(f"claims and --last must be multiples of {BATCH}")
+    if options.last > options.claims:
+        parser.error("--last must not be more than claims")
     if options.paths and options.claims < CLAIMS_EACH * claims_paths.SUBJECTS:
         parser.error(f"--paths needs at least {CLAIMS_EACH * claims_paths.SUBJECTS} claims")
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stops the servers, as Ctrl-C does.
     if options.program == LAUNCHED:
         subprocess.run(["./trefoil", "--version"], stdout=subprocess.DEVNULL, check=True)  # Builds on first use.
     rows, paths = measure(options)
-    show(f"{options.claims} claims that {'agree' if options.agree else 'conflict'}", rows)
+    show(f"{options.claims} {'signed ' * options.signed}claims that {'agree' if options.agree else 'conflict'}", rows)
     if paths:
         show("one client", paths)
     rows += paths

@@ -1,13 +1,14 @@
 """BLAKE3-256, which neither the standard library nor cryptography has."""
 import struct
 from collections.abc import Sequence
+from operator import itemgetter
 
 IV = (0x6A09E667, 0xBB67AE85, 0x3C6EF372, 0xA54FF53A, 0x510E527F, 0x9B05688C, 0x1F83D9AB, 0x5BE0CD19)
-PERMUTATION = (2, 6, 3, 10, 7, 0, 4, 13, 1, 11, 12, 5, 9, 14, 15, 8)
-QUARTERS = ((0, 4, 8, 12), (1, 5, 9, 13), (2, 6, 10, 14), (3, 7, 11, 15),
-            (0, 5, 10, 15), (1, 6, 11, 12), (2, 7, 8, 13), (3, 4, 9, 14))
 CHUNK_START, CHUNK_END, PARENT, ROOT = 1, 2, 4, 8
 BLOCK, CHUNK, MASK = 64, 1024, 0xFFFFFFFF
+LANES = MASK | MASK << 64 | MASK << 128 | MASK << 192  # The gaps take the carries.
+
+permuted = itemgetter(2, 6, 3, 10, 7, 0, 4, 13, 1, 11, 12, 5, 9, 14, 15, 8)
 
 
 def blake3(data: bytes) -> bytes:
@@ -28,16 +29,26 @@ def subtree(data: bytes, counter: int, root: int) -> Sequence[int]:
     return value
 
 
-def compress(value: Sequence[int], words: Sequence[int], counter: int, length: int, flags: int) -> list[int]:
-    v = [*value, *IV[:4], counter & MASK, counter >> 32, length, flags]
+def compress(value: Sequence[int], words: Sequence[int], counter: int, length: int, flags: int) -> Sequence[int]:
+    """Each row of the state is one integer with four lanes, so an operation serves all four columns."""
+    a, b, c, d = row(*value[:4]), row(*value[4:]), row(*IV[:4]), row(counter & MASK, counter >> 32, length, flags)
     for _ in range(7):
-        for turn, (a, b, c, d) in enumerate(QUARTERS):
-            for word, first, second in ((words[2 * turn], 16, 12), (words[2 * turn + 1], 8, 7)):
-                v[a] = (v[a] + v[b] + word) & MASK
-                mixed = v[d] ^ v[a]
-                v[d] = (mixed >> first | mixed << 32 - first) & MASK
-                v[c] = (v[c] + v[d]) & MASK
-                mixed = v[b] ^ v[c]
-                v[b] = (mixed >> second | mixed << 32 - second) & MASK
-        words = [words[index] for index in PERMUTATION]
-    return [v[index] ^ v[index + 8] for index in range(8)]
+        for start, turn in ((0, 1), (8, 3)):
+            for at, first, second in ((start, 16, 12), (start + 1, 8, 7)):
+                a = (a + b + row(*words[at:start + 8:2])) & LANES
+                d ^= a
+                d = (d >> first | d << 32 - first) & LANES
+                c = (c + d) & LANES
+                b ^= c
+                b = (b >> second | b << 32 - second) & LANES
+
+            # The diagonals become columns, and the next turn moves them back.
+            b = (b >> 64 * turn | b << 64 * (4 - turn)) & LANES
+            c = (c >> 128 | c << 128) & LANES
+            d = (d << 64 * turn | d >> 64 * (4 - turn)) & LANES
+        words = permuted(words)
+    return struct.unpack("<8Q", ((a ^ c) | (b ^ d) << 256).to_bytes(64, "little"))
+
+
+def row(first: int, second: int, third: int, fourth: int) -> int:
+    return first | second << 64 | third << 128 | fourth << 192
