@@ -119,6 +119,9 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_property_int", StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Property(RocksHandle store, string name, out ulong value);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_property_value", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial nint TextProperty(RocksHandle store, string name);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_create_snapshot")]
     public static partial nint CreateSnapshot(RocksHandle store);
 

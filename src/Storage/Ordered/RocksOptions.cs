@@ -78,7 +78,8 @@ internal sealed record RocksOptions
     /// <summary>A compaction writes at most 512 MiB below level 0, and takes no disk space before it needs it.</summary>
     private const string DiskUse = "max_compaction_bytes=536870912;allow_fallocate=false";
 
-    private const string Texts = InsertHints + ";" + DiskUse;
+    private static readonly string Texts = $"{InsertHints};{DiskUse};level0_slowdown_writes_trigger="
+        + $"{WriteThrottle.MostTables};level0_stop_writes_trigger={WriteThrottle.StopTables}";
 
     /// <summary>The table format is pinned, so that a newer RocksDB does not prevent a rollback.</summary>
     private const int FormatVersion = 5;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using Trefoil.Primitives;
 using Trefoil.Storage.Files;
 
@@ -31,10 +32,17 @@ internal sealed unsafe class RocksStore : IOrderedStore
     private const string Remedy = "Suspect the disk, and restore this node from a replica.";
     private readonly RocksHandle _handle;
     private readonly string _directory;
+    private readonly WriteThrottle _throttle;
     private ulong _appliedLsn;
     private int _switches;
 
-    private RocksStore(string directory, RocksHandle handle) => (_directory, _handle) = (directory, handle);
+    private RocksStore(string directory, RocksHandle handle)
+    {
+        (_directory, _handle) = (directory, handle);
+#pragma warning disable RS0030 // The wait itself is the purpose.
+        _throttle = new(() => TablesInLevel0, Thread.Sleep);
+#pragma warning restore RS0030
+    }
 
     /// <inheritdoc/>
     public ulong AppliedLsn => Volatile.Read(ref _appliedLsn);
@@ -106,6 +114,7 @@ internal sealed unsafe class RocksStore : IOrderedStore
         batch.ThrowUnlessAfter(_appliedLsn);
         nint error;
         var representation = batch.Representation;
+        _throttle.Admit(representation.Length);
         fixed (byte* bytes = representation)
         {
             var native = RocksNative.CreateBatch(bytes, (nuint)representation.Length);
@@ -152,6 +161,9 @@ internal sealed unsafe class RocksStore : IOrderedStore
 
     /// <summary>The bytes of the tables that hold the data.</summary>
     internal long LiveBytes => (long)Property("rocksdb.live-sst-files-size");
+
+    internal int TablesInLevel0 => int.Parse(
+        RocksNative.Text(RocksNative.TextProperty(_handle, "rocksdb.num-files-at-level0"))!, CultureInfo.InvariantCulture);
 
     /// <summary>Where its files are.</summary>
     internal string Location => _directory;
