@@ -113,12 +113,13 @@ def load_trefoil(options: Namespace, nodes: list[Node], bodies: list[bytes]) -> 
                 sys.exit(f"claims were refused: {answer[:300]!r}")
 
     claims, timed = options.claims, options.last // options.batch
-    if options.last < claims:
-        seconds_to_write(write, bodies[:-timed])
-        settled(cpu_seconds)
+    seconds_to_write(write, bodies[:-timed])
     before = cpu_seconds()
     rate = options.last / seconds_to_write(write, bodies[-timed:])
-    figures = {"rate": rate, "cpu": (settled(cpu_seconds) - before) / options.last}
+    loaded = cpu_seconds()
+
+    # The index of conflicts waits for the end of the writes, and then serves all claims.
+    figures = {"rate": rate, "cpu": (loaded - before) / options.last + (settled(cpu_seconds) - loaded) / claims}
     if any(b"trefoil_assertions_claims %d\n" % claims not in node.call("api", "/metrics")[1] for node in nodes):
         sys.exit("a node lacks claims")
     return figures | {"disk": max(node.disk("db/assertions") for node in nodes) / claims}
