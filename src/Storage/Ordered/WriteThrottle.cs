@@ -1,6 +1,6 @@
 namespace Trefoil.Storage.Ordered;
 
-/// <summary>Slows writers down while compaction falls behind, by the number of tables in level 0. Thread-safe.</summary>
+/// <summary>Slows writers down by the number of tables that wait in level 0 for compaction. Thread-safe.</summary>
 /// <remarks>
 /// RocksDB's own throttle lowers its rate with every flush during a long compaction, and begins the next stall at about
 /// the rate where the last one ended. A bulk load then crawls until its writes time out. This rate has no history.
@@ -9,7 +9,7 @@ namespace Trefoil.Storage.Ordered;
 /// <param name="wait">Holds the writer up.</param>
 internal sealed class WriteThrottle(Func<int> countTables, Action<TimeSpan> wait)
 {
-    /// <summary>RocksDB's throttle takes over at so many tables, and stops all writes at <see cref="StopTables"/>.</summary>
+    /// <summary>The numbers of tables at which RocksDB's throttle takes over, and at which it stops all writes.</summary>
     public const int MostTables = 64, StopTables = 80;
 
     /// <summary>Up to so many tables, nothing waits.</summary>
