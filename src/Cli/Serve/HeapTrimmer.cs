@@ -19,15 +19,15 @@ internal sealed class HeapTrimmer : IDisposable
     private static readonly GCKind[] FullCollections = [GCKind.Background, GCKind.FullBlocking];
 
     private readonly long _minGrowth;
-    private readonly IdleRule? _idle;
+    private readonly IdleRule _idle = new();
     private readonly ITimer _timer;
     private long _allocated;
     private long _trimmedSize;
     private long _trimmedResident;
 
-    private HeapTrimmer(TimeProvider time, TimeSpan interval, long minGrowth, IdleRule? idle)
+    private HeapTrimmer(TimeProvider time, TimeSpan interval, long minGrowth)
     {
-        (_minGrowth, _idle) = (minGrowth, idle);
+        _minGrowth = minGrowth;
         _timer = time.CreateTimer(_ => Tick(), null, interval, interval);
     }
 
@@ -37,10 +37,10 @@ internal sealed class HeapTrimmer : IDisposable
         GC.GetGCMemoryInfo().GenerationInfo[..Generations].ToArray().Sum(each => each.SizeAfterBytes);
 
     /// <summary>For a node or a gateway, whose clients wait for each collection.</summary>
-    public static HeapTrimmer ForServer(TimeProvider time) => new(time, ServerInterval, ServerGrowth, new());
+    public static HeapTrimmer ForServer(TimeProvider time) => new(time, ServerInterval, ServerGrowth);
 
     /// <summary>For a command that runs until it is stopped. Its heap is small, and no client waits for it.</summary>
-    public static HeapTrimmer ForTool(TimeProvider time) => new(time, ToolInterval, ToolGrowth, idle: null);
+    public static HeapTrimmer ForTool(TimeProvider time) => new(time, ToolInterval, ToolGrowth);
 
     public void Dispose() => _timer.Dispose();
 
@@ -54,7 +54,7 @@ internal sealed class HeapTrimmer : IDisposable
 
     private void CollectWhenIdle()
     {
-        switch (_idle?.Next(Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes(), Size, SmallObjects))
+        switch (_idle.Next(Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes(), Size, SmallObjects))
         {
             case IdleCollection.Young:
                 Priorities.Run(WorkPriority.Critical, static () => GC.Collect(0));

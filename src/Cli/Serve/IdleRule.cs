@@ -1,6 +1,6 @@
 namespace Trefoil.Cli.Serve;
 
-/// <summary>What a server that has nothing to do collects.</summary>
+/// <summary>What a process that has nothing to do collects.</summary>
 internal enum IdleCollection
 {
     None,
@@ -12,13 +12,14 @@ internal enum IdleCollection
     Full,
 }
 
-/// <summary>Decides from samples of a process, ten seconds apart, when it is idle and what it collects then.</summary>
+/// <summary>Decides from samples of a process when it is idle and what it collects then.</summary>
+/// <remarks>A server's samples are ten seconds apart. A tool's are one second apart, since no client waits for it.</remarks>
 internal sealed class IdleRule
 {
     private const long MaxIdleAllocation = 4 << 20;
     private const int SamplesUntilIdle = 3;
 
-    /// <summary>Ten minutes, so that work in bursts does not have to get its memory back for each.</summary>
+    /// <summary>Ten minutes in a server, so that work in bursts does not have to get its memory back for each.</summary>
     private const int SamplesBetweenFull = 60;
 
     /// <summary>A request that arrives during a full collection waits for all live objects to be moved.</summary>
