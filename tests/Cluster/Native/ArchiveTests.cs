@@ -54,7 +54,7 @@ public sealed class ArchiveTests : IsolatedArchiveTest
         string[] verb = ["sim", "--seed", "1", "--hours", "0.01"];
 
         var native = await Tool.RunAsync(Isolated, verb);
-        var managed = await Tool.RunLongAsync(Path.Combine(AppContext.BaseDirectory, "trefoil"), verb);
+        var managed = await Tool.RunAsync(Path.Combine(AppContext.BaseDirectory, "trefoil"), verb);
 
         Assert.Equal(HashIn(managed), HashIn(native));
 
