@@ -207,7 +207,7 @@ internal sealed class RangeSyncer : IAsyncDisposable
     /// <summary>Ends early once somebody waits for a comparison.</summary>
     private async Task PauseAsync()
     {
-        var end = Now + SettlingLeaves.Pause;
+        var end = Now + DifferingLeaves.Pause;
         while (Now < end && !_driver.Stopping.IsCancellationRequested && MayPause())
         {
             await _driver.DelayAsync(AntiEntropyDriver.Tick / 4);

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
@@ -23,6 +24,9 @@ internal sealed class ActWalk(OrderedSnapshot snapshot) : IDisposable
     /// <summary>Its state, as <see cref="RecordCodec.WriteState"/> wrote it.</summary>
     public ReadOnlySpan<byte> State =>
         _isInRows ? _cursor.Value[sizeof(ulong)..] : _redaction.Written[RedactionKeySize..];
+
+    /// <summary>Its last arrival; null for the redaction, whose id's entry has it.</summary>
+    public ulong? Arrival => _isInRows ? BinaryPrimitives.ReadUInt64LittleEndian(_cursor.Value) : null;
 
     public RecordKind Kind => (RecordKind)Key[AssertionId.Size];
 

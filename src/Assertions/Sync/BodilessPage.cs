@@ -40,7 +40,7 @@ internal sealed class BodilessPage(RangeTrees ranges, LeafScan scan)
     /// <summary>Records that no longer fit into the message are left to the comparison that follows the scan.</summary>
     private void AddLeaf(ushort leaf)
     {
-        foreach (var (_, key) in scan.List(leaf))
+        foreach (var (_, key, _) in scan.List(leaf))
         {
             if (_records.Count == SyncLimits.RecordsPerRequest || _bytes >= SyncLimits.AnswerBytes)
             {

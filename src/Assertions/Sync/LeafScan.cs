@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
@@ -20,9 +21,9 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
     private ActWalk? _acts;
 
     /// <summary>The records of a leaf by their short digests.</summary>
-    public List<(ulong Digest, RecordKey Key)> List(ushort leaf)
+    public List<LeafRecord> List(ushort leaf)
     {
-        var found = new List<(ulong, RecordKey)>();
+        var found = new List<LeafRecord>();
         using var ids = new IdWalk(_snapshot, [(byte)(leaf >> 8), (byte)leaf], range is null, isPrefix: true);
         while (ids.MoveNext())
         {
@@ -33,7 +34,8 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
                 continue;
             }
 
-            found.Add((_digests.OfClaim(id, entry.Ingested, !entry.Names.IsEmpty).Short, new RecordKey(id, RecordKind.Assertion)));
+            var digest = _digests.OfClaim(id, entry.Ingested, !entry.Names.IsEmpty);
+            found.Add(new(digest.Short, new RecordKey(id, RecordKind.Assertion), entry.Arrival));
             ListActs(id, entry, found);
         }
 
@@ -60,18 +62,19 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
         _snapshot.Dispose();
     }
 
-    private void ListActs(AssertionId id, IdEntry entry, List<(ulong, RecordKey)> found)
+    private void ListActs(AssertionId id, IdEntry entry, List<LeafRecord> found)
     {
         _acts ??= new ActWalk(_snapshot);
         _acts.Begin(id, entry.HasActRows, entry.RedactionState);
         while (_acts.MoveNext())
         {
             var key = new ByteReader(_acts.Key);
-            found.Add((_digests.OfAct(_acts.Key, _acts.State).Short, RecordKey.Read(ref key)));
+            var digest = _digests.OfAct(_acts.Key, _acts.State);
+            found.Add(new(digest.Short, RecordKey.Read(ref key), _acts.Arrival ?? entry.RedactionArrival));
         }
     }
 
-    private void ListModels(ushort leaf, List<(ulong, RecordKey)> found)
+    private void ListModels(ushort leaf, List<LeafRecord> found)
     {
         ReadOnlySpan<byte> prefix = [StoreKeys.Models, (byte)(leaf >> 8), (byte)leaf];
         _models ??= _snapshot.Scan([StoreKeys.Models], [StoreKeys.Models + 1]);
@@ -79,7 +82,7 @@ internal sealed class LeafScan(IOrderedStore store, MetaRange map, RangeDescript
         while (_models.MoveNext() && _models.Key.StartsWith(prefix))
         {
             var model = RecordLookup.ReadModel(_models);
-            found.Add((_digests.Of(model).Short, model.Key));
+            found.Add(new(_digests.Of(model).Short, model.Key, BinaryPrimitives.ReadUInt64LittleEndian(_models.Value)));
         }
     }
 

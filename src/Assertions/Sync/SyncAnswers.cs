@@ -1,4 +1,3 @@
-using Trefoil.Assertions.Records;
 using Trefoil.Replication.Merkle;
 using Trefoil.Storage.Ordered;
 
@@ -61,33 +60,7 @@ internal sealed class SyncAnswers
         }
 
         using var leaves = Open(request.Set);
-        var records = new List<ReadOnlyMemory<byte>>();
-        var listed = new List<(ulong Digest, RecordKey Key)>();
-        var (looked, bytes, leaf) = (0, 0, -1);
-        while (looked < request.Records.Count && bytes < SyncLimits.AnswerBytes)
-        {
-            var wanted = request.Records[looked++];
-            if (wanted.Leaf != leaf)
-            {
-                (leaf, listed) = (wanted.Leaf, leaves.List(wanted.Leaf));
-            }
-
-            // A record that changed since it was listed has a different digest. The next pass finds it.
-            var at = listed.FindIndex(record => record.Digest == wanted.Digest);
-            if (at >= 0 && leaves.Read(listed[at].Key) is { } record)
-            {
-                if (bytes + record.Length > CallLimits.MostMessageBytes)
-                {
-                    looked--;
-                    break;
-                }
-
-                records.Add(record);
-                bytes += record.Length;
-            }
-        }
-
-        return new SyncAnswer.Fetched(looked, records);
+        return new FetchedPage(leaves).Read(request.Records);
     }
 
     private SyncAnswer Scan(SyncRequest.ScanRecords request)

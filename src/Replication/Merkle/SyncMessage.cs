@@ -9,7 +9,8 @@ internal readonly record struct SetName(ulong Id, ulong Generation);
 
 /// <summary>A record as it is listed.</summary>
 /// <param name="Leaf">Where it is.</param>
-/// <param name="Digest"><see cref="SetDigest.Short"/> of its key and state.</param>
+/// <param name="Digest"><see cref="SetDigest.Short"/> of its key and state. The sum of several stands for records of
+/// the leaf that arrived one after the other.</param>
 internal readonly record struct ListedRecord(ushort Leaf, ulong Digest)
 {
     /// <summary>What it takes in a request, in bytes.</summary>

@@ -17,7 +17,7 @@ internal enum SyncSide
 /// <param name="Request">What.</param>
 internal sealed record SyncStep(SyncSide Side, SyncRequest Request)
 {
-    /// <summary>It should wait for <see cref="SettlingLeaves.Pause"/>, unless somebody waits for the repair.</summary>
+    /// <summary>It should wait for <see cref="DifferingLeaves.Pause"/>, unless somebody waits for the repair.</summary>
     public bool MayPause { get; init; }
 }
 
@@ -29,6 +29,7 @@ internal sealed record SyncStep(SyncSide Side, SyncRequest Request)
 /// It can be dropped at any moment: what was stored stays, and another session begins with what still differs. It walks the depth first, so it keeps little,
 /// however much differs. One owner.
 /// A side that lacks half of the records first gets them all by a scan, which costs less than to find them.
+/// A side that lacks fewer first asks for them by the differences of the leaves' sums, which needs no lists.
 /// </remarks>
 /// <param name="set">Whose records.</param>
 /// <param name="givesOnly">This side keeps records for others: it sends what the peer lacks, and takes nothing. The cost follows what it has.</param>
@@ -44,10 +45,13 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
     private readonly Stack<Nodes> _open = [];
     private readonly Transfer _incoming = new(SyncSide.Remote, SyncSide.Local);
     private readonly Transfer _outgoing = new(SyncSide.Local, SyncSide.Remote);
-    private readonly SettlingLeaves _settling = new();
+    private readonly DifferingLeaves _differing = new();
     private SyncStep? _asked;
     private SyncAnswer.Subtree? _mine;
     private long _movedBefore; // records, when the roots were compared last
+    private long _peerSurplus; // records, when the trees were compared last
+    private int _descents;
+    private int? _descentBySums;
     private bool _hasScanned;
     private bool _ended;
 
@@ -57,7 +61,7 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
     /// <summary>The only node that may answer; none if any may.</summary>
     internal NodeId Addressee { get; init; }
 
-    /// <summary>Both sides answer scans, as stores of claims do and the schema of points does not.</summary>
+    /// <summary>Both sides answer scans and sums, as stores of claims do and the schema of points does not.</summary>
     internal bool CopiesInBulk { get; init; }
 
     /// <summary>Nobody waits for it, so it gives writes in flight the time to arrive.</summary>
@@ -74,7 +78,8 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
     {
         if (_asked is null && !_ended)
         {
-            _asked = Transfer() ?? Descent();
+            var looksAgain = _open.Count == 0 && EndLook();
+            _asked = Transfer() ?? Descent(looksAgain);
             Report = _asked.Side == SyncSide.Remote ? Report with { BytesSent = Report.BytesSent + _asked.Request.Bytes } : Report;
         }
 
@@ -107,19 +112,27 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
 
     private Transfer TransferFrom(SyncSide side) => side == SyncSide.Remote ? _incoming : _outgoing;
 
-    private SyncStep Descent()
+    /// <summary>Repairs the leaves that were held back, or returns true and looks at them once more.</summary>
+    private bool EndLook()
     {
-        var looksAgain = false;
-        if (_open.Count == 0)
+        var (leaves, areSettling) = _differing.EndLook();
+        if (Settles && areSettling)
         {
-            var (level, numbers) = _settling.EndLook();
-            Push(level, numbers);
-            looksAgain = level < DigestTree.Levels;
+            Push(DigestTree.Levels - 1, leaves.Select(each => (ushort)(each.Node / DigestTree.FanOut)).Distinct());
+            return true;
         }
 
+        Repair(Settles ? leaves : []);
+        return false;
+    }
+
+    private SyncStep Descent(bool looksAgain)
+    {
         if (_open.Count == 0)
         {
-            Report = Report with { Passes = Report.Passes + 1 };
+            // A descent by sums is no pass: it goes one way, and may leave records out.
+            Report = Report with { Passes = Report.Passes + (_descentBySums == _descents ? 0 : 1) };
+            _descents++;
             _open.Push(new Nodes(0, [0]));
         }
 
@@ -149,6 +162,7 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
         var mine = _mine!;
         _mine = null;
         _open.Pop();
+        _peerSurplus = subtree.Count - mine.Count;
         if (request.Level == 0 && (IsOver(mine, subtree) || IsLeftToScan(mine.Count, subtree.Count)))
         {
             return true;
@@ -208,29 +222,50 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
 
     private void Open(SyncRequest.GetSubtree request, SyncAnswer.Subtree mine, SyncAnswer.Subtree theirs, int answered)
     {
-        var differing = new List<ushort>();
+        var differing = new List<NodeDifference>();
         for (var i = 0; i < answered; i++)
         {
             for (var child = 0; child < DigestTree.FanOut; child++)
             {
-                if (mine.Nodes[i][child] != theirs.Nodes[i][child] && !(givesOnly && mine.Nodes[i][child] == 0))
+                var (own, other) = (mine.Nodes[i][child], theirs.Nodes[i][child]);
+                if (own != other && !(givesOnly && own == 0))
                 {
-                    differing.Add((ushort)((request.Nodes[i] * DigestTree.FanOut) + child));
+                    differing.Add(new((ushort)((request.Nodes[i] * DigestTree.FanOut) + child), other - own));
                 }
             }
         }
 
-        if (Settles && request.Level + 1 == DigestTree.Levels)
+        if (request.Level + 1 < DigestTree.Levels)
         {
-            _settling.Add(differing);
+            Push(request.Level + 1, differing.Select(each => each.Node));
+            return;
         }
-        else
+
+        var leaves = _differing.Add(differing);
+        Repair(Settles ? [] : leaves);
+    }
+
+    /// <summary>Where one side only lacks records of a leaf, the difference of the sums names them. That reads the
+    /// leaf once, and lists read it three times.</summary>
+    private void Repair(List<NodeDifference> leaves)
+    {
+        var mayUseSums = CopiesInBulk && !givesOnly && Report.Passes == 1 && (_descentBySums ?? _descents) == _descents;
+        var isMostlyOneSided = leaves.Count > 0 && leaves.Count <= 2 * Math.Abs(_peerSurplus);
+        if (!mayUseSums || !isMostlyOneSided)
         {
-            Push(request.Level + 1, differing);
+            Push(DigestTree.Levels, leaves.Select(each => each.Node));
+            return;
+        }
+
+        _descentBySums = _descents;
+        foreach (var (leaf, difference) in leaves)
+        {
+            var (transfer, sum) = _peerSurplus > 0 ? (_incoming, difference) : (_outgoing, 0 - difference);
+            transfer.Add(new ListedRecord(leaf, sum));
         }
     }
 
-    private void Push(int level, List<ushort> numbers)
+    private void Push(int level, IEnumerable<ushort> numbers)
     {
         // The last chunk first, so that the leftmost is on top.
         foreach (var chunk in numbers.Chunk(SyncLimits.NodesPerRequest).Reverse())

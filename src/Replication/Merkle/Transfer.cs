@@ -3,7 +3,7 @@ namespace Trefoil.Replication.Merkle;
 /// <summary>Records on their way from the side that has them to the one that does not: one page is fetched, then stored, then the next.</summary>
 internal sealed class Transfer(SyncSide from, SyncSide to)
 {
-    private readonly Queue<ListedRecord> _listed = []; // of one answer of leaves, so bounded by its length
+    private readonly Queue<ListedRecord> _listed = []; // of one answer of leaves, or one for each leaf
     private IReadOnlyList<ReadOnlyMemory<byte>> _page = [];
     private byte[]? _scanFrom; // null unless a scan is under way
 
@@ -24,7 +24,7 @@ internal sealed class Transfer(SyncSide from, SyncSide to)
     /// <summary>False if the answer does not fit the request.</summary>
     public bool Take(SyncRequest.FetchRecords request, SyncAnswer.Fetched fetched)
     {
-        if (fetched.Looked < 1 || fetched.Looked > request.Records.Count || fetched.Records.Count > fetched.Looked)
+        if (fetched.Looked < 1 || fetched.Looked > request.Records.Count)
         {
             return false;
         }

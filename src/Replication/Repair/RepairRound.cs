@@ -229,9 +229,10 @@ internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Func
             : target.Ranges is [var only] && !only.IsServedBy(_map!.Self) && !only.Equals(before.Ranges[0]);
     }
 
+    /// <summary>Each node has its own order of ranges. In step, all owners would send a third the same records.</summary>
     private IEnumerable<SyncPair> NeededByBarriers(TimeSpan now) =>
         from peer in _peers
-        from set in barriers.SetsToCompare(peer)
+        from set in barriers.SetsToCompare(peer).OrderBy(set => set * (_map!.Self.Low | 1))
         where _pairs.ContainsKey((set, peer))
         let pair = _pairs[(set, peer)]
         where !_backoffs.TryGetValue(pair, out var backoff) || now >= backoff.Until

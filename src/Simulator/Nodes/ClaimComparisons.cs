@@ -92,7 +92,7 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
             }
             else if (step.MayPause && _repair.Round.MayPause(Now))
             {
-                node.Claims.After(SettlingLeaves.Pause, () => node.Claims.Answer(step.Request, keptFor: default, Take));
+                node.Claims.After(DifferingLeaves.Pause, () => node.Claims.Answer(step.Request, keptFor: default, Take));
             }
             else if (step.Side == SyncSide.Local)
             {

@@ -133,10 +133,23 @@ public class SyncSessionTests(ITestOutputHelper output)
 
         var report = Run(here, there);
 
-        Assert.Null(report.Failure);
+        Assert.True(report.IsComplete);
         Assert.False(report.IsEqual);
         here.Meanwhile = null;
         Assert.True(Run(here, there).IsEqual);
+    }
+
+    [Fact]
+    public void A_later_pass_leaves_out_what_was_written_after_the_first_look()
+    {
+        var (here, there) = (new ModelSet(), new ModelSet());
+        there.Add(0);
+        var next = 1ul;
+        here.Meanwhile = request => _ = request is SyncRequest.StoreRecords && there.Add(next++);
+
+        var report = Run(here, there);
+
+        Assert.Equal((true, 1), (report.IsComplete, report.RecordsReceived));
     }
 
     [Theory]
