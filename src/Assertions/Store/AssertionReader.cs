@@ -82,7 +82,7 @@ internal sealed partial class AssertionReader : IDisposable
     public IReadOnlyList<Record> RecordsOf(AssertionId id) => [.. Load(id, _lookup.Claim(id))];
 
     /// <summary>What the records of an assertion come to; null if it is not known, or redacted.</summary>
-    public ClaimState? State(AssertionId id) => ClaimState.Of(Load(id, _lookup.Claim(id)));
+    public ClaimState? State(AssertionId id) => State(id, _lookup.Claim(id));
 
     /// <summary>Who refers to an assertion as a parent, ordered by id, above <paramref name="after"/>.</summary>
     public IReadOnlyList<ParentLink> Children(AssertionId id, AssertionId? after, int limit)
@@ -137,9 +137,15 @@ internal sealed partial class AssertionReader : IDisposable
     /// <summary>As <see cref="State(AssertionId)"/>, of the claim that a walk over the index of subjects stands at.</summary>
     internal ClaimState? State(OrderedCursor place)
     {
-        var claim = RecordLookup.ReadClaim(place.Key, place.Value, out var hasActs);
-        return ClaimState.Of(Load(claim.Id, new KnownClaim(claim, 0, hasActs)));
+        var known = RecordLookup.ReadKnown(place.Key, place.Value);
+        return State(known.Claim!.Id, known);
     }
+
+    /// <summary>A state names the signers, and has no signature's bytes.</summary>
+    private ClaimState? State(AssertionId id, KnownClaim known) =>
+        known is { IsOnlySigned: true, Claim: { Body.IsEmpty: false } claim }
+            ? ClaimState.Of([claim, new Record.Signature(id, RecordLookup.AuthorOf(claim), default)])
+            : ClaimState.Of(Load(id, known));
 
     /// <summary>The records of an assertion, valid until the next call. One cursor serves all assertions: to seek is cheaper than to begin.</summary>
     private List<Record> Load(AssertionId id, KnownClaim known)

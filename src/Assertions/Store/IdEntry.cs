@@ -16,11 +16,13 @@ internal readonly ref struct IdEntry
     private const byte ClaimFlag = 2;
     private const byte UpdateFlag = 4;
     private const byte RedactionFlag = 8;
+    private const byte OnlySignedFlag = 16;
 
     private IdEntry(scoped ref ByteReader reader)
     {
         var flags = reader.Byte();
         (HasActRows, IsUpdate) = ((flags & ActsFlag) != 0, (flags & UpdateFlag) != 0);
+        IsOnlySigned = (flags & OnlySignedFlag) != 0;
         if ((flags & ClaimFlag) != 0)
         {
             (Arrival, Ingested) = (reader.UInt64(), HybridTime.Read(ref reader));
@@ -37,6 +39,9 @@ internal readonly ref struct IdEntry
 
     /// <summary>There may be rows in <see cref="StoreKeys.Acts"/>.</summary>
     public bool HasActRows { get; }
+
+    /// <inheritdoc cref="KnownClaim.IsOnlySigned"/>
+    public bool IsOnlySigned { get; }
 
     /// <summary>When the claim arrived last; 0 if it is not known.</summary>
     public ulong Arrival { get; }
@@ -62,6 +67,7 @@ internal readonly ref struct IdEntry
         flags |= known.HasActRows ? ActsFlag : 0;
         flags |= AssertionCodec.IsUpdate(body) ? UpdateFlag : 0;
         flags |= known.IsErased ? RedactionFlag : 0;
+        flags |= known.IsOnlySigned ? OnlySignedFlag : 0;
         writer.Byte((byte)flags);
         if (known.Claim is { } claim)
         {

@@ -16,6 +16,9 @@ internal readonly record struct KnownClaim(
 {
     /// <summary>Its id stands in <see cref="StoreKeys.Erased"/>.</summary>
     public bool IsErased => Redaction.Act is not null;
+
+    /// <summary>Its only row of an act is its author's signature, so a lens need not read it. From format 3.</summary>
+    public bool IsOnlySigned { get; init; }
 }
 
 /// <summary>An act as it is stored.</summary>
@@ -26,7 +29,7 @@ internal readonly record struct KnownAct(Record? Act, ulong Arrival);
 /// <summary>Finds records by their keys: in the store for who writes it, in a snapshot for who reads.</summary>
 internal sealed class RecordLookup(IOrderedReader pairs)
 {
-    private const byte ActsFlag = 1; // of a claim's value
+    private const byte ActsFlag = 1, OnlySignedFlag = 2; // of a claim's value
     private readonly ByteWriter _key = new();
     private readonly ByteWriter _value = new();
     private readonly ByteWriter _entry = new();
@@ -35,11 +38,15 @@ internal sealed class RecordLookup(IOrderedReader pairs)
     private (AssertionId Id, KnownClaim? Known)? _last;
 
     /// <summary>The value of a claim that has a body.</summary>
-    public static void WriteClaim(ByteWriter writer, Record.Claim claim, bool hasActs)
+    public static void WriteClaim(ByteWriter writer, KnownClaim known)
     {
-        writer.Byte(hasActs ? ActsFlag : (byte)0);
-        writer.Raw(claim.Body.Span);
+        writer.Byte((byte)((known.HasActRows ? ActsFlag : 0) | (known.IsOnlySigned ? OnlySignedFlag : 0)));
+        writer.Raw(known.Claim!.Body.Span);
     }
+
+    /// <summary>What a place of the index of subjects tells of its claim, which excludes the arrival.</summary>
+    public static KnownClaim ReadKnown(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        new(ReadClaim(key, value, out var hasActs), 0, hasActs) { IsOnlySigned = (value[0] & OnlySignedFlag) != 0 };
 
     /// <summary>Whether there are records of other kinds than the claim with this value.</summary>
     public static bool HasActs(ReadOnlySpan<byte> value) => (value[0] & ActsFlag) != 0;
@@ -57,6 +64,8 @@ internal sealed class RecordLookup(IOrderedReader pairs)
     }
 
     public static AgentKey AuthorOf(ReadOnlySpan<byte> value) => AgentKey.Read(ClaimFields.Read(value[1..]).Agent);
+
+    public static AgentKey AuthorOf(Record.Claim claim) => AgentKey.Read(ClaimFields.Read(claim.Body.Span).Agent);
 
     /// <summary>The claim that stands at a place of the index of subjects.</summary>
     public static Record.Claim ReadClaim(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out bool hasActs)
@@ -119,7 +128,10 @@ internal sealed class RecordLookup(IOrderedReader pairs)
         var claim = entry.Arrival == 0 ? null
             : entry.Names.IsEmpty ? new Record.Claim(id, entry.Ingested, default)
             : WithBody(id, entry);
-        var known = new KnownClaim(claim, entry.Arrival, entry.HasActRows, entry.RedactionOf(id));
+        var known = new KnownClaim(claim, entry.Arrival, entry.HasActRows, entry.RedactionOf(id))
+        {
+            IsOnlySigned = entry.IsOnlySigned,
+        };
         Keep(id, known);
         return known;
     }

@@ -235,13 +235,13 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges, Asse
         return ClaimHome.Of(claim);
     }
 
-    /// <summary>Marks a claim on its first act; a redaction drops its body. Returns where its records belong.</summary>
+    /// <summary>Marks a claim with the acts it has; a redaction drops its body. Returns where its records belong.</summary>
     private ClaimHome Accompany(Record act)
     {
         var redacts = act is Record.Redaction;
         if (!_claims.TryGetValue(act.Id, out var known))
         {
-            if (!redacts && _stored.TryEntry(act.Id, out var entry) && entry.HasActRows)
+            if (!redacts && _stored.TryEntry(act.Id, out var entry) && entry is { HasActRows: true, IsOnlySigned: false })
             {
                 return ClaimHome.Of(entry);
             }
@@ -250,13 +250,18 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges, Asse
         }
 
         var claim = redacts && known.Claim is not null ? RecordMerge.Redacted(known.Claim) : known.Claim;
-        if (redacts || !known.HasActRows)
+        var hasNoOtherAct = !known.HasActRows || known.IsOnlySigned;
+        var isOnlySigned = Layout.IsCompact && hasNoOtherAct && IsSignatureOfAuthor(act, claim);
+        if (redacts || !known.HasActRows || known.IsOnlySigned != isOnlySigned)
         {
-            Put(known.Claim, known with { Claim = claim, HasActRows = true }, act.Id);
+            Put(known.Claim, known with { Claim = claim, HasActRows = true, IsOnlySigned = isOnlySigned }, act.Id);
         }
 
         return ClaimHome.Of(claim);
     }
+
+    private static bool IsSignatureOfAuthor(Record act, Record.Claim? claim) =>
+        act is Record.Signature signature && claim is { Body.IsEmpty: false } && signature.Agent == RecordLookup.AuthorOf(claim);
 
     private RecordOutcome Arrive(Record record, ulong before, ulong arrival, bool isErased)
     {
@@ -306,7 +311,7 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges, Asse
         if (now.Claim is { Body.IsEmpty: false } claim)
         {
             _value.Clear();
-            RecordLookup.WriteClaim(_value, claim, now.HasActRows);
+            RecordLookup.WriteClaim(_value, now);
             _batch.Put(Place(claim), _value.Written);
         }
 
