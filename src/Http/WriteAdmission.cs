@@ -54,9 +54,11 @@ internal sealed class WriteAdmission(TimeProvider time, MemoryShare memory)
     /// <param name="needed">The memory that it takes beside its body.</param>
     /// <param name="patience">How long the client waits at most.</param>
     /// <param name="aborted">The client has gone.</param>
-    public async ValueTask<Ticket?> EnterAsync(long bytes, long needed, TimeSpan patience, CancellationToken aborted)
+    /// <param name="weight">It counts as so many writes of its size, because it takes that much longer.</param>
+    public async ValueTask<Ticket?> EnterAsync(
+        long bytes, long needed, TimeSpan patience, CancellationToken aborted, int weight = 1)
     {
-        var ticket = new Ticket(this, bytes, needed, time.GetTimestamp());
+        var ticket = new Ticket(this, bytes * weight, needed, time.GetTimestamp()) { Weight = weight };
         LinkedListNode<Ticket> place;
         lock (_waiting)
         {
@@ -79,11 +81,11 @@ internal sealed class WriteAdmission(TimeProvider time, MemoryShare memory)
         }
     }
 
-    private void Leave(long bytes)
+    private void Leave(int weight, long bytes)
     {
         lock (_waiting)
         {
-            (_writes, _bytes) = (_writes - 1, _bytes - bytes);
+            (_writes, _bytes) = (_writes - weight, _bytes - bytes);
             (_completedBytes, _completedAt) = (RecentBytes + bytes, time.GetTimestamp());
             AdmitWaiting();
         }
@@ -98,7 +100,7 @@ internal sealed class WriteAdmission(TimeProvider time, MemoryShare memory)
             if (next.Needed < refused && TryLease(next.Needed) is { } lease)
             {
                 _waiting.Remove(place);
-                (_writes, _bytes, next.Memory) = (_writes + 1, _bytes + next.Bytes, lease);
+                (_writes, _bytes, next.Memory) = (_writes + next.Weight, _bytes + next.Bytes, lease);
                 next.Admitted.SetResult();
             }
             else
@@ -153,6 +155,8 @@ internal sealed class WriteAdmission(TimeProvider time, MemoryShare memory)
 
         public long Needed => needed;
 
+        public int Weight { get; init; }
+
         /// <summary>Set when it is admitted.</summary>
         public MemoryLease Memory { get; set; } = null!;
 
@@ -181,7 +185,7 @@ internal sealed class WriteAdmission(TimeProvider time, MemoryShare memory)
         private async Task LeaveAsync()
         {
             await Remainder.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            admission.Leave(bytes);
+            admission.Leave(Weight, bytes);
         }
     }
 }

@@ -23,6 +23,9 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
     private const int ResultBytes = 320; // of one line with three copies
     private const int MaxSpares = 4, MaxSpareBytes = 1 << 20;
 
+    /// <summary>So many signatures weigh as one more write. Each owner verifies them, on one core for each batch.</summary>
+    private static readonly int SignaturesPerWrite = 512 * Environment.ProcessorCount;
+
     /// <summary>These buffers are large objects, and allocating those causes full collections.</summary>
     private readonly ConcurrentStack<ArrayBufferWriter<byte>> _spareResults = new();
 
@@ -77,8 +80,9 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             return;
         }
 
+        var weight = 1 + (body.Span.Count("\"signature"u8) / SignaturesPerWrite);
         using var turn =
-            await _admission.Value.EnterAsync(body.Length, needed, exchange.TimeLeft / 2, exchange.Aborted);
+            await _admission.Value.EnterAsync(body.Length, needed, exchange.TimeLeft / 2, exchange.Aborted, weight);
         await (turn is null
             ? exchange.RefuseAsync(ProblemCodes.Busy, WriteAdmission.Overloaded)
             : StoreAsync(exchange, level, body, count));

@@ -26,6 +26,18 @@ public sealed class WriteAdmissionTests
     }
 
     [Fact]
+    public async Task A_write_that_weighs_as_much_as_four_runs_alone_and_gives_all_its_places_back()
+    {
+        var heavy = await _admission.EnterAsync(Large / 4, 0, Patience, CancellationToken.None, weight: 4);
+        var others = Enter(5, 16 * Large);
+        Assert.DoesNotContain(others, write => write.IsCompleted);
+
+        heavy!.Dispose();
+        await Task.WhenAll(others.Take(4));
+        Assert.False(others[4].IsCompleted);
+    }
+
+    [Fact]
     public async Task Writes_that_a_small_heap_cannot_hold_together_take_turns()
     {
         var writes = Enter(3, 10 * Large, needed: 60);
