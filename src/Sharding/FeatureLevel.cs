@@ -81,6 +81,9 @@ internal static class FeatureLevel
     /// <summary>A position in the feed names the store whose arrivals it counts.</summary>
     public const int FeedStores = 6;
 
+    /// <summary>The node that takes a write of claims keeps hints for each owner that misses it.</summary>
+    public const int MissedClaims = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

@@ -42,7 +42,7 @@ internal sealed class AssertionCluster : IDisposable
         (_service, _access, _time, Http) = (service, access, time, new PeerHttp(time));
         Backlog = new PeerBacklog(time);
         Barriers = newBarriers(() => Map);
-        Writer = new ReplicatedWriter(service, Barriers, SendAsync, () => Map, time) { Skipped = Backlog.Skipped };
+        Writer = new ReplicatedWriter(service, Barriers, SendAsync, () => Map, time) { Skipped = Skip };
     }
 
     /// <summary>The newest map. A request reads it once and keeps using that instance.</summary>
@@ -87,6 +87,9 @@ internal sealed class AssertionCluster : IDisposable
 
     /// <summary>Called with a member that missed records it should have stored.</summary>
     public Action<NodeId>? Missed { get; set; }
+
+    /// <summary>Called with the records of a write that an owner has missed; must not block.</summary>
+    internal Action<NodeId, IReadOnlyList<Record>>? KeepMissed { get; set; }
 
     /// <summary>Called by <see cref="Changed"/>; must not block.</summary>
     internal Action? MapChanged { get; set; }
@@ -275,6 +278,12 @@ internal sealed class AssertionCluster : IDisposable
         return default;
     }
 
+    private void Skip(NodeId owner, IReadOnlyList<Record> records)
+    {
+        Backlog.Skipped(owner);
+        KeepMissed?.Invoke(owner, records);
+    }
+
     private async Task<ulong?> SendAsync(ClaimCopy copy, WriteTag? tag)
     {
         var sender = _senders.GetOrAdd(
@@ -289,6 +298,7 @@ internal sealed class AssertionCluster : IDisposable
         var version = await Backlog.TrackAsync(copy.To.Id, sending, stored => stored is null);
         if (version is null)
         {
+            KeepMissed?.Invoke(copy.To.Id, copy.Records);
             Missed?.Invoke(copy.To.Id);
         }
 

@@ -59,11 +59,11 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
     public WriteFence Fence { get; } =
         new(map.Ownership, writes.Select(write => write.Range).OfType<RangeDescriptor>());
 
-    /// <summary>The owners that get no copy because they are dead. They catch up when they return.</summary>
-    public IEnumerable<NodeId> SkippedOwners =>
+    /// <summary>The owners that get no copy because they are dead, and the records that they miss.</summary>
+    public IEnumerable<(NodeId Owner, List<Record> Records)> SkippedOwners =>
         from peer in map.Peers
         where !peer.IsAlive && writes.Any(write => IsOwner(peer, write))
-        select peer.Id;
+        select (peer.Id, RecordsOf([.. writes.Where(write => IsOwner(peer, write))]));
 
     public List<ClaimCopy> Begin()
     {
@@ -184,9 +184,10 @@ internal sealed class ClaimWrite(ClusterMap map, AckLevel level, IReadOnlyList<R
     {
         _unanswered++;
         chosen.ForEach(write => write.Quorum!.Ask(peer.Id));
-        var sent = chosen.Count == writes.Count
-            ? records
-            : [.. chosen.SelectMany(write => records.GetRange(write.First, write.Count))];
-        return new(peer, hintFor, chosen, sent) { Overtaken = Overtakings.Add };
+        return new(peer, hintFor, chosen, RecordsOf(chosen)) { Overtaken = Overtakings.Add };
     }
+
+    private List<Record> RecordsOf(List<RangeWrite> chosen) => chosen.Count == writes.Count
+        ? records
+        : [.. chosen.SelectMany(write => records.GetRange(write.First, write.Count))];
 }

@@ -33,7 +33,7 @@ internal sealed class ReplicatedWriter
         (_service, _barriers, _send, _newestMap, _time) = (service, barriers, send, newestMap, time);
 
     /// <summary>Called for each owner that is not sent a write because it is dead.</summary>
-    internal Action<NodeId>? Skipped { get; init; }
+    internal Action<NodeId, IReadOnlyList<Record>>? Skipped { get; init; }
 
     /// <summary>Whether the copies that a level requires can be made now. If not, nothing should be stored.</summary>
     public static bool CanReach(ClusterMap map, AckLevel level, RangeWrite write)
@@ -147,9 +147,9 @@ internal sealed class ReplicatedWriter
     private async Task ReplicateAsync(Attempt attempt, TimeSpan within, CancellationToken aborted)
     {
         var (write, began) = (attempt.Write, _time.GetTimestamp());
-        foreach (var owner in write.SkippedOwners)
+        foreach (var (owner, records) in write.SkippedOwners)
         {
-            Skipped?.Invoke(owner);
+            Skipped?.Invoke(owner, records);
         }
 
         Send(write.Stored(_barriers.Stored(attempt.Tag) ?? 0), attempt);

@@ -1,7 +1,5 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Trefoil.Assertions.Cluster;
-using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Rpc;
 using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
@@ -31,6 +29,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
 {
     private const string Log = "wal/assertions";
     private const string Hints = "wal/hints";
+    private const string MissedHints = $"{Hints}/missed";
     private const string Clock = "hlc";
 
     /// <summary>Timeout of one request to a peer, whose reply (at most 3 MiB) may wait for its disk.</summary>
@@ -46,7 +45,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     private AssertionCluster? _cluster;
     private RpcClient? _calls;
     private SyncClient? _records;
-    private HintKeeper? _hints;
+    private ClaimHints? _hints;
     private ClockFile? _clock;
     private RangeSyncer? _syncer;
 
@@ -54,7 +53,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
 
     long IReplicationProbe.HintBytes => _hints!.Bytes;
 
-    TimeSpan IReplicationProbe.LagOf(NodeId peer) => _hints!.LagOf(peer, _cluster!.Backlog);
+    TimeSpan IReplicationProbe.LagOf(NodeId peer) => _hints!.Copies.LagOf(peer, _cluster!.Backlog);
 
     public Task<StartFailure?> StartAsync(CancellationToken cancellation)
     {
@@ -80,7 +79,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
     public string? Unready() => _service is null ? null : node.Status.Unwritable(RangeKind.Assertions);
 
     public string? Drain() =>
-        _syncer?.HasGivenStrays == false ? "claims" : _hints?.Bytes > 0 ? "hints of claims" : null;
+        _syncer?.HasGivenStrays == false ? "claims" : _hints?.Copies.Bytes > 0 ? "hints of claims" : null;
 
     public IEnumerable<CopyProgress> Copies() => _syncer?.Progress is { } progress ? [progress] : [];
 
@@ -121,19 +120,17 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         _cluster.Http.Dialer = node.Security.Tls?.Dialer;
         source.TopologyChanged += _cluster.Changed;
         node.Barriers.Open(RangeKind.Assertions, _cluster.Barriers);
-        var opened = HintStore.Open(disk, Hints, _config.Hints, () => node.Status.Clock.Doubt is null, random.Fork());
-        if (opened is not HintOpenResult.Opened { Store: var hints })
+        if (KeepHints(_service, _cluster) is { } refused)
         {
-            return StartFailure.Failed(HintKeeper.Refusal((HintOpenResult.Refused)opened, Hints));
+            return StartFailure.Failed(HintKeeper.Refusal(refused, Hints));
         }
 
-        KeepHints(hints, _service, _cluster);
         ServePeers(node.Calls, source, time, random.Fork(), stops);
         RunUntilStop(_service.IndexAsync, NodeLog.IndexingFaulted);
         RunUntilStop(MigrateAsync, NodeLog.ClaimMigrationFaulted);
         port.Api.Open(_service, _cluster); // only now does the cluster know that this node must catch up
         var origin = StoreOrigin.Read(ModelStore.Claims.DirectoryIn(_config.DataDir));
-        new ClaimReads(_service, _ordered, () => _hints.Pending) { Origin = origin }.AddTo(node.Backup);
+        new ClaimReads(_service, _ordered, () => _hints!.Copies.Pending) { Origin = origin }.AddTo(node.Backup);
         new ClaimRestore(_service, _cluster, clock.Observe, () => node.Role.Current.Kind != RoleKind.Standby)
             .AddTo(node.Backup);
         NodeLog.AssertionsReady(
@@ -142,20 +139,37 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         return null;
     }
 
-    [MemberNotNull(nameof(_hints))]
-    private void KeepHints(HintStore hints, AssertionService service, AssertionCluster cluster)
+    private HintOpenResult.Refused? KeepHints(AssertionService service, AssertionCluster cluster)
     {
-        _hints = new HintKeeper(
-            hints, new ClaimHintRoutes(() => cluster.Map), DeliverAsync, node.Time, node.DiskFailed,
+        var (copies, missed) = (Open(Hints), Open(MissedHints));
+        if ((copies, missed) is not (HintOpenResult.Opened(var copyStore), HintOpenResult.Opened(var missedStore)))
+        {
+            (copies as HintOpenResult.Opened)?.Store.Dispose();
+            (missed as HintOpenResult.Opened)?.Store.Dispose();
+            return copies as HintOpenResult.Refused ?? (HintOpenResult.Refused)missed;
+        }
+
+        _hints = new(
+            Keep(copyStore, new ClaimHintRoutes(() => cluster.Map)),
+            Keep(missedStore, new MissedClaimRoutes(() => cluster.Map)),
+            cluster);
+        cluster.KeepMissed = _hints.KeepMissed;
+        var checkpoint = node.Checkpoints.Open(RangeKind.Assertions, _ordered, _clock!.Read, RunInBackground);
+        service.Purger = _purger = new(node, service, (RocksStore)_ordered!, _hints, checkpoint);
+        var probe = node.Probes.Assertions;
+        (probe.IsOn, probe.Replication) = (true, this);
+        return null;
+
+        HintOpenResult Open(string directory) =>
+            HintStore.Open(node.Disk, directory, _config.Hints, () => node.Status.Clock.Doubt is null, node.Random.Fork());
+
+        HintKeeper Keep(HintStore store, IHintRoutes routes) => new(
+            store, routes, DeliverAsync, node.Time, node.DiskFailed,
             lost => NodeLog.HintsLost(_log, "claims", lost.Expired, lost.Refused, lost.Unreadable))
         {
             Replacer = hint => ClaimPurger.RedactionFor(service, hint),
             Memory = node.Memory,
         };
-        var checkpoint = node.Checkpoints.Open(RangeKind.Assertions, _ordered, _clock!.Read, RunInBackground);
-        service.Purger = _purger = new(node, service, (RocksStore)_ordered!, _hints, checkpoint);
-        var probe = node.Probes.Assertions;
-        (probe.IsOn, probe.Replication) = (true, this);
     }
 
     /// <summary>Each commit is one atomic batch, so the store is whole at any moment.</summary>
@@ -198,7 +212,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         RpcServer calls, IClusterSource source, TimeProvider time, Prng random, Stack<Func<ValueTask>> stops)
     {
         var turns = new SyncTurns(_service!.Self, time);
-        calls.Add(SyncService.Handlers(_service, _cluster!, _clock!.Observe, KeepAsync, turns));
+        calls.Add(SyncService.Handlers(_service, _cluster!, _clock!.Observe, _hints!.KeepCopiesAsync, turns));
         stops.Push(calls.DisposeAsync);
         var sides = new SyncSides(turns, _service.AnswerAsync, AskAsync);
         _syncer = new RangeSyncer(
@@ -222,13 +236,6 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
             await source.UnlessDeadAsync(peer, _records!.AskAsync(peer, request, SyncTimeout, ended), time)
             ?? new SyncAnswer.Refused($"{peer} is down");
     }
-
-    /// <summary>Stores hints for an unreachable member, outside all local ranges and hidden from reads.</summary>
-    /// <remarks>A leaving node accepts none, because it may already have reported that it holds nothing.</remarks>
-    private Task<bool> KeepAsync(NodeId target, IReadOnlyList<Record> records) =>
-        _cluster!.Map is var map && (map.Topology.IsLeaving(map.Self) || _cluster.Host.LacksRoom(map.Self))
-        ? Task.FromResult(false)
-        : _hints!.KeepAsync(target, [.. records.Select(record => (ReadOnlyMemory<byte>)RecordCodec.Encode(record))]);
 
     /// <summary>Sends hints to a node, which may be this one; true once they are durable there.</summary>
     private async Task<bool> DeliverAsync(HintParcel parcel, CancellationToken ended)

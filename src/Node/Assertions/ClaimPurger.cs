@@ -3,7 +3,6 @@ using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Service;
 using Trefoil.Assertions.Store;
 using Trefoil.Node.Context;
-using Trefoil.Node.Hints;
 using Trefoil.Node.Lifetime;
 using Trefoil.Storage.Ordered;
 
@@ -16,13 +15,13 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
     private readonly NodeContext _node;
     private readonly AssertionService _service;
     private readonly RocksStore _store;
-    private readonly HintKeeper _hints;
+    private readonly ClaimHints _hints;
     private readonly StoreCheckpoint _checkpoint;
     private readonly Reclaimer _reclaimer;
     private volatile Removed _purged;
 
     public ClaimPurger(
-        NodeContext node, AssertionService service, RocksStore store, HintKeeper hints, StoreCheckpoint checkpoint)
+        NodeContext node, AssertionService service, RocksStore store, ClaimHints hints, StoreCheckpoint checkpoint)
     {
         (_node, _service, _store, _hints, _checkpoint) = (node, service, store, hints, checkpoint);
         _purged = service.Store.PurgedAtStart;
@@ -55,11 +54,11 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
 
     public void Hurry() => _reclaimer.Hurry();
 
-    public List<AssertionId> Hinted(KeySelection selection) => _hints.Search(hints =>
+    public List<AssertionId> Hinted(KeySelection selection) => [.. _hints.All.SelectMany(keeper => keeper.Search(hints =>
         from hint in hints
         let claim = RecordCodec.TryRead(hint) as Record.Claim
         where claim is not null && IsIn(selection, claim) && RedactionFor(_service, hint) is null
-        select claim!.Id);
+        select claim!.Id))];
 
     public void Dispose() => _reclaimer.Dispose();
 
@@ -94,7 +93,7 @@ internal sealed class ClaimPurger : IClaimPurger, IDisposable
     private bool TryPurge(Removed removed, CancellationToken stop)
     {
         var ranges = _service.Store.Unpurged.Take();
-        _hints.Purge();
+        _hints.All.ForEach(keeper => keeper.Purge());
         _service.Ranges.ForgetRedactedSubjects();
         if (_store.Contains([ContestedKeys.Progress]))
         {

@@ -257,7 +257,7 @@ internal static class ConfigKeys
 
     private static ConfigKey[] Hints() =>
     [
-        Long("max_hint_size", "Maximum size of the hints for one unreachable node, for assertions and points each.",
+        Long("max_hint_size", "Maximum size of a log of hints for one unreachable node. Claims have two, points one.",
             Size(1 << 10, 1L << 40),
             c => c.Hints.BytesPerTarget, (c, v) => c with { Hints = c.Hints with { BytesPerTarget = v } }),
         new Number("max_hint_age", "Seconds after which a hint is dropped, unless it may be the only copy.",

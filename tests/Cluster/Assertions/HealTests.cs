@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
 using Xunit;
 
 namespace Trefoil.Cluster.Assertions;
@@ -43,6 +44,36 @@ public sealed partial class HealTests
         Assert.InRange(moved, difference, 5 * difference);
         Assert.Equal(HttpStatusCode.OK, (await cluster.SendAsync(2, HttpMethod.Get, "/v1/query?prefix=kill&limit=1")).Status);
     }
+
+    [Fact]
+    public async Task The_node_that_takes_a_write_keeps_it_for_an_absent_owner_also_across_its_own_restart()
+    {
+        using var nodes = new SeededNodes("start", 3, seeds: 3);
+        await SeededNodes.StartAsync(nodes.All);
+        await nodes.AwaitCopiesAsync();
+        var (writer, absent) = (nodes[0], nodes[2]);
+        using var client = new HttpClient { BaseAddress = new(writer.Api) };
+        var random = new Random(1);
+        absent.Dispose();
+
+        await ClaimWriter.PostBatchAsync(client, [.. Enumerable.Range(0, Missed).Select(i => PostedClaim.Make(0, i, random))]);
+
+        var kept = await Eventually.See("the hints", "some bytes", HintBytesAsync, bytes => bytes > 0, Within);
+        await writer.StopAsync();
+        await SeededNodes.StartAsync(writer);
+        Assert.Equal(kept, await HintBytesAsync());
+        await SeededNodes.StartAsync(absent);
+        await Eventually.See("the hints", "no bytes", HintBytesAsync, bytes => bytes == 0, Within);
+
+        async Task<long> HintBytesAsync()
+        {
+            var metrics = await client.GetStringAsync("/metrics", TestContext.Current.CancellationToken);
+            return long.Parse(HintBytes().Match(metrics).Groups[1].Value, CultureInfo.InvariantCulture);
+        }
+    }
+
+    [GeneratedRegex(@"trefoil_hint_bytes\{model=""assertions""\} (\d+)")]
+    private static partial Regex HintBytes();
 
     /// <summary>Bytes that the connections between the nodes have carried: gRPC, and Raft's messages too.</summary>
     private static async Task<long> MovedAsync(ClaimCluster cluster)
