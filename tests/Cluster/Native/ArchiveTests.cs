@@ -54,7 +54,9 @@ public sealed class ArchiveTests : IsolatedArchiveTest
         string[] verb = ["sim", "--seed", "1", "--hours", "0.01"];
 
         var native = await Tool.RunAsync(Isolated, verb);
-        var managed = await Tool.RunAsync(Path.Combine(AppContext.BaseDirectory, "trefoil"), verb);
+
+        // It needs seconds of CPU, so it gets a session of its own, for the reason given at Tool.StartNode.
+        var managed = await Tool.RunAsync("setsid", [Path.Combine(AppContext.BaseDirectory, "trefoil"), .. verb]);
 
         Assert.Equal(HashIn(managed), HashIn(native));
 
