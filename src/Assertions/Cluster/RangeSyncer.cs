@@ -224,7 +224,7 @@ internal sealed class RangeSyncer : IAsyncDisposable
 
     private Task BuildTreesAsync() => DedicatedThreads.Background.RunAsync(() =>
     {
-        _trees.Build();
+        _trees.BuildUntil(_driver.Stopping);
         return Task.CompletedTask;
     });
 

@@ -8,7 +8,7 @@ using Trefoil.Storage.Ordered;
 namespace Trefoil.Assertions.Sync;
 
 /// <summary>Counts the records of ranges by walks over a snapshot: what commits would have counted, had they all come after it.</summary>
-internal sealed class RangeScan(OrderedSnapshot snapshot, MetaRange map) : IDisposable
+internal sealed class RangeScan(OrderedSnapshot snapshot, MetaRange map, CancellationToken stop) : IDisposable
 {
     private readonly RecordDigests _digests = new();
     private readonly ActWalk _acts = new(snapshot);
@@ -43,6 +43,7 @@ internal sealed class RangeScan(OrderedSnapshot snapshot, MetaRange map) : IDisp
         RangeTree? tree = null;
         while (claims.MoveNext())
         {
+            stop.ThrowIfCancellationRequested();
             var subject = claims.Key[1..];
             subject = subject[..subject.IndexOf((byte)0)];
             if (!subject.SequenceEqual(last.Written))
@@ -73,6 +74,7 @@ internal sealed class RangeScan(OrderedSnapshot snapshot, MetaRange map) : IDisp
         using var ids = new IdWalk(snapshot, [], withErased: true);
         while (ids.MoveNext())
         {
+            stop.ThrowIfCancellationRequested();
             if (ids.Entry is var entry && ClaimHome.Of(entry) is { IsKnown: true, Subject.IsEmpty: true })
             {
                 var id = ids.Id;

@@ -90,14 +90,17 @@ internal sealed class RangeTrees
 
     /// <summary>Builds the trees that are waiting, by one walk over the claims between their bounds: about three seconds per million. Commits and readers go on.</summary>
     /// <exception cref="IOException">The store cannot be read. They wait again.</exception>
-    public void Build()
+    public void Build() => BuildUntil(CancellationToken.None);
+
+    /// <summary>The same. It throws once it is stopped, and the trees wait again.</summary>
+    public void BuildUntil(CancellationToken stop)
     {
         lock (_building)
         {
             var targets = new Dictionary<ulong, RangeTree>();
             try
             {
-                Fill(targets);
+                Fill(targets, stop);
             }
             finally
             {
@@ -248,7 +251,7 @@ internal sealed class RangeTrees
         return claims.MoveNext();
     }
 
-    private void Fill(Dictionary<ulong, RangeTree> targets)
+    private void Fill(Dictionary<ulong, RangeTree> targets, CancellationToken stop)
     {
         OrderedSnapshot snapshot;
         MetaRange map;
@@ -274,7 +277,7 @@ internal sealed class RangeTrees
         using (snapshot)
         {
             var counted = targets.Keys.ToDictionary(id => id, _ => new RangeTree());
-            using (var scan = new RangeScan(snapshot, map))
+            using (var scan = new RangeScan(snapshot, map, stop))
             {
                 scan.Run(counted);
             }

@@ -83,6 +83,20 @@ public class StoreSyncTests
     }
 
     [Fact]
+    public void A_count_that_is_stopped_leaves_its_trees_to_the_next()
+    {
+        using var world = StoreWorld.Open();
+        world.Post(Claim("a", "p", "v", 1));
+        world.Store.Ranges.Follow(Map);
+
+        Assert.Throws<OperationCanceledException>(() => world.Store.Ranges.BuildUntil(new CancellationToken(true)));
+
+        Assert.True(world.Store.Ranges.IsWaiting);
+        world.Store.Follow(Map);
+        Assert.Equal(1, Map.Ranges.Sum(range => world.Store.Ranges.SizeOf(range.Id)!.Records));
+    }
+
+    [Fact]
     public void Of_received_records_the_bad_ones_are_named_and_the_good_ones_stored()
     {
         using var world = StoreWorld.Open();
