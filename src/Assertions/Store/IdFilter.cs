@@ -7,7 +7,7 @@ namespace Trefoil.Assertions.Store;
 
 /// <summary>The writer's Bloom filter of the stored ids, which spares most new claims their lookup.</summary>
 /// <remarks>
-/// Large commits pay for filling it from the store, a few ids for each record, so a node without such commits has none.
+/// Large commits pay for filling it from the store, some ids for each record, so a node without such commits has none.
 /// Ids are hashes already: one part of an id picks a word, and another the bits in it.
 /// </remarks>
 /// <param name="store">Where the ids are.</param>
@@ -19,6 +19,9 @@ internal sealed class IdFilter(IOrderedStore store, long mostBytes)
 
     private const int LeastRecords = 16;
     private const int IdsReadPerRecord = 8;
+
+    /// <summary>After a start each new claim is looked up, which in a large store costs as much as reading these.</summary>
+    private const int FirstIdsReadPerRecord = 64;
 
     private readonly long _mostWords = 1L << BitOperations.Log2((ulong)mostBytes / sizeof(ulong));
     private ulong[] _words = [];
@@ -62,7 +65,7 @@ internal sealed class IdFilter(IOrderedStore store, long mostBytes)
 
         if (_unread is { } from)
         {
-            _unread = Read(from, records * IdsReadPerRecord);
+            _unread = Read(from, records * (_previous.Length == 0 ? FirstIdsReadPerRecord : IdsReadPerRecord));
             _previous = _unread is null ? [] : _previous;
         }
     }
