@@ -23,7 +23,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
     private const int ResultBytes = 320; // of one line with three copies
     private const int MaxSpares = 4, MaxSpareBytes = 1 << 20;
 
-    /// <summary>So many signatures weigh as one more write. Each owner verifies them, on one core for each batch.</summary>
+    /// <summary>So many signatures weigh as one more write. Each owner verifies a batch on one core.</summary>
     private static readonly int SignaturesPerWrite = 512 * Environment.ProcessorCount;
 
     /// <summary>These buffers are large objects, and allocating those causes full collections.</summary>

@@ -20,7 +20,7 @@ internal sealed class IdFilter(IOrderedStore store, long mostBytes)
     private const int LeastRecords = 16;
     private const int IdsReadPerRecord = 8;
 
-    /// <summary>After a start each new claim is looked up, which in a large store costs as much as reading these.</summary>
+    /// <summary>After a start each new id is looked up, which in a large store costs as much as these.</summary>
     private const int FirstIdsReadPerRecord = 64;
 
     private readonly long _mostWords = 1L << BitOperations.Log2((ulong)mostBytes / sizeof(ulong));

@@ -235,13 +235,13 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges, Asse
         return ClaimHome.Of(claim);
     }
 
-    /// <summary>Marks a claim with the acts it has; a redaction drops its body. Returns where its records belong.</summary>
+    /// <summary>Updates a claim's flags; a redaction drops its body. Returns where its records belong.</summary>
     private ClaimHome Accompany(Record act)
     {
         var redacts = act is Record.Redaction;
         if (!_claims.TryGetValue(act.Id, out var known))
         {
-            if (!redacts && _stored.TryEntry(act.Id, out var entry) && entry is { HasActRows: true, IsOnlySigned: false })
+            if (!redacts && _stored.TryEntry(act.Id, out var entry) && entry.HasActRows && !entry.IsOnlySigned)
             {
                 return ClaimHome.Of(entry);
             }
@@ -261,7 +261,8 @@ internal sealed class StagedRecords(IOrderedStore store, RangeTrees ranges, Asse
     }
 
     private static bool IsSignatureOfAuthor(Record act, Record.Claim? claim) =>
-        act is Record.Signature signature && claim is { Body.IsEmpty: false } && signature.Agent == RecordLookup.AuthorOf(claim);
+        act is Record.Signature signature && claim is { Body.IsEmpty: false }
+        && signature.Agent == RecordLookup.AuthorOf(claim);
 
     private RecordOutcome Arrive(Record record, ulong before, ulong arrival, bool isErased)
     {

@@ -160,8 +160,8 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         (probe.IsOn, probe.Replication) = (true, this);
         return null;
 
-        HintOpenResult Open(string directory) =>
-            HintStore.Open(node.Disk, directory, _config.Hints, () => node.Status.Clock.Doubt is null, node.Random.Fork());
+        HintOpenResult Open(string directory) => HintStore.Open(
+            node.Disk, directory, _config.Hints, () => node.Status.Clock.Doubt is null, node.Random.Fork());
 
         HintKeeper Keep(HintStore store, IHintRoutes routes) => new(
             store, routes, DeliverAsync, node.Time, node.DiskFailed,

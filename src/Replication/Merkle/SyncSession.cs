@@ -51,7 +51,7 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
     private long _movedBefore; // records, when the roots were compared last
     private long _peerSurplus; // records, when the trees were compared last
     private int _descents;
-    private int? _descentBySums;
+    private int? _descentBySums; // only one may ask by sums, so that the next lists what is left
     private bool _hasScanned;
     private bool _ended;
 
@@ -249,7 +249,8 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
     /// leaf once, and lists read it three times.</summary>
     private void Repair(List<NodeDifference> leaves)
     {
-        var mayUseSums = CopiesInBulk && !givesOnly && Report.Passes == 1 && (_descentBySums ?? _descents) == _descents;
+        var isFirstDescent = Report.Passes == 1 && (_descentBySums is null || _descentBySums == _descents);
+        var mayUseSums = CopiesInBulk && !givesOnly && isFirstDescent;
         var isMostlyOneSided = leaves.Count > 0 && leaves.Count <= 2 * Math.Abs(_peerSurplus);
         if (!mayUseSums || !isMostlyOneSided)
         {
