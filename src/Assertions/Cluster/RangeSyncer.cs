@@ -46,7 +46,7 @@ internal sealed class RangeSyncer : IAsyncDisposable
         AssertionCluster cluster, RangeTrees trees, SyncSides sides, Prng random, TimeProvider time, Action<SyncPair, SyncReport, TimeSpan> compared, Action<Exception> faulted)
     {
         _repair = new ClaimRepair(cluster.Barriers.Round, random);
-        _driver = new(time, faulted, () => Round.IsUrgent) { Gate = cluster.Barriers.Gate };
+        _driver = new(time, faulted, () => Round.IsUrgent) { Gate = cluster.Barriers.Gate, WhileBlocked = Observe };
         _dropper = new(cluster, _driver);
         (_trees, _sizing) = (trees, new RangeSizing(cluster.Map.Self));
         (_cluster, _sides, _compared) = (cluster, sides, compared);
@@ -86,9 +86,8 @@ internal sealed class RangeSyncer : IAsyncDisposable
         await Task.WhenAll(_counting, _resizing, _dropper.Running);
     }
 
-    private void Update(TimeSpan now)
+    private void Observe(TimeSpan now)
     {
-        _cluster.Barriers.Wake();
         lock (_driver.Gate)
         {
             if (Round.Observe(_cluster.TakeLack(), now))
@@ -96,7 +95,12 @@ internal sealed class RangeSyncer : IAsyncDisposable
                 _cluster.AnswersAlone = false;
             }
         }
+    }
 
+    private void Update(TimeSpan now)
+    {
+        _cluster.Barriers.Wake();
+        Observe(now);
         var map = _cluster.Map;
         if (_dropper.MustEndBefore(map))
         {

@@ -89,7 +89,7 @@ internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Func
     public bool Observe(bool lacksRoom, TimeSpan now)
     {
         var wasAbsent = !(now - _observedAt <= LongestStall) || lacksRoom != _lacksRoom;
-        _observedAt = now;
+        _observedAt = _observedAt > now ? _observedAt : now;
         _lacksRoom = lacksRoom;
         if (wasAbsent)
         {

@@ -66,7 +66,11 @@ internal sealed class ShardSyncer : IAsyncDisposable
         _surroundings = surroundings;
         _comparisons = new(random, surroundings.Barriers.Round, surroundings.IsUp);
         _progress = Round.Refill.Progress();
-        _driver = new(time, faulted, () => Round.IsUrgent) { Gate = surroundings.Barriers.Gate };
+        _driver = new(time, faulted, () => Round.IsUrgent)
+        {
+            Gate = surroundings.Barriers.Gate,
+            WhileBlocked = Observe,
+        };
         surroundings.Barriers.RepairNeeded = _driver.Wake;
         _driver.Start(Update, Next, Round.NextUrgent, after);
     }
@@ -107,6 +111,14 @@ internal sealed class ShardSyncer : IAsyncDisposable
     /// <summary>Ends comparisons where they are: the next begins with what still differs.</summary>
     public ValueTask DisposeAsync() => _driver.DisposeAsync();
 
+    private void Observe(TimeSpan now)
+    {
+        lock (_driver.Gate)
+        {
+            Round.Observe(_surroundings.TakeLack(), now);
+        }
+    }
+
     private void Update(TimeSpan now)
     {
         // Reading the clock may wait for the disk, and reads and writes need the gate.
@@ -115,7 +127,7 @@ internal sealed class ShardSyncer : IAsyncDisposable
         lock (_driver.Gate)
         {
             _clock = (clock, Now);
-            Round.Observe(_surroundings.TakeLack(), now);
+            Observe(now);
             if (_surroundings.Rules() is var rules && rules != _rules)
             {
                 _rules = rules;
