@@ -81,8 +81,8 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         }
 
         var weight = 1 + (body.Span.Count("\"signature"u8) / SignaturesPerWrite);
-        using var turn =
-            await _admission.Value.EnterAsync(body.Length, needed, exchange.TimeLeft / 2, exchange.Aborted, weight);
+        var patience = exchange.TimeLeft / (1 + weight); // The rest of the time is for the write itself.
+        using var turn = await _admission.Value.EnterAsync(body.Length, needed, patience, exchange.Aborted, weight);
         await (turn is null
             ? exchange.RefuseAsync(ProblemCodes.Busy, WriteAdmission.Overloaded)
             : StoreAsync(exchange, level, body, count));
