@@ -1,7 +1,6 @@
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
-using Trefoil.Primitives;
 using Xunit;
 using Record = Trefoil.Assertions.Records.Record;
 using static Trefoil.Unit.Assertions.Store.StoreWorld;
