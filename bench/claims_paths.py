@@ -5,7 +5,6 @@ subject, and an erasure removes them. The feed is read from its start. PostgreSQ
 """
 import random
 import time
-from argparse import Namespace
 from collections.abc import Iterator
 from contextlib import ExitStack
 
@@ -53,22 +52,23 @@ def names_of(operation: str, interface: str, turn: int, unused: Iterator[str]) -
     return [next(unused) for _ in runs]
 
 
-def measure(options: Namespace, nodes: list[Node], server: Postgres, numbers: range) -> list[Row]:
+def measure(program: str, nodes: list[Node], server: Postgres, numbers: range, kind: str) -> list[Row]:
+    is_signed = kind == "signed"
     unused = (f"drug/d{number}/safety" for number in random.Random(1).sample(numbers, SUBJECTS))
     port, rows = nodes[0].ports["api"], []
     bodies: dict[str, bytes] = {}
     server.ask(OPERATIONS["batch"][3].replace(":n", "0").encode())  # What its prefix query reads.
     with ExitStack() as stack:
-        gateway, gateway_port = start_gateway(options.program, nodes[0].ports["resp"])
+        gateway, gateway_port = start_gateway(program, nodes[0].ports["resp"])
         stack.enter_context(gateway)
         stack.callback(gateway.kill)
-        encode = stack.enter_context(encoder(options.signed))
+        encode = stack.enter_context(encoder(is_signed))
         interfaces: dict[str, Interface] = {
             "http": stack.enter_context(plain_http(port, bodies)),
             "gateway": stack.enter_context(plain_http(gateway_port + 1, bodies)),
-            "dotnet": stack.enter_context(library(DOTNET, port, options.signed)),
-            "node": stack.enter_context(library(NODE, port, options.signed)),
-            "python": stack.enter_context(python(port, options.signed)),
+            "dotnet": stack.enter_context(library(DOTNET, port, is_signed)),
+            "node": stack.enter_context(library(NODE, port, is_signed)),
+            "python": stack.enter_context(python(port, is_signed)),
         }
 
         def milliseconds(operation: str, interface: str, turn: int) -> float:
@@ -87,7 +87,7 @@ def measure(options: Namespace, nodes: list[Node], server: Postgres, numbers: ra
                 for name in interleaved(able, turn):
                     runs[name].append({"ms": milliseconds(operation, name, turn)})
             figures = medians({name: each[1:] for name, each in runs.items()}, "ms")  # The first round warms up.
-            script = f"\\set n random({numbers[0]}, {numbers[-1]})\n{statement};\n"
+            script = f"\\set n {numbers.start} + {numbers.step} * random(0, {len(numbers) - 1})\n{statement};\n"
             figures["postgres"] = 1000 / server.rate(script, clients=1, seconds=2)
             rows.append(Row(f"{title}, ms", figures, figures["http"] / figures["postgres"]))
     return rows

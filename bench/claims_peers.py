@@ -4,7 +4,8 @@ Both sync two copies before they answer, and get the same claims in batches over
 claims, which arrive far apart. The table has a hash as its primary key, and indexes on (subject, predicate, time) and
 on time. CPU time includes the work that follows the last write: Trefoil's index of conflicts and its compactions, and
 PostgreSQL's VACUUM and checkpoint. A read gets the newest claim of each predicate of a random subject.
-With --last, the earlier claims are stored first and not timed. PostgreSQL builds its indexes after those.
+The loads follow each other on the same servers, and their subjects lie between each other's. The claims of --stored
+come first, and are not timed. PostgreSQL builds its indexes after those. Disk is the average of all claims so far.
 Signatures are made beforehand. Each node verifies them, while PostgreSQL gets the same rows as without them.
 Signed claims come in smaller batches, as the client libraries send them.
 """
@@ -16,10 +17,10 @@ import subprocess
 import sys
 import tempfile
 import time
-from argparse import ArgumentParser, Namespace
-from collections.abc import Callable
+from argparse import ArgumentParser, ArgumentTypeError, Namespace
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict
+from dataclasses import asdict, dataclass
 from pathlib import Path
 
 import claims_paths
@@ -34,7 +35,8 @@ from ts_nodes import RATE_CLIENTS, RATE_SECONDS, requests_per_second
 CLAIMS_EACH, CONNECTIONS, READ_ROUNDS = claims_paths.CLAIMS_EACH, 4, 5
 FIRST_SUBJECT = 10_000_000  # All subjects then have the same length.
 QUIET_SECONDS, QUIET_CPU_SECONDS, LONGEST_SETTLING = 8, 1, 3600
-MOST_BYTES, SIGNED_BATCH = 150, 1000
+MOST_BYTES, SIGNED_BATCH, STORED_AT_ONCE = 150, 1000, 500_000
+KINDS = {"conflict": "claims that conflict", "agree": "claims that agree", "signed": "signed claims that conflict"}
 
 CLASSES = ("Regulatory", "PeerReviewed", "Observational", "Expert", "Community", "Anecdotal")
 ROW = "('\\x%s','%s','causes','%s',%s,%d,'%s')"
@@ -54,34 +56,60 @@ ALTER INDEX claims_pkey RESET (fillfactor);
 ALTER INDEX subjects RESET (fillfactor);
 """
 TIDY = b"VACUUM ANALYZE claims; CHECKPOINT;"
-SELECT = """\\set n random({first}, {last})
+SELECT = """\\set n {first} + {step} * random(0, {last})
 SELECT DISTINCT ON (predicate) * FROM claims WHERE subject = 'drug/d' || :n || '/safety'
 ORDER BY predicate DESC, time DESC;
 """
 RANDOM_READS = """
-request = function() return wrk.format(nil, "/v1/query?subject=drug/d" .. math.random({first}, {last}) .. "/safety") end
+request = function()
+    return wrk.format(nil, "/v1/query?subject=drug/d" .. {first} + {step} * math.random(0, {last}) .. "/safety")
+end
 """
 
 
-def batches(options: Namespace) -> tuple[list[bytes], list[bytes]]:
-    """The same claims as JSON lines and as statements."""
-    subjects, bodies, statements = options.claims // CLAIMS_EACH, [], []
+@dataclass(frozen=True)
+class Load:
+    kind: str
+    numbers: range  # Of its claims, among those of all loads.
+    subjects: range
 
-    def claim(n: int) -> Fields:
-        value = (n % subjects + (0 if options.agree else n // subjects)) % 7
-        return (f"drug/d{FIRST_SUBJECT + n % subjects}/safety", f"effect number {value}", f"0.{50 + n % 50}",
-                CLASSES[n % 6], f"https://example.org/study/{n:09}")
+    @property
+    def batch(self) -> int:
+        return SIGNED_BATCH if self.kind == "signed" else BATCH
 
-    def row(subject: str, text: str, confidence: str, tier: str, source: str) -> str:
-        digest = hashlib.sha256(source.encode()).hexdigest()
-        return ROW % (digest, subject, text, confidence, CLASSES.index(tier), source)
+    def claim(self, number: int) -> Fields:
+        turn, subject = divmod(number - self.numbers.start, len(self.subjects))
+        value = (subject + (0 if self.kind == "agree" else turn)) % 7
+        return (f"drug/d{self.subjects[subject]}/safety", f"effect number {value}", f"0.{50 + number % 50}",
+                CLASSES[number % 6], f"https://example.org/study/{number:09}")
 
-    with encoder(options.signed) as encode:
-        for first in range(0, options.claims, options.batch):
-            claims = list(map(claim, range(first, first + options.batch)))
-            bodies.append(encode(claims))
-            statements.append(INSERT % ",".join(itertools.starmap(row, claims)).encode())
-    return bodies, statements
+    def batches(self, numbers: range) -> list[list[Fields]]:
+        return [list(map(self.claim, range(first, first + self.batch))) for first in numbers[::self.batch]]
+
+    def parts(self) -> list[range]:
+        """A large load is made piece by piece, which leaves the memory to the servers."""
+        return [self.numbers[at:at + STORED_AT_ONCE] for at in range(0, len(self.numbers), STORED_AT_ONCE)]
+
+    def bodies(self, numbers: range) -> list[bytes]:
+        with encoder(self.kind == "signed") as encode:
+            return list(map(encode, self.batches(numbers)))
+
+    def statements(self, numbers: range) -> list[bytes]:
+        def row(subject: str, text: str, confidence: str, tier: str, source: str) -> str:
+            digest = hashlib.sha256(source.encode()).hexdigest()
+            return ROW % (digest, subject, text, confidence, CLASSES.index(tier), source)
+
+        return [INSERT % ",".join(itertools.starmap(row, batch)).encode() for batch in self.batches(numbers)]
+
+
+def loads_of(wanted: list[tuple[int, str]]) -> list[Load]:
+    """Spreads the subjects of each load evenly over those of the largest."""
+    loads, first, largest = [], 0, max(claims for claims, _ in wanted)
+    for place, (claims, kind) in enumerate(wanted):
+        subjects = range(FIRST_SUBJECT + place, sys.maxsize, len(wanted) * (largest // claims))
+        loads.append(Load(kind, range(first, first + claims), subjects[:claims // CLAIMS_EACH]))
+        first += claims
+    return loads
 
 
 def seconds_to_write(write: Callable[[list[bytes]], object], parts: list[bytes]) -> float:
@@ -103,51 +131,66 @@ def settled(cpu_seconds: Callable[[], float]) -> float:
     return readings[-1]
 
 
-def load_trefoil(options: Namespace, nodes: list[Node], bodies: list[bytes]) -> Figures:
-    def cpu_seconds() -> float:
-        return sum(node.cpu_seconds() for node in nodes)
-
+def write_trefoil(nodes: list[Node], load: Load, bodies: list[bytes]) -> float:
     def write(own: list[bytes]) -> None:
         for body in own:
-            if (answer := nodes[0].post("api", "/v1/assertions:batch", body)).count(b'"id"') != options.batch:
+            if (answer := nodes[0].post("api", "/v1/assertions:batch", body)).count(b'"id"') != load.batch:
                 sys.exit(f"claims were refused: {answer[:300]!r}")
 
-    claims, timed = options.claims, options.last // options.batch
-    seconds_to_write(write, bodies[:-timed])
-    before = cpu_seconds()
-    rate = options.last / seconds_to_write(write, bodies[-timed:])
-    loaded = cpu_seconds()
-
-    # The index of conflicts waits for the end of the writes, and then serves all claims.
-    figures = {"rate": rate, "cpu": (loaded - before) / options.last + (settled(cpu_seconds) - loaded) / claims}
-    if any(b"trefoil_assertions_claims %d\n" % claims not in node.call("api", "/metrics")[1] for node in nodes):
-        sys.exit("a node lacks claims")
-    return figures | {"disk": max(node.disk("db/assertions") for node in nodes) / claims}
+    return seconds_to_write(write, bodies)
 
 
-def load_postgres(options: Namespace, server: Postgres, statements: list[bytes]) -> Figures:
-    def write(own: list[bytes]) -> None:
-        server.ask(b"".join(own))
+def write_postgres(server: Postgres, statements: list[bytes]) -> float:
+    return seconds_to_write(lambda own: server.ask(b"".join(own)), statements)
 
-    claims, timed = options.claims, options.last // options.batch
-    server.ask(TABLE)
-    seconds_to_write(write, statements[:-timed])
-    server.ask(INDEXES)
-    if options.last < claims:
-        server.ask(TIDY)
-        settled(server.cpu_seconds)
-    before = server.cpu_seconds()
-    rate = options.last / seconds_to_write(write, statements[-timed:])
+
+def settle_trefoil(nodes: list[Node]) -> float:
+    return settled(lambda: sum(node.cpu_seconds() for node in nodes))
+
+
+def settle_postgres(server: Postgres) -> float:
     server.ask(TIDY)
-    figures = {"rate": rate, "cpu": (settled(server.cpu_seconds) - before) / options.last}
-    if server.ask(b"SELECT count(*) FROM claims") != str(claims):
+    return settled(server.cpu_seconds)
+
+
+def store_postgres(server: Postgres, stored: list[Load]) -> None:
+    server.ask(TABLE)
+    for load in stored:
+        for part in load.parts():
+            write_postgres(server, load.statements(part))
+    server.ask(INDEXES)
+    settle_postgres(server)
+
+
+def store_trefoil(nodes: list[Node], stored: list[Load]) -> None:
+    for load in stored:
+        for part in load.parts():
+            seconds = write_trefoil(nodes, load, load.bodies(part))
+            print(f"Trefoil has {part.stop} claims, the last at {len(part) / seconds:.0f} a second", file=sys.stderr)
+    settle_trefoil(nodes)
+
+
+def load_trefoil(nodes: list[Node], load: Load) -> Figures:
+    bodies, claims, total = load.bodies(load.numbers), len(load.numbers), load.numbers.stop
+    before = sum(node.cpu_seconds() for node in nodes)
+    figures = {"rate": claims / write_trefoil(nodes, load, bodies), "cpu": (settle_trefoil(nodes) - before) / claims}
+    if any(b"trefoil_assertions_claims %d\n" % total not in node.call("api", "/metrics")[1] for node in nodes):
+        sys.exit("a node lacks claims")
+    return figures | {"disk": max(node.disk("db/assertions") for node in nodes) / total}
+
+
+def load_postgres(server: Postgres, load: Load) -> Figures:
+    statements, claims, total = load.statements(load.numbers), len(load.numbers), load.numbers.stop
+    before = server.cpu_seconds()
+    figures = {"rate": claims / write_postgres(server, statements), "cpu": (settle_postgres(server) - before) / claims}
+    if server.ask(b"SELECT count(*) FROM claims") != str(total):
         sys.exit("PostgreSQL lacks claims")
-    return figures | {"disk": int(server.ask(b"SELECT pg_total_relation_size('claims')")) / claims}
+    return figures | {"disk": int(server.ask(b"SELECT pg_total_relation_size('claims')")) / total}
 
 
-def read(nodes: list[Node], server: Postgres, subjects: int) -> Runs:
-    span = {"first": FIRST_SUBJECT, "last": FIRST_SUBJECT + subjects - 1}
-    if b"effect number" not in nodes[0].call("api", f"/v1/query?subject=drug/d{span['last']}/safety")[1]:
+def read(nodes: list[Node], server: Postgres, subjects: range) -> Runs:
+    span = {"first": subjects.start, "step": subjects.step, "last": len(subjects) - 1}
+    if b"effect number" not in nodes[0].call("api", f"/v1/query?subject=drug/d{subjects[-1]}/safety")[1]:
         sys.exit("a read has found no claim")
     with tempfile.NamedTemporaryFile("w", suffix=".lua") as script:
         print(RANDOM_READS.format_map(span), file=script, flush=True)
@@ -163,55 +206,66 @@ def read(nodes: list[Node], server: Postgres, subjects: int) -> Runs:
     return runs
 
 
-def measure(options: Namespace) -> tuple[list[Row], list[Row]]:
-    """The rows of the load, and those of single clients."""
-    bodies, statements = batches(options)
-    with three_copies() as server, cluster(options.program) as nodes:
-        loads = {"trefoil": [load_trefoil(options, nodes, bodies)]}
-        print(f"Trefoil is loaded: {loads['trefoil'][0]}", file=sys.stderr)  # Millions of claims take long.
-        bodies.clear()  # The servers need the memory for their files.
-        loads["postgres"] = [load_postgres(options, server, statements)]
-        statements.clear()
-        reads = read(nodes, server, options.claims // CLAIMS_EACH)
-        numbers = range(FIRST_SUBJECT, FIRST_SUBJECT + options.claims // CLAIMS_EACH)
-        paths = claims_paths.measure(options, nodes, server, numbers) if options.paths else []
-    disk = medians(loads, "disk")
+def compare(nodes: list[Node], server: Postgres, load: Load) -> list[Row]:
+    loads = {"trefoil": [load_trefoil(nodes, load)], "postgres": [load_postgres(server, load)]}
+    reads, disk = read(nodes, server, load.subjects), medians(loads, "disk")
     return [
         beside("postgres", "claims written per second", medians(loads, "rate"), least=1.5),
         beside("postgres", "CPU for a claim on all copies, microseconds", medians(loads, "cpu", 1e-6), most=1),
         beside("postgres", f"reads by subject per second, {RATE_CLIENTS} clients", medians(reads, "rate"), least=0.7),
         Row("disk for one copy of a claim, bytes", disk, disk["trefoil"] / disk["postgres"], f"<= {MOST_BYTES}",
             disk["trefoil"] <= MOST_BYTES),
-    ], paths
+    ]
+
+
+def measure(options: Namespace) -> Iterator[tuple[str, list[Row]]]:
+    """Each table with its title, as soon as it is known."""
+    untimed = [(options.stored, "conflict")] if options.stored else []
+    loads = loads_of(untimed + options.loads)
+    stored, timed = loads[:len(untimed)], loads[len(untimed):]
+    with three_copies() as server:
+        store_postgres(server, stored)
+        with cluster(options.program) as nodes:
+            store_trefoil(nodes, stored)
+            for load in timed:
+                yield f"{len(load.numbers)} {KINDS[load.kind]}, after {load.numbers.start}", compare(nodes, server, load)
+            if options.paths:
+                last = timed[-1]
+                yield "one client", claims_paths.measure(options.program, nodes, server, last.subjects, last.kind)
+
+
+def whole_batches(text: str) -> int:
+    if positive(text) % BATCH:
+        raise ArgumentTypeError(f"{text} is not a multiple of {BATCH}")
+    return int(text)
+
+
+def wanted_load(text: str) -> tuple[int, str]:
+    claims, _, kind = text.partition(":")
+    if kind and kind not in KINDS:
+        raise ArgumentTypeError(f"{kind!r} is not one of {', '.join(KINDS)}")
+    return whole_batches(claims), kind or "conflict"
 
 
 def main() -> None:
     parser = ArgumentParser(prog="./build.sh bench claims-peers", description=__doc__)
-    parser.add_argument("claims", nargs="?", type=positive, default=400_000, help=f"a multiple of {BATCH} (400000)")
-    parser.add_argument("--last", type=positive, metavar="N", help="time only the last N claims (all)")
-    parser.add_argument("--agree", action="store_true", help="the claims of a subject agree, instead of conflicting")
-    parser.add_argument("--signed", action="store_true", help="each claim has its author's signature")
+    parser.add_argument("loads", nargs="*", type=wanted_load, default=[(400_000, "conflict")], metavar="N[:KIND]",
+                        help=f"so many claims of a kind: {', '.join(KINDS)} (400000:conflict)")
+    parser.add_argument("--stored", type=whole_batches, metavar="N", help="first store N claims that conflict")
     parser.add_argument("--paths", action="store_true", help="then time one client through each interface")
     parser.add_argument("--program", default=LAUNCHED, help="what is measured, if not the launcher's build")
     options = parser.parse_args()
-    options.last = options.last or options.claims
-    options.batch = SIGNED_BATCH if options.signed else BATCH
-    if options.claims % BATCH or options.last % BATCH:
-        parser.error(f"claims and --last must be multiples of {BATCH}")
-    if options.last > options.claims:
-        parser.error("--last must not be more than claims")
-    if options.paths and options.claims < CLAIMS_EACH * claims_paths.SUBJECTS:
-        parser.error(f"--paths needs at least {CLAIMS_EACH * claims_paths.SUBJECTS} claims")
+    if options.paths and options.loads[-1][0] < CLAIMS_EACH * claims_paths.SUBJECTS:
+        parser.error(f"--paths needs at least {CLAIMS_EACH * claims_paths.SUBJECTS} claims in the last load")
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stops the servers, as Ctrl-C does.
     if options.program == LAUNCHED:
         subprocess.run(["./trefoil", "--version"], stdout=subprocess.DEVNULL, check=True)  # Builds on first use.
-    rows, paths = measure(options)
-    show(f"{options.claims} {'signed ' * options.signed}claims that {'agree' if options.agree else 'conflict'}", rows)
-    if paths:
-        show("one client", paths)
-    rows += paths
+    tables = {}
+    for title, rows in measure(options):
+        show(title, rows)
+        tables[title] = list(map(asdict, rows))
     path = Path(time.strftime("bench/results/claims-peers-%Y%m%d-%H%M%S.json"))
-    path.write_text(json.dumps({"options": without_paths(options), "rows": list(map(asdict, rows))}, indent=1) + "\n")
+    path.write_text(json.dumps({"options": without_paths(options), "tables": tables}, indent=1) + "\n")
     print(f"raw numbers in {path}")
 
 
