@@ -226,11 +226,15 @@ internal sealed class RangeSyncer : IAsyncDisposable
         }
     }
 
-    private Task BuildTreesAsync() => DedicatedThreads.Background.RunAsync(() =>
+    private async Task BuildTreesAsync()
     {
-        _trees.BuildUntil(_driver.Stopping);
-        return Task.CompletedTask;
-    });
+        await DedicatedThreads.Background.RunAsync(() =>
+        {
+            _trees.BuildUntil(_driver.Stopping);
+            return Task.CompletedTask;
+        });
+        _trees.Save(); // Commits wait for this, so it does not run at background priority.
+    }
 
     /// <summary>
     /// Splits what has grown and merges what has become small, of the ranges for which this node has the word.

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Trefoil.Assertions.Model;
 using Trefoil.Assertions.Records;
 using Trefoil.Assertions.Store;
@@ -19,6 +20,7 @@ internal sealed class RangeTrees
     private readonly RecordDigests _digests = new();
     private readonly Lock _gate = new();
     private readonly Lock _building = new();
+    private readonly List<RangeTree> _found = [];
     private Dictionary<ulong, RangeTree> _trees = []; // by id of the range; looked up, and walked only to count
     private MetaRange _map = MetaRange.None;
 
@@ -57,6 +59,18 @@ internal sealed class RangeTrees
         }
     }
 
+    /// <summary>True until every tree is complete.</summary>
+    public bool IsCounting
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _trees.Values.Any(tree => tree.State != TreeState.Complete);
+            }
+        }
+    }
+
     /// <summary>Keeps trees of the ranges of a map. Those whose bounds did not change stay, those that were merged are added up.</summary>
     /// <remarks>Of all ranges, as a node may have records of one that others own: copies it keeps for them, or what stayed when the range went. A tree without records costs nothing.</remarks>
     public void Follow(MetaRange map)
@@ -81,7 +95,7 @@ internal sealed class RangeTrees
 
             if (trees.Count != _trees.Count || trees.Except(_trees).Any())
             {
-                Saved.Void();
+                Saved.Outdate();
             }
 
             (_trees, _map) = (trees, map);
@@ -116,6 +130,13 @@ internal sealed class RangeTrees
         {
             return _trees.TryGetValue(rangeId, out var tree) && tree.State == TreeState.Complete ? tree.Size : null;
         }
+    }
+
+    /// <summary>The tree of a map that records of a subject count in; null if nobody counts them.</summary>
+    internal static RangeTree? Find(MetaRange map, Dictionary<ulong, RangeTree> trees, ReadOnlySpan<byte> subject)
+    {
+        var id = subject.IsEmpty ? Bodiless.Id : map.Find(subject)?.Id;
+        return id is { } known && trees.TryGetValue(known, out var tree) && tree.State != TreeState.Waiting ? tree : null;
     }
 
     /// <summary>Takes the saved trees, if they are of the store as it is. Call it before anything else.</summary>
@@ -165,6 +186,7 @@ internal sealed class RangeTrees
         {
             if (_trees.Count == 0)
             {
+                Saved.Void();
                 _store.Write(batch);
                 return;
             }
@@ -182,7 +204,8 @@ internal sealed class RangeTrees
             for (var i = 0; i < changes.Count; i++)
             {
                 var (before, after) = (changes.Before(i), changes.After(i));
-                if ((changes.Moved.Count == 0 || !changes.Moved.Contains(after.Id)) && Find(changes.Subject(i)) is { } tree)
+                var hasMoved = changes.Moved.Count > 0 && changes.Moved.Contains(after.Id);
+                foreach (var tree in hasMoved ? [] : Find(changes.Subject(i)))
                 {
                     if (before is null)
                     {
@@ -333,11 +356,21 @@ internal sealed class RangeTrees
         return whole;
     }
 
-    /// <summary>The tree that records of a subject count in; null if nobody counts them.</summary>
-    private RangeTree? Find(ReadOnlySpan<byte> subject)
+    /// <summary>The trees that records of a subject count in. The result holds until the next call.</summary>
+    private ReadOnlySpan<RangeTree> Find(ReadOnlySpan<byte> subject)
     {
-        var id = subject.IsEmpty ? Bodiless.Id : _map.Find(subject)?.Id;
-        return id is { } known && _trees.TryGetValue(known, out var tree) && tree.State != TreeState.Waiting ? tree : null;
+        _found.Clear();
+        if (Find(_map, _trees, subject) is { } tree)
+        {
+            _found.Add(tree);
+        }
+
+        if (Saved.FindOutdated(subject) is { } outdated && !_found.Contains(outdated))
+        {
+            _found.Add(outdated);
+        }
+
+        return CollectionsMarshal.AsSpan(_found);
     }
 
     /// <summary>Takes all records of assertions, as they are stored now, out of the sets they are in, or puts them in.</summary>
@@ -353,20 +386,18 @@ internal sealed class RangeTrees
         {
             var records = reader.RecordsOf(id);
             var home = ClaimHome.Of(records.OfType<Record.Claim>().FirstOrDefault());
-            if (!home.IsKnown || Find(home.Subject) is not { } tree)
+            foreach (var tree in home.IsKnown ? Find(home.Subject) : [])
             {
-                continue;
-            }
-
-            foreach (var record in records)
-            {
-                if (present)
+                foreach (var record in records)
                 {
-                    tree.Add(id, _digests.Of(record), home.Subject, RecordDigests.SizeOf(record));
-                }
-                else
-                {
-                    tree.Remove(id, _digests.Of(record), RecordDigests.SizeOf(record));
+                    if (present)
+                    {
+                        tree.Add(id, _digests.Of(record), home.Subject, RecordDigests.SizeOf(record));
+                    }
+                    else
+                    {
+                        tree.Remove(id, _digests.Of(record), RecordDigests.SizeOf(record));
+                    }
                 }
             }
         }

@@ -10,7 +10,8 @@ namespace Trefoil.Assertions.Sync;
 /// <remarks>
 /// A checkpoint has all trees at one LSN, and each later batch adds a journal entry with its changes. They count only if
 /// the entries lead from the checkpoint to the store's LSN, so a batch without one voids them. Keys are t, a byte, and
-/// a number as u32. Each checkpoint numbers from 0 again and overwrites older keys.
+/// a number as u32. Each checkpoint numbers from 0 again and overwrites older keys. After a split, the trees of the
+/// former map go on counting and being saved until the new ones are complete, so a start walks only over what was split.
 /// <code>
 /// t 0 0   → LSN, the map of ranges
 /// t 1 n   → the n-th tree: that of the bodiless records, then those of the map's ranges
@@ -26,6 +27,9 @@ internal sealed class SavedTrees(IOrderedStore store, long leastRecords)
 
     private readonly ByteWriter _value = new();
     private RangeTree[] _trees = []; // of the checkpoint; none if there is none to continue
+    private Dictionary<ulong, RangeTree> _treesById = [];
+    private MetaRange _map = MetaRange.None;
+    private bool _isOutdated;
     private ulong _checkpointLsn;
     private ulong _lsn;
     private uint _entries;
@@ -50,15 +54,27 @@ internal sealed class SavedTrees(IOrderedStore store, long leastRecords)
             isWhole = TryApplyNextEntry(trees);
         }
 
-        _trees = isWhole && _lsn == store.AppliedLsn ? [.. trees] : [];
-        return _trees.Length == 0 ? null : (map, IdsOf(map).Zip(_trees).ToDictionary());
+        if (!isWhole || _lsn != store.AppliedLsn)
+        {
+            return null;
+        }
+
+        Adopt(map, IdsOf(map).Zip(trees).ToDictionary());
+        return (_map, _treesById);
     }
 
-    /// <summary>The trees have changed other than by a batch. The next <see cref="Save"/> makes a checkpoint.</summary>
+    /// <summary>Other trees are in use from now on. They are saved once all of them are complete.</summary>
+    public void Outdate() => _isOutdated = true;
+
+    /// <summary>The tree of an outdated map that records of a subject count in; null if there is none.</summary>
+    public RangeTree? FindOutdated(ReadOnlySpan<byte> subject) =>
+        _isOutdated ? RangeTrees.Find(_map, _treesById, subject) : null;
+
+    /// <summary>The saved trees do not follow the store any more.</summary>
     public void Void()
     {
         Array.ForEach(_trees, tree => tree.Unsaved = null);
-        _trees = [];
+        (_trees, _treesById, _map, _isOutdated) = ([], [], MetaRange.None, false);
     }
 
     /// <summary>Deletes the checkpoint, and what is left of earlier ones that had more trees.</summary>
@@ -77,18 +93,21 @@ internal sealed class SavedTrees(IOrderedStore store, long leastRecords)
     {
         // Each record takes an LSN. So the journal has at most a quarter of the changes that the store has seen.
         var isJournalFull = _entries >= MostEntries || lsn - _checkpointLsn > Math.Max((ulong)leastRecords, lsn / 4);
-        if (_trees.Length > 0 && !isJournalFull)
+        var wantsNewTrees = _trees.Length == 0 || _isOutdated || isJournalFull;
+        var isWorthIt = lsn >= (ulong)leastRecords && trees.Count > 0;
+        if (wantsNewTrees && isWorthIt && trees.Values.All(tree => tree.State == TreeState.Complete))
+        {
+            Void();
+            Adopt(map, trees);
+            AddCheckpoint(batch, lsn);
+        }
+        else if (_trees.Length > 0 && isJournalFull)
+        {
+            AddCheckpoint(batch, lsn);
+        }
+        else if (_trees.Length > 0)
         {
             AddEntry(batch, lsn);
-            return;
-        }
-
-        Void();
-        var isWorthIt = lsn >= (ulong)leastRecords && trees.Count > 0;
-        if (isWorthIt && trees.Values.All(tree => tree.State == TreeState.Complete))
-        {
-            _trees = [.. IdsOf(map).Select(id => trees[id])];
-            AddCheckpoint(batch, lsn, map);
         }
     }
 
@@ -101,6 +120,9 @@ internal sealed class SavedTrees(IOrderedStore store, long leastRecords)
         BinaryPrimitives.WriteUInt32BigEndian(key.AsSpan(2), number);
         return key;
     }
+
+    private void Adopt(MetaRange map, Dictionary<ulong, RangeTree> trees) =>
+        (_map, _treesById, _trees) = (map, trees, [.. IdsOf(map).Select(id => trees[id])]);
 
     /// <summary>A missing value is empty, which fails the first read.</summary>
     private ByteReader Get(byte part, uint number)
@@ -128,12 +150,12 @@ internal sealed class SavedTrees(IOrderedStore store, long leastRecords)
         return reader.Ended;
     }
 
-    private void AddCheckpoint(OrderedBatch batch, ulong lsn, MetaRange map)
+    private void AddCheckpoint(OrderedBatch batch, ulong lsn)
     {
         (_checkpointLsn, _lsn, _entries) = (lsn, lsn, 0);
         _value.Clear();
         _value.UInt64(lsn);
-        RangeCodec.Write(_value, map);
+        RangeCodec.Write(_value, _map);
         batch.Put(KeyOf(Head, 0), _value.Written);
         foreach (var (number, tree) in _trees.Index())
         {

@@ -48,10 +48,14 @@ public class RangeTreeTests
                     world.Start();
                     world.Store.Follow(map);
                     break;
+                case 6:
+                    world.Store.Ranges.Follow(map = Maps[random.Below(Maps.Length)]); // It is counted later.
+                    break;
             }
         }
 
         world.Store.Commit();
+        world.Store.Ranges.Build();
         Assert.Equal(SyncWorld.Expected(model, map), SyncWorld.Actual(world.Store, map));
         return true;
     }).Check(Seeded.Config.WithMaxTest(Soak.Times(100, 10_000)));
@@ -93,6 +97,44 @@ public class RangeTreeTests
 
         Assert.Contains(map.Ranges, range => world.Store.Ranges.SizeOf(range.Id)!.Middle is not null);
         Assert.True(world.Ordered.Contains([StoreKeys.Trees, 0, 0, 0, 0, 0]));
+    }
+
+    [Fact]
+    public void The_trees_from_before_a_split_stay_saved_until_its_halves_are_counted()
+    {
+        using var world = StoreWorld.Open();
+        var (random, model, whole, split) = (new Prng(1), new RecordModel(), Maps[1], Maps[2]);
+        var history = new RecordHistory(random);
+        world.Store.Follow(whole);
+        Post(20);
+
+        world.Store.Ranges.Follow(split);
+        Post(60);
+        AssertSaved(whole);
+
+        world.Store.Follow(split);
+        Post(5);
+        AssertSaved(split);
+
+        void Post(int count)
+        {
+            for (var i = 0; i < count; i++)
+            {
+                Record[] records = [history.Next(), Claim($"a/{(char)('a' + (i % 3))}", "p", $"{count}/{i}", i)];
+                Array.ForEach(records, record => model.Add(record));
+                world.Post(records);
+            }
+        }
+
+        void AssertSaved(MetaRange map)
+        {
+            world.Store.Flush();
+            world.Crash(random, CrashMode.LoseAll);
+            world.Start();
+            world.Store.Ranges.Follow(map);
+            Assert.False(world.Store.Ranges.IsWaiting);
+            Assert.Equal(SyncWorld.Expected(model, map), SyncWorld.Actual(world.Store, map));
+        }
     }
 
     [Fact]
