@@ -114,12 +114,12 @@ internal sealed class ContestedIndex(IOrderedStore store)
 
     private IEnumerable<bool> Pass(long claims)
     {
-        var from = Load();
-        var through = store.AppliedLsn;
+        var (from, begun) = Load();
+        var through = begun?.Through ?? store.AppliedLsn;
         var changed = new SortedSet<ClaimKey>(Comparer<ClaimKey>.Create(ClaimKey.Compare));
-        if ((long)(through - from) * ScanShare > claims)
+        if (begun is not null || (long)(through - from) * ScanShare > claims)
         {
-            for (var after = Scan(null); after is not null; after = Scan(after))
+            for (var after = begun?.After; (after = Scan(after, from, through)) is not null;)
             {
                 yield return true;
             }
@@ -151,7 +151,7 @@ internal sealed class ContestedIndex(IOrderedStore store)
     }
 
     /// <summary>Reads the progress. A new index is recorded first, so that no redaction goes unnoticed.</summary>
-    private ulong Load()
+    private (ulong Through, BegunScan? Scan) Load()
     {
         _value.Clear();
         var isOwn = store.TryGet([ContestedKeys.Progress], _value) && !_value.Written.ContainsAnyExcept((byte)0)
@@ -159,26 +159,46 @@ internal sealed class ContestedIndex(IOrderedStore store)
         _value.Clear();
         var position = new ByteReader(isOwn && store.TryGet(ContestedKeys.Position, _value) ? _value.Written : []);
         var (through, rankedAtMs, nowMs) = (position.UInt64(), (long)position.UInt64(), NowMs());
+        var begun = position.Failed ? null : ReadScan(position);
         if (position.Failed || Math.Max(rankedAtMs, _rankedAtMs) > nowMs + MaxSetBackMs)
         {
-            (through, rankedAtMs) = (0, nowMs);
+            (through, rankedAtMs, begun) = (0, nowMs, null);
         }
 
         Volatile.Write(ref _through, Math.Min(_through, through));
         Volatile.Write(ref _rankedAtMs, Math.Max(rankedAtMs, nowMs));
-        if (through == 0)
+        if (through == 0 && begun is null)
         {
             Save(0);
         }
 
-        return through;
+        return (through, begun);
     }
 
-    private void Save(ulong through)
+    /// <summary>Null if no scan has begun, or if the claim that marks its place is gone.</summary>
+    private BegunScan? ReadScan(ByteReader position)
+    {
+        if (position.Remaining != sizeof(ulong) + AssertionId.Size)
+        {
+            return null;
+        }
+
+        using var reader = new AssertionReader(store);
+        var through = position.UInt64();
+        var names = reader.NamesOf(AssertionId.Read(position.Raw(AssertionId.Size)));
+        return names.IsEmpty ? null : new(through, ContestedKeys.KeyOf(names));
+    }
+
+    private void BeginPosition(ulong through)
     {
         _value.Clear();
         _value.UInt64(through);
         _value.UInt64((ulong)_rankedAtMs);
+    }
+
+    private void Save(ulong through)
+    {
+        BeginPosition(through);
         _batch.Put([ContestedKeys.Progress], new byte[sizeof(ulong)]);
         _batch.Put(ContestedKeys.Position, _value.Written);
         Flush();
@@ -201,15 +221,26 @@ internal sealed class ContestedIndex(IOrderedStore store)
         }
     }
 
-    private ClaimKey? Scan(ClaimKey? after)
+    /// <summary>Ranks the next keys. It notes its place by an id, because a name there would outlive an erasure.</summary>
+    private ClaimKey? Scan(ClaimKey? after, ulong from, ulong through)
     {
         using var reader = new AssertionReader(store);
         var read = 0;
+        AssertionId? last = null;
         var next = reader.Visit(KeySelection.Under(""), after, WholeKeys, key =>
         {
             Update(key);
+            last = key.Claims is [var first, ..] ? first.Id : last;
             return (read += key.Claims.Count) < StepSize;
         });
+        if (last is { } id)
+        {
+            BeginPosition(from);
+            _value.UInt64(through);
+            _value.Raw(id.ToArray());
+            _batch.Put(ContestedKeys.Position, _value.Written);
+        }
+
         Flush();
         return next;
     }
@@ -349,4 +380,7 @@ internal sealed class ContestedIndex(IOrderedStore store)
             _batch.Delete(entry);
         }
     }
+
+    /// <summary>A scan that began at an arrival, and has ranked the keys up to one.</summary>
+    private sealed record BegunScan(ulong Through, ClaimKey After);
 }

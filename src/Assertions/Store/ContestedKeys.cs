@@ -8,6 +8,7 @@ namespace Trefoil.Assertions.Store;
 /// <code>
 /// w                     → zero(8)      there is an index; any other value is the progress of a release before 0.6.0
 /// w 1                   → arrival(8) time(8)   the index reflects all arrivals up to this one, as of this time
+///                         [arrival(8) id(32)]  a scan that began at this arrival has passed the key of this claim
 /// w 2 time(8) id(32)    → nothing      the claim's validity begins or ends then, so its key must be ranked again
 /// x path 0 place        → nothing      a contested key, under the empty path and its subject's first four ancestors
 /// y subject 0 predicate → rank(4)      where that key is listed

@@ -52,6 +52,36 @@ public sealed class ContestedIndexTests
         }
     }
 
+    /// <summary>A step reads 1000 of these keys. Its last key is found again by a claim, unless that is erased.</summary>
+    [Theory]
+    [InlineData(false, 3)]
+    [InlineData(true, 6)]
+    public void A_scan_goes_on_where_it_was_after_a_restart(bool isErased, int stepsLeft)
+    {
+        using var world = Open();
+        Record.Claim[] claims = [.. Enumerable.Range(0, 11_000).Select(i => Claim($"z/{i / 2:d4}", "p", $"{i}", i))];
+        world.Post(claims);
+        for (var step = 0; step < 3; step++)
+        {
+            world.Store.Contested.Step(claims.Length);
+        }
+
+        var scanned = world.Store.LastArrival;
+        world.Post(Claim("a", "p", "1", 1), Claim("a", "p", "2", 1));
+        world.Post([.. claims[5998..6000].Where(_ => isErased).Select(claim => new Record.Redaction(claim.Id, At(2)))]);
+        world.Store.Close();
+        world.Start();
+
+        var steps = 0;
+        for (; world.Store.Contested.Through < scanned; steps++)
+        {
+            world.Store.Contested.Step(claims.Length);
+        }
+
+        Assert.InRange(steps, stepsLeft, stepsLeft + 1);
+        Assert.Equal(isErased ? 5500 : 5501, Compare(world));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
