@@ -80,13 +80,16 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             return;
         }
 
-        var weight = 1 + (body.Span.Count("\"signature"u8) / SignaturesPerWrite);
+        var weight = WeightOf(body.Span);
         var patience = exchange.TimeLeft / (1 + weight); // The rest of the time is for the write itself.
         using var turn = await _admission.Value.EnterAsync(body.Length, needed, patience, exchange.Aborted, weight);
         await (turn is null
             ? exchange.RefuseAsync(ProblemCodes.Busy, WriteAdmission.Overloaded)
             : StoreAsync(exchange, level, body, count));
     }
+
+    /// <summary>As how many writes a batch counts. Only a member's name has these bytes, as texts escape quotes.</summary>
+    internal static int WeightOf(ReadOnlySpan<byte> body) => 1 + (body.Count("\"signature\":"u8) / SignaturesPerWrite);
 
     private async Task StoreAsync(Exchange exchange, AckLevel level, ReadOnlyMemory<byte> body, int count)
     {

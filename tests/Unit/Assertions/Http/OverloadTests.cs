@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text;
+using Trefoil.Assertions.Http;
 using Trefoil.Http;
 using Trefoil.Unit.Assertions.Cluster;
 using Trefoil.Unit.Sharding.Ranges;
@@ -42,6 +44,17 @@ public sealed class OverloadTests
         {
             busy.TrySetResult();
         }
+    }
+
+    [Theory]
+    [InlineData("""{"subject":"a","signature":"00"}""", 3)]
+    [InlineData("""{"subject": "a", "signature": "00"}""", 3)]
+    [InlineData("""{"subject":"signatures/a","predicate":"signature","object":{"Text":"\"signature\":"}}""", 1)]
+    public void Only_signatures_make_a_batch_weigh_more(string line, int weight)
+    {
+        var body = string.Join('\n', Enumerable.Repeat(line, 1024 * Environment.ProcessorCount));
+
+        Assert.Equal(weight, BatchRoute.WeightOf(Encoding.UTF8.GetBytes(body)));
     }
 
     private static string Claim(string subject) =>
