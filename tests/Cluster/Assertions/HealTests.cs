@@ -64,6 +64,9 @@ public sealed partial class HealTests
         Assert.Equal(kept, await HintBytesAsync());
         await SeededNodes.StartAsync(absent);
         await Eventually.See("the hints", "no bytes", HintBytesAsync, bytes => bytes == 0, Within);
+        Assert.DoesNotContain("hints of", writer.Log, StringComparison.Ordinal); // None was dropped.
+        var held = await client.GetStringAsync($"{absent.Api}/metrics", TestContext.Current.CancellationToken);
+        Assert.Contains($"trefoil_assertions_claims {Missed}\n", held, StringComparison.Ordinal);
 
         async Task<long> HintBytesAsync()
         {

@@ -95,6 +95,12 @@ public sealed class CompactLayoutTests
 
         Assert.InRange(Ids("new", 1000).Count(filter.MayContain), 0, 40);
 
+        // After a start, one commit of 50 records pays for all 3000 ids.
+        filter = new IdFilter(store, mostBytes: 1 << 20);
+        filter.Fill(50, new(stored.Count, stored.Count, 0));
+        Assert.True(stored.TrueForAll(filter.MayContain));
+        Assert.InRange(Ids("new", 1000).Count(filter.MayContain), 0, 40);
+
         static IEnumerable<AssertionId> Ids(string name, int count) =>
             Enumerable.Range(0, count).Select(i => Claim("a", name, $"{i}", 1).Id);
     }
