@@ -84,6 +84,9 @@ internal static class FeatureLevel
     /// <summary>The node that takes a write of claims keeps hints for each owner that misses it.</summary>
     public const int MissedClaims = 6;
 
+    /// <summary>Repair asks for claims by the sum of their digests.</summary>
+    public const int FetchedSums = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

@@ -1,5 +1,6 @@
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Sharding;
 
 namespace Trefoil.Assertions.Cluster;
 
@@ -10,6 +11,9 @@ namespace Trefoil.Assertions.Cluster;
 internal sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnswer>> here, Func<HostPort, SyncRequest, CancellationToken, Task<SyncAnswer>> there)
 {
     internal SyncTurns Turns => turns;
+
+    /// <summary>Gives the cluster's <see cref="FeatureLevel"/>.</summary>
+    internal Func<int> Level { get; init; } = static () => FeatureLevel.Newest;
 
     /// <summary>Makes a set of records equal on both, as far as that goes; or only gives the peer what it lacks.</summary>
     public Task<SyncReport> CompareAsync(
@@ -24,6 +28,7 @@ internal sealed class SyncSides(SyncTurns turns, Func<SyncRequest, Task<SyncAnsw
         var session = new SyncSession(set, givesOnly)
         {
             CopiesInBulk = true,
+            AsksBySums = Level() >= FeatureLevel.FetchedSums,
             Settles = pause is not null,
             Addressee = givesOnly ? peer.Id : NodeId.None,
         };

@@ -214,7 +214,7 @@ internal sealed class AssertionHosting(NodeContext node, ApiPort port) : IDataMo
         var turns = new SyncTurns(_service!.Self, time);
         calls.Add(SyncService.Handlers(_service, _cluster!, _clock!.Observe, _hints!.KeepCopiesAsync, turns));
         stops.Push(calls.DisposeAsync);
-        var sides = new SyncSides(turns, _service.AnswerAsync, AskAsync);
+        var sides = new SyncSides(turns, _service.AnswerAsync, AskAsync) { Level = () => _service.Host.Level };
         _syncer = new RangeSyncer(
             _cluster!, _service.Ranges, sides, random, time, Tell, fault => NodeLog.ComparingFaulted(_log, fault));
         stops.Push(_syncer.DisposeAsync);

@@ -61,8 +61,11 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
     /// <summary>The only node that may answer; none if any may.</summary>
     internal NodeId Addressee { get; init; }
 
-    /// <summary>Both sides answer scans and sums, as stores of claims do and the schema of points does not.</summary>
+    /// <summary>Both sides answer scans, as stores of claims do and the schema of points does not.</summary>
     internal bool CopiesInBulk { get; init; }
+
+    /// <summary>Both sides find records by the sum of their digests.</summary>
+    internal bool AsksBySums { get; init; }
 
     /// <summary>Nobody waits for it, so it gives writes in flight the time to arrive.</summary>
     internal bool Settles { get; init; }
@@ -250,7 +253,7 @@ internal sealed class SyncSession(SetName set, bool givesOnly = false)
     private void Repair(List<NodeDifference> leaves)
     {
         var isFirstDescent = Report.Passes == 1 && (_descentBySums is null || _descentBySums == _descents);
-        var mayUseSums = CopiesInBulk && !givesOnly && isFirstDescent;
+        var mayUseSums = AsksBySums && !givesOnly && isFirstDescent;
         var isMostlyOneSided = leaves.Count > 0 && leaves.Count <= 2 * Math.Abs(_peerSurplus);
         if (!mayUseSums || !isMostlyOneSided)
         {

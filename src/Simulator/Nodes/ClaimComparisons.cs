@@ -79,6 +79,7 @@ internal sealed class ClaimComparisons(SimulatedNode node, Simulation world, Prn
         var session = new SyncSession(comparison.Set, givesOnly: target.IsHandoff)
         {
             CopiesInBulk = true,
+            AsksBySums = true,
             Settles = comparison.Settles,
             Addressee = target.IsHandoff ? comparison.Peer.Id : NodeId.None,
         };

@@ -1,6 +1,7 @@
 using Trefoil.Assertions.Cluster;
 using Trefoil.Primitives;
 using Trefoil.Replication.Merkle;
+using Trefoil.Unit.Assertions.Http;
 using Xunit;
 
 namespace Trefoil.Unit.Assertions.Cluster;
@@ -23,6 +24,36 @@ public sealed class SyncSidesTests
         await stop.CancelAsync();
 
         Assert.Equal("this node is stopping", (await comparing).Failure);
+    }
+
+    /// <summary>The peer has one record more. Release 0.5.0 must be asked for the list of its leaf first.</summary>
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(6, false)]
+    public async Task Records_are_asked_for_by_sums_only_from_level_6(int level, bool listsLeaves)
+    {
+        using var here = LoneService.Open(TimeProvider.System);
+        using var there = LoneService.Open(TimeProvider.System);
+        await there.Pump.PostAsync([Store.StoreWorld.Claim("a", "p", "v", 1)]);
+        foreach (var service in new[] { here, there })
+        {
+            service.Ranges.Follow(Sync.SyncWorld.Map(1, 1));
+            service.Ranges.Build();
+        }
+
+        List<SyncRequest> asked = [];
+        var sides = new SyncSides(_turns, here.AnswerAsync, AskAsync) { Level = () => level };
+
+        var report = await sides.CompareAsync(new SetName(1, 1), Peer, CancellationToken.None);
+
+        Assert.Equal((true, 1), (report.IsEqual, report.RecordsReceived));
+        Assert.Equal(listsLeaves, asked.Exists(each => each is SyncRequest.GetSubtree { Level: DigestTree.Levels }));
+
+        Task<SyncAnswer> AskAsync(HostPort peer, SyncRequest request, CancellationToken ended)
+        {
+            asked.Add(request);
+            return there.AnswerAsync(request);
+        }
     }
 
     /// <summary>A later question must never wait: the peer's own first question may be waiting for it.</summary>

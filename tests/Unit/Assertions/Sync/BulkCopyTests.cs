@@ -198,7 +198,7 @@ public sealed class BulkCopyTests : IDisposable
         StoreWorld here, StoreWorld there, SetName set, int steps = int.MaxValue, bool givesOnly = false,
         Func<SyncAnswer, SyncAnswer>? change = null)
     {
-        var session = new SyncSession(set, givesOnly) { CopiesInBulk = true };
+        var session = new SyncSession(set, givesOnly) { CopiesInBulk = true, AsksBySums = true };
         for (; steps > 0 && session.Next() is { } step; steps--)
         {
             _steps.Add(step);

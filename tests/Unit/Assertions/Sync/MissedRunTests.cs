@@ -86,7 +86,7 @@ public sealed class MissedRunTests : IDisposable
 
     private static (SyncReport Report, int Reads) Compare(AssertionStore here, AssertionStore there)
     {
-        var (session, reads) = (new SyncSession(new(1, 1)) { CopiesInBulk = true }, 0);
+        var (session, reads) = (new SyncSession(new(1, 1)) { CopiesInBulk = true, AsksBySums = true }, 0);
         while (session.Next() is { } step)
         {
             var answer = (step.Side == SyncSide.Local ? here : there).Answer(step.Request);

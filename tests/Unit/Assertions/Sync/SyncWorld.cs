@@ -56,7 +56,7 @@ internal static class SyncWorld
         var equal = true;
         foreach (var set in Sets(map))
         {
-            var session = new SyncSession(set) { CopiesInBulk = true };
+            var session = new SyncSession(set) { CopiesInBulk = true, AsksBySums = true };
             while (session.Next() is { } step)
             {
                 session.Handle((step.Side == SyncSide.Local ? here : there).Answer(step.Request));
