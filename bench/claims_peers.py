@@ -21,6 +21,7 @@ from argparse import ArgumentParser, ArgumentTypeError, Namespace
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass
+from functools import partial
 from pathlib import Path
 
 import claims_paths
@@ -131,20 +132,38 @@ def settled(cpu_seconds: Callable[[], float]) -> float:
     return readings[-1]
 
 
-def write_trefoil(nodes: list[Node], load: Load, bodies: list[bytes]) -> float:
+def write_trefoil(nodes: list[Node], load: Load, bodies: list[bytes]) -> Figures:
+    """Sends a batch again if it was refused as busy or has timed out, and counts the timeouts."""
+    timeouts: list[bytes] = []
+
+    def is_stored(body: bytes) -> bool:
+        answer = nodes[0].call("api", "/v1/assertions:batch", body)[1]
+        if answer.count(b'"id"') == load.batch:
+            return True
+        if b'"status":504' in answer:
+            timeouts.append(body)
+        elif b'"status":503' not in answer:
+            sys.exit(f"claims were refused: {answer[:300]!r}")
+        return False
+
     def write(own: list[bytes]) -> None:
         for body in own:
-            if (answer := nodes[0].post("api", "/v1/assertions:batch", body)).count(b'"id"') != load.batch:
-                sys.exit(f"claims were refused: {answer[:300]!r}")
+            wait("a batch", partial(is_stored, body))
 
-    return seconds_to_write(write, bodies)
+    return {"rate": len(bodies) * load.batch / seconds_to_write(write, bodies), "timeouts": len(timeouts)}
 
 
 def write_postgres(server: Postgres, statements: list[bytes]) -> float:
     return seconds_to_write(lambda own: server.ask(b"".join(own)), statements)
 
 
+def await_readiness(nodes: list[Node]) -> None:
+    """A load that saturates the machine can leave a node behind."""
+    wait("readiness", lambda: all(node.is_ready() for node in nodes), LONGEST_SETTLING, pause=1)
+
+
 def settle_trefoil(nodes: list[Node]) -> float:
+    await_readiness(nodes)
     return settled(lambda: sum(node.cpu_seconds() for node in nodes))
 
 
@@ -165,15 +184,17 @@ def store_postgres(server: Postgres, stored: list[Load]) -> None:
 def store_trefoil(nodes: list[Node], stored: list[Load]) -> None:
     for load in stored:
         for part in load.parts():
-            seconds = write_trefoil(nodes, load, load.bodies(part))
-            print(f"Trefoil has {part.stop} claims, the last at {len(part) / seconds:.0f} a second", file=sys.stderr)
+            await_readiness(nodes)
+            figures = write_trefoil(nodes, load, load.bodies(part))
+            print(f"Trefoil has {part.stop} claims: {figures}", file=sys.stderr)
     settle_trefoil(nodes)
 
 
 def load_trefoil(nodes: list[Node], load: Load) -> Figures:
-    bodies, claims, total = load.bodies(load.numbers), len(load.numbers), load.numbers.stop
+    bodies, total = load.bodies(load.numbers), load.numbers.stop
     before = sum(node.cpu_seconds() for node in nodes)
-    figures = {"rate": claims / write_trefoil(nodes, load, bodies), "cpu": (settle_trefoil(nodes) - before) / claims}
+    figures = write_trefoil(nodes, load, bodies)
+    figures["cpu"] = (settle_trefoil(nodes) - before) / len(load.numbers)
     if any(b"trefoil_assertions_claims %d\n" % total not in node.call("api", "/metrics")[1] for node in nodes):
         sys.exit("a node lacks claims")
     return figures | {"disk": max(node.disk("db/assertions") for node in nodes) / total}
@@ -215,6 +236,7 @@ def compare(nodes: list[Node], server: Postgres, load: Load) -> list[Row]:
         beside("postgres", f"reads by subject per second, {RATE_CLIENTS} clients", medians(reads, "rate"), least=0.7),
         Row("disk for one copy of a claim, bytes", disk, disk["trefoil"] / disk["postgres"], f"<= {MOST_BYTES}",
             disk["trefoil"] <= MOST_BYTES),
+        Row("batches that timed out", {"trefoil": loads["trefoil"][0]["timeouts"]}),
     ]
 
 
