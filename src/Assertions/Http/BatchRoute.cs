@@ -258,7 +258,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
         {
             json.WriteNumber("status", created ? 201 : 200);
             json.WriteString("id", line.Posted!.Id.ToString());
-            if (known is not null && KeyRead.IsReplaced(reader, known))
+            if (known is not null && reader.HasUpdates() && KeyRead.IsReplaced(reader, known))
             {
                 json.WriteBoolean("replaced", true);
             }

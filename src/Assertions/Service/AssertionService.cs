@@ -220,7 +220,7 @@ internal sealed class AssertionService : IDisposable
     }
 
     /// <summary>Keeps the index of contested subjects current. It must have ended before the disposal.</summary>
-    internal Task IndexAsync(CancellationToken stop) => Indexer.RunAsync(() => Arrived, stop);
+    internal Task IndexAsync(CancellationToken stop) => Indexer.RunAsync(() => Arrived, _pump, stop);
 
     /// <summary>Commits pending writes and closes the store.</summary>
     public void Dispose()

@@ -30,20 +30,22 @@ internal sealed class ContestedIndexer(AssertionStore store, TimeProvider time) 
 
     /// <summary>Keeps the index current until it is cancelled.</summary>
     /// <param name="arrived">Gives a task that completes at the next commit.</param>
+    /// <param name="writer">Its commits count as writes, also if they are slow or only repeat what is stored.</param>
     /// <param name="stop">Ends it.</param>
-    public async Task RunAsync(Func<Task> arrived, CancellationToken stop)
+    public async Task RunAsync(Func<Task> arrived, AssertionPump writer, CancellationToken stop)
     {
         while (true)
         {
             await Task.Delay(Quiet, time, stop);
             var next = arrived();
-            var (wanted, seen, seenAt) = (store.LastArrival, store.LastArrival, time.GetTimestamp());
+            var (wanted, seen, seenAt) = (store.LastArrival, writer.Commits, time.GetTimestamp());
             var nowMs = store.Contested.NowMs();
             while (!store.Contested.Reflects(wanted, nowMs))
             {
                 var began = time.GetTimestamp();
                 await StepAsync(stop);
-                (seen, seenAt) = store.LastArrival == seen ? (seen, seenAt) : (store.LastArrival, began);
+                var isWriting = writer.IsCommitting || writer.Commits != seen;
+                (seen, seenAt) = isWriting ? (writer.Commits, began) : (seen, seenAt);
                 if (time.GetElapsedTime(seenAt) < Quiet || store.Ranges.IsCounting)
                 {
                     await Task.Delay(time.GetElapsedTime(began) * PauseFactor, time, stop);

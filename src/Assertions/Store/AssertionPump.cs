@@ -42,6 +42,7 @@ internal sealed class AssertionPump : IDisposable
     private static readonly PostResult Full = new PostResult.Full(), Closed = new PostResult.Closed();
     private readonly AssertionStore _store;
     private readonly GroupCommitWriter<Post> _writer;
+    private volatile bool _isCommitting;
     private ulong _arrivalBefore; // the newest before the current commit
 
     /// <summary>Starts it. Nobody else may stage or commit.</summary>
@@ -73,6 +74,8 @@ internal sealed class AssertionPump : IDisposable
 
     /// <summary>Commits so far, each one sync.</summary>
     public long Commits => _writer.Commits;
+
+    public bool IsCommitting => _isCommitting;
 
     /// <summary>Hands records over, checked and not to be changed any more; completes when all of them are durable and visible.</summary>
     /// <exception cref="IOException">The disk failed: whether they are stored is unknown.</exception>
@@ -115,6 +118,7 @@ internal sealed class AssertionPump : IDisposable
 
     private void Commit(List<Post> group)
     {
+        _isCommitting = true;
         _arrivalBefore = _store.LastArrival;
         var hasRedacted = false;
         foreach (var post in group)
@@ -142,6 +146,7 @@ internal sealed class AssertionPump : IDisposable
 
     private void Notify(bool isIdle)
     {
+        _isCommitting = false;
         if (_store.LastArrival is var last && last != _arrivalBefore)
         {
             Committed?.Invoke(last);

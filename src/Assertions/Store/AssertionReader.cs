@@ -15,6 +15,7 @@ internal sealed partial class AssertionReader : IDisposable
     private readonly RecordLookup _lookup;
     private readonly List<Record> _found = [];
     private OrderedCursor? _acts;
+    private bool? _hasUpdates;
 
     private readonly SubjectRule? _only;
     private readonly CrowdedKeys? _crowded;
@@ -33,6 +34,18 @@ internal sealed partial class AssertionReader : IDisposable
     public ulong Through { get; }
 
     internal IOrderedReader Pairs => _snapshot;
+
+    /// <summary>Whether the store has any update. A seek for one key's costs as much if there is none.</summary>
+    internal bool HasUpdates()
+    {
+        if (_hasUpdates is null)
+        {
+            using var cursor = _snapshot.Scan([StoreKeys.Updates], [StoreKeys.Updates + 1]);
+            _hasUpdates = cursor.MoveNext();
+        }
+
+        return _hasUpdates.Value;
+    }
 
     /// <summary>Whether the reader's lists include a subject.</summary>
     internal bool Covers(ReadOnlySpan<byte> subject) => _only?.Invoke(subject) != false;
