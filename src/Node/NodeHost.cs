@@ -238,6 +238,7 @@ public sealed class NodeHost : IAsyncDisposable
         NodeContext node, Action stopRequested, CancellationToken cancellation)
     {
         node.Status.Disk.Changed += _ => node.Status.FollowDisk();
+        node.Status.Disk.Responds += node.Status.Pauses.Beat;
         node.Status.Disk.Start((FileDisk)node.Disk, node.Config.DataDir, Timing.DiskStall(node.Config), node.Log);
         node.Stops.Push(Shutdown.Step(node.Status.Disk.Dispose));
         node.Stops.Push(Shutdown.Step(node.Status.Room.Start(node.Log)));

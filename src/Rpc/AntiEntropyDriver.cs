@@ -32,9 +32,6 @@ internal sealed class AntiEntropyDriver(TimeProvider time, Action<Exception> fau
     /// <summary>Guards the plan.</summary>
     public Lock Gate { get; init; } = new();
 
-    /// <summary>Replaces the ticks while an update waits, so that a slow commit is not taken for a stall.</summary>
-    public Action<TimeSpan>? WhileBlocked { get; init; }
-
     /// <summary>The plan's time.</summary>
     public TimeSpan Now => time.GetElapsedTime(_began);
 
@@ -62,11 +59,7 @@ internal sealed class AntiEntropyDriver(TimeProvider time, Action<Exception> fau
                 var (changed, now, dueAt) = (_changed.Reset(), Now, TimeSpan.Zero);
                 await GuardAsync(() =>
                 {
-                    using (TickWhileBlocked())
-                    {
-                        update(now);
-                    }
-
+                    update(now);
                     lock (Gate)
                     {
                         BeginSessions(next, now);
@@ -149,9 +142,6 @@ internal sealed class AntiEntropyDriver(TimeProvider time, Action<Exception> fau
             _sessions.Add(GuardAsync(() => DedicatedThreads.Background.RunAsync(() => RunAsync(session, next))));
         }
     }
-
-    private ITimer? TickWhileBlocked() =>
-        WhileBlocked is { } tick ? time.CreateTimer(_ => tick(Now), null, IdleTick, IdleTick) : null;
 
     private async Task RunAsync(Func<Task> first, Func<TimeSpan, Func<Task>?> next)
     {

@@ -46,7 +46,7 @@ internal sealed class RangeSyncer : IAsyncDisposable
         AssertionCluster cluster, RangeTrees trees, SyncSides sides, Prng random, TimeProvider time, Action<SyncPair, SyncReport, TimeSpan> compared, Action<Exception> faulted)
     {
         _repair = new ClaimRepair(cluster.Barriers.Round, random);
-        _driver = new(time, faulted, () => Round.IsUrgent) { Gate = cluster.Barriers.Gate, WhileBlocked = Observe };
+        _driver = new(time, faulted, () => Round.IsUrgent) { Gate = cluster.Barriers.Gate };
         _dropper = new(cluster, _driver);
         (_trees, _sizing) = (trees, new RangeSizing(cluster.Map.Self));
         (_cluster, _sides, _compared) = (cluster, sides, compared);
@@ -86,21 +86,17 @@ internal sealed class RangeSyncer : IAsyncDisposable
         await Task.WhenAll(_counting, _resizing, _dropper.Running);
     }
 
-    private void Observe(TimeSpan now)
+    private void Update(TimeSpan now)
     {
+        _cluster.Barriers.Wake();
         lock (_driver.Gate)
         {
-            if (Round.Observe(_cluster.TakeLack(), now))
+            if (Round.Observe(_cluster.TakeLack(), now, Now - _cluster.Host.AwakeFor))
             {
                 _cluster.AnswersAlone = false;
             }
         }
-    }
 
-    private void Update(TimeSpan now)
-    {
-        _cluster.Barriers.Wake();
-        Observe(now);
         var map = _cluster.Map;
         if (_dropper.MustEndBefore(map))
         {

@@ -21,6 +21,9 @@ internal interface IClaimHost
     /// <summary>Whether the disk is hung, in which case reading the clock would block.</summary>
     bool DiskHangs { get; }
 
+    /// <summary>How long the process has run without a pause.</summary>
+    TimeSpan AwakeFor { get; }
+
     /// <summary>Why writes are refused until a peer has confirmed the clock; null if they are not.</summary>
     string? ClockDoubt { get; }
 

@@ -21,6 +21,8 @@ internal sealed class ClaimHost(NodeContext context) : IClaimHost
 
     public bool DiskHangs => context.Status.Disk.Stall is not null;
 
+    public TimeSpan AwakeFor => context.Status.Pauses.AwakeFor;
+
     public string? ClockDoubt => context.Status.Clock.WriteRefusal(RangeKind.Assertions);
 
     public long SourceThroughMs => context.Role.Current.Applied.ClaimsMs;

@@ -26,6 +26,8 @@ internal sealed class NodeStatus(
 
     public DiskWatch Disk { get; } = new();
 
+    public PauseWatch Pauses { get; } = new(TimeProvider.System);
+
     public RoomWatch Room { get; } = new(cluster, config, time);
 
     /// <summary>Admission control for claim and point requests.</summary>

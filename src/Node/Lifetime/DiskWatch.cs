@@ -16,6 +16,9 @@ internal sealed class DiskWatch : IDisposable
     /// <summary>Raised on the watch's thread: true when the disk starts to hang, false when it recovers.</summary>
     public event Action<bool>? Changed;
 
+    /// <summary>Raised on the watch's thread several times a second, unless the disk hangs.</summary>
+    public event Action? Responds;
+
     /// <summary>A clause that names the hanging file; null while the disk responds.</summary>
     public string? Stall => _stall;
 
@@ -29,6 +32,11 @@ internal sealed class DiskWatch : IDisposable
             while (!_stopped.Wait(Interval))
             {
                 var path = disk.Pending.Advance(Interval, limit);
+                if (path is null)
+                {
+                    Responds?.Invoke();
+                }
+
                 if (path is null == _stall is null)
                 {
                     continue;

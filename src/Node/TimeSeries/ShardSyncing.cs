@@ -72,6 +72,7 @@ internal sealed class ShardSyncing(
                 map, clock.Read, answers.AnswerAsync, AskAsync, ActAsync, Tell, () => service.Store.Rules)
             {
                 TakeLack = service.Pump.Room.TakeLack,
+                AwakeFor = () => node.Status.Pauses.AwakeFor,
                 IsUp = IsUp,
                 Barriers = service.Barriers,
                 PullSchema = PullSchemaAsync,

@@ -16,6 +16,9 @@ internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Func
     /// </summary>
     public static readonly TimeSpan Exclusive = TimeSpan.FromSeconds(10);
 
+    /// <summary>After a longer stall, peers may have taken this node for dead and written without it.</summary>
+    public static readonly TimeSpan LongestStall = TimeSpan.FromSeconds(2);
+
     /// <summary>A large copy does not keep other jobs waiting, and repair does not take the whole machine.</summary>
     private const int MostJobs = 2;
 
@@ -24,9 +27,6 @@ internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Func
 
     /// <summary>Replaces <see cref="Exclusive"/> before a job's first step, while this node lacks a copy.</summary>
     private static readonly TimeSpan FirstStep = TimeSpan.FromSeconds(1);
-
-    /// <summary>After a longer stall, peers may have taken this node for dead and written without it.</summary>
-    private static readonly TimeSpan LongestStall = TimeSpan.FromSeconds(2);
 
     private readonly SyncPlan _plan = new(random);
     private readonly List<RepairJob> _running = [];
@@ -85,11 +85,13 @@ internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Func
     /// <summary>
     /// Notices an absence: the start, a stall, or a disk too full for writes. Call it every second or more often.
     /// </summary>
+    /// <remarks>A late call is no stall if the process is known to have run since <paramref name="awakeSince"/>.</remarks>
     /// <returns>Whether this node must catch up anew.</returns>
-    public bool Observe(bool lacksRoom, TimeSpan now)
+    public bool Observe(bool lacksRoom, TimeSpan now, TimeSpan? awakeSince = null)
     {
-        var wasAbsent = !(now - _observedAt <= LongestStall) || lacksRoom != _lacksRoom;
-        _observedAt = _observedAt > now ? _observedAt : now;
+        var wasAwake = now - _observedAt <= LongestStall || awakeSince <= _observedAt;
+        var wasAbsent = !wasAwake || lacksRoom != _lacksRoom;
+        _observedAt = now;
         _lacksRoom = lacksRoom;
         if (wasAbsent)
         {

@@ -29,6 +29,9 @@ internal sealed record SyncSurroundings(
     /// <inheritdoc cref="Storage.Files.CopyGate.TakeLack"/>
     public required Func<bool> TakeLack { get; init; }
 
+    /// <summary>How long the process has run without a pause.</summary>
+    public required Func<TimeSpan> AwakeFor { get; init; }
+
     /// <summary>The failure detector's verdict on a peer.</summary>
     public required Func<NodeId, bool> IsUp { get; init; }
 
@@ -66,11 +69,7 @@ internal sealed class ShardSyncer : IAsyncDisposable
         _surroundings = surroundings;
         _comparisons = new(random, surroundings.Barriers.Round, surroundings.IsUp);
         _progress = Round.Refill.Progress();
-        _driver = new(time, faulted, () => Round.IsUrgent)
-        {
-            Gate = surroundings.Barriers.Gate,
-            WhileBlocked = Observe,
-        };
+        _driver = new(time, faulted, () => Round.IsUrgent) { Gate = surroundings.Barriers.Gate };
         surroundings.Barriers.RepairNeeded = _driver.Wake;
         _driver.Start(Update, Next, Round.NextUrgent, after);
     }
@@ -111,14 +110,6 @@ internal sealed class ShardSyncer : IAsyncDisposable
     /// <summary>Ends comparisons where they are: the next begins with what still differs.</summary>
     public ValueTask DisposeAsync() => _driver.DisposeAsync();
 
-    private void Observe(TimeSpan now)
-    {
-        lock (_driver.Gate)
-        {
-            Round.Observe(_surroundings.TakeLack(), now);
-        }
-    }
-
     private void Update(TimeSpan now)
     {
         // Reading the clock may wait for the disk, and reads and writes need the gate.
@@ -127,7 +118,7 @@ internal sealed class ShardSyncer : IAsyncDisposable
         lock (_driver.Gate)
         {
             _clock = (clock, Now);
-            Observe(now);
+            Round.Observe(_surroundings.TakeLack(), now, Now - _surroundings.AwakeFor());
             if (_surroundings.Rules() is var rules && rules != _rules)
             {
                 _rules = rules;

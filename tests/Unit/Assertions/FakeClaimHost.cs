@@ -22,6 +22,8 @@ internal sealed class FakeClaimHost(Func<int>? level = null, string? closed = nu
 
     public bool DiskHangs => false;
 
+    public TimeSpan AwakeFor => TimeSpan.Zero;
+
     public string? ClockDoubt => null;
 
     public long SourceThroughMs => 0;

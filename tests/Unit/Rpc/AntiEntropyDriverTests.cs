@@ -26,28 +26,6 @@ public sealed class AntiEntropyDriverTests
     }
 
     [Fact]
-    public async Task An_update_that_waits_for_a_slow_commit_leaves_no_gap_between_ticks()
-    {
-        var (clock, ticks) = (new FakeClock(), new List<double>());
-        await using var driver = new AntiEntropyDriver(clock, fault => throw fault, () => false)
-        {
-            WhileBlocked = now => ticks.Add(now.TotalMilliseconds),
-        };
-        var updated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        driver.Start(Update, _ => null, urgent: null);
-
-        await updated.Task;
-        Assert.Equal([500, 1000, 1500, 2000, 2500], ticks);
-
-        void Update(TimeSpan now)
-        {
-            clock.Advance(now == TimeSpan.Zero ? Ms(2700) : TimeSpan.Zero);
-            updated.TrySetResult();
-        }
-    }
-
-    [Fact]
     public async Task A_change_or_an_urgent_comparison_gets_the_next_tick()
     {
         await using var driver = Start(now => now < Ms(750) ? Ms(750) : TimeSpan.MaxValue);

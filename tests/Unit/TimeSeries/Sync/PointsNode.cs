@@ -111,6 +111,7 @@ internal sealed class PointsNode : IAsyncDisposable
             (_, _) => { }, () => Service.Store.Rules)
         {
             TakeLack = () => false,
+            AwakeFor = () => TimeSpan.Zero,
             IsUp = _ => true,
             Barriers = _barriers,
             PullSchema = (_, _) => Task.CompletedTask,
