@@ -250,7 +250,8 @@ def measure(options: Namespace) -> Iterator[tuple[str, list[Row]]]:
         with cluster(options.program) as nodes:
             store_trefoil(nodes, stored)
             for load in timed:
-                yield f"{len(load.numbers)} {KINDS[load.kind]}, after {load.numbers.start}", compare(nodes, server, load)
+                title = f"{len(load.numbers)} {KINDS[load.kind]}, after {load.numbers.start}"
+                yield title, compare(nodes, server, load)
             if options.paths:
                 last = timed[-1]
                 yield "one client", claims_paths.measure(options.program, nodes, server, last.subjects, last.kind)

@@ -88,7 +88,7 @@ internal sealed class BatchRoute(AssertionService service, AssertionCluster clus
             : StoreAsync(exchange, level, body, count));
     }
 
-    /// <summary>As how many writes a batch counts. Only a member's name has these bytes, as texts escape quotes.</summary>
+    /// <summary>The number of writes that a batch counts as. Texts escape quotes, so only members match.</summary>
     internal static int WeightOf(ReadOnlySpan<byte> body) => 1 + (body.Count("\"signature\":"u8) / SignaturesPerWrite);
 
     private async Task StoreAsync(Exchange exchange, AckLevel level, ReadOnlyMemory<byte> body, int count)

@@ -5,7 +5,7 @@ namespace Trefoil.Assertions.Service;
 /// <summary>Drives a <see cref="ContestedIndex"/>: at full speed for a query that waits, else beside writes.</summary>
 internal sealed class ContestedIndexer(AssertionStore store, TimeProvider time) : IDisposable
 {
-    /// <summary>While writes arrive or ranges are counted, a step is followed by a pause this many times as long.</summary>
+    /// <summary>During writes or a count of ranges, a step is followed by a pause this many times as long.</summary>
     private const int PauseFactor = 50;
 
     /// <summary>How long writes accumulate before a pass, and how long after the last one it stays slow.</summary>

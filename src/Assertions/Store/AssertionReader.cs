@@ -35,7 +35,7 @@ internal sealed partial class AssertionReader : IDisposable
 
     internal IOrderedReader Pairs => _snapshot;
 
-    /// <summary>Whether the store has any update. A seek for one key's costs as much if there is none.</summary>
+    /// <summary>Whether the store has any update. If not, a batch can spare a seek for each of its claims.</summary>
     internal bool HasUpdates()
     {
         if (_hasUpdates is null)

@@ -221,7 +221,7 @@ internal sealed class ContestedIndex(IOrderedStore store)
         }
     }
 
-    /// <summary>Ranks the next keys. It notes its place by an id, because a name there would outlive an erasure.</summary>
+    /// <summary>Ranks the next keys. It notes its place by an id, because a name would outlive an erasure.</summary>
     private ClaimKey? Scan(ClaimKey? after, ulong from, ulong through)
     {
         using var reader = new AssertionReader(store);

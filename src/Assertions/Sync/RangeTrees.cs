@@ -136,7 +136,8 @@ internal sealed class RangeTrees
     internal static RangeTree? Find(MetaRange map, Dictionary<ulong, RangeTree> trees, ReadOnlySpan<byte> subject)
     {
         var id = subject.IsEmpty ? Bodiless.Id : map.Find(subject)?.Id;
-        return id is { } known && trees.TryGetValue(known, out var tree) && tree.State != TreeState.Waiting ? tree : null;
+        var tree = id is { } known ? trees.GetValueOrDefault(known) : null;
+        return tree is { State: not TreeState.Waiting } ? tree : null;
     }
 
     /// <summary>Takes the saved trees, if they are of the store as it is. Call it before anything else.</summary>

@@ -11,7 +11,7 @@ namespace Trefoil.Assertions.Sync;
 /// A checkpoint has all trees at one LSN, and each later batch adds a journal entry with its changes. They count only if
 /// the entries lead from the checkpoint to the store's LSN, so a batch without one voids them. Keys are t, a byte, and
 /// a number as u32. Each checkpoint numbers from 0 again and overwrites older keys. After a split, the trees of the
-/// former map go on counting and being saved until the new ones are complete, so a start walks only over what was split.
+/// former map go on counting and being saved until the new ones are complete. A start then recounts only those.
 /// <code>
 /// t 0 0   → LSN, the map of ranges
 /// t 1 n   → the n-th tree: that of the bodiless records, then those of the map's ranges

@@ -2,7 +2,7 @@ using Trefoil.Replication.Repair;
 
 namespace Trefoil.Node.Lifetime;
 
-/// <summary>Tells a paused process from a busy one, by the beats of a thread that no load holds up. Thread-safe.</summary>
+/// <summary>Tells a paused process from a busy one, by the beats of a thread outside the pool. Thread-safe.</summary>
 internal sealed class PauseWatch(TimeProvider time)
 {
     private readonly Lock _gate = new();

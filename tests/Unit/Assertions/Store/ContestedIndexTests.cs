@@ -52,7 +52,7 @@ public sealed class ContestedIndexTests
         }
     }
 
-    /// <summary>A step reads 1000 of these keys. Its last key is found again by a claim, unless that is erased.</summary>
+    /// <summary>A step reads 1000 of these keys. Its place is a claim, which an erasure can remove.</summary>
     [Theory]
     [InlineData(false, 3)]
     [InlineData(true, 6)]

@@ -51,7 +51,8 @@ internal sealed class ReplicaStorm : IDisposable
                     break;
                 case < 16 when one != other:
                     var set = _random.Chance(0.2) ? RangeTrees.Bodiless : SetOf(_members[one].Map);
-                    _sessions.Add((one, other, new(set) { CopiesInBulk = true, AsksBySums = true, Settles = one < other }));
+                    _sessions.Add(
+                        (one, other, new(set) { CopiesInBulk = true, AsksBySums = true, Settles = one < other }));
                     break;
                 case < 32 when _sessions.Count > 0:
                     Step(_random.Below(_sessions.Count), questions: 1 + _random.Below(8));
