@@ -85,7 +85,7 @@ internal sealed class RepairRound(RepairRules rules, BarrierRound barriers, Func
     /// <summary>
     /// Notices an absence: the start, a stall, or a disk too full for writes. Call it every second or more often.
     /// </summary>
-    /// <remarks>A late call is no stall if the process has run throughout, since <paramref name="awakeSince"/>.</remarks>
+    /// <remarks>A late call is no stall if the process has been running since <paramref name="awakeSince"/>.</remarks>
     /// <returns>Whether this node must catch up anew.</returns>
     public bool Observe(bool lacksRoom, TimeSpan now, TimeSpan? awakeSince = null)
     {
