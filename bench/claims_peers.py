@@ -26,7 +26,7 @@ from pathlib import Path
 
 import claims_paths
 from claims_clients import Fields, encoder
-from kv import positive, without_paths
+from kv import without_paths
 from kv_report import Row, Runs, interleaved, medians, show
 from postgres import Postgres, three_copies
 from sizing import BATCH, LAUNCHED, Figures, Node, cluster, wait
@@ -258,8 +258,8 @@ def measure(options: Namespace) -> Iterator[tuple[str, list[Row]]]:
 
 
 def whole_batches(text: str) -> int:
-    if positive(text) % BATCH:
-        raise ArgumentTypeError(f"{text} is not a multiple of {BATCH}")
+    if not text.isdecimal() or int(text) == 0 or int(text) % BATCH:
+        raise ArgumentTypeError(f"{text!r} is not a positive multiple of {BATCH}")
     return int(text)
 
 
