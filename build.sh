@@ -39,6 +39,7 @@ usage: ./build.sh COMMAND
   pack                  the .NET tool and the libraries as NuGet packages, in artifacts/packages
   pack-clients          the TypeScript and Python clients for claims, in artifacts/clients
   dist [PLATFORM]...    self-contained archives in artifacts/dist (linux-x64, linux-arm64, osx-arm64, win-x64)
+  dist native           only this machine's
   check-install         runs the packed tool and a clone of HEAD outside the checkout, without root; part of 'soak'
   help                  this text
 

@@ -35,6 +35,7 @@ publish() {
 dist() {
     local platform name
     if (($# == 0)); then set -- "${platforms[@]}"; fi
+    if [[ $* == native ]]; then set -- "$(host_platform)"; fi
     for platform in "$@"; do
         if [[ " ${platforms[*]} " != *" $platform "* ]]; then
             usage_error "no platform $platform; there are: ${platforms[*]}"
@@ -42,12 +43,14 @@ dist() {
             usage_error "the archive for $platform needs the program zip."
         fi
     done
+    # A second run waits for the first, and then finds the compiler's output fresh.
+    if command -v flock >/dev/null; then mkdir -p artifacts && exec 8>artifacts/dist.lock && flock 8; fi
     build/ui.sh --if-changed
     for platform in "$@"; do
         name=$(archive_name "$platform")
         say "building artifacts/dist/$name ..."
         rm -rf "artifacts/dist/$name"{,.zip,.tar.gz}
-        publish "$platform" "artifacts/dist/$name"
+        publish "$platform" "artifacts/dist/$name" 8>&-
         cp LICENSE build/THIRD-PARTY-NOTICES.txt "artifacts/dist/$name"
         case $platform in
             win-*) (cd artifacts/dist && zip -qr "$name.zip" "$name") ;;

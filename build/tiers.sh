@@ -7,7 +7,7 @@ archive_build=
 # of the last release and of ./trefoil, which do not.
 begin_archive() {
     if [[ -n ${TREFOIL_PROGRAM:-} || -n $archive_build ]]; then return; fi
-    timed "build of the native archive" nice -n 10 ./build.sh dist "$(host_platform)" &
+    timed "build of the native archive" nice -n 10 ./build.sh dist native &
     archive_build=$!
 }
 

@@ -155,8 +155,11 @@ build_last_release() {
     mkdir -p "$folder"
     git archive "$commit" -- . ':!ui' | tar -x -C "$folder"
     cp global.json "$folder" # It may name an older SDK and runtime than the installed ones.
-    RollForward=Major SourceRevisionId=$commit \
-        timed "build of release $version" nice -n 19 "$folder/trefoil" --version </dev/null >&2
+    # Its launcher would also compile it ahead of time, which takes longer than the few tests gain.
+    RollForward=Major SourceRevisionId=$commit DOTNET_TieredPGO=0 timed "build of release $version" \
+        nice -n 19 dotnet publish "$folder/src/Cli" --configuration Release --verbosity quiet --nologo \
+        --output "$folder/artifacts/launcher/current" -p:RunAnalyzers=false -p:GenerateDocumentationFile=false \
+        -p:EnforceCodeStyleInBuild=false </dev/null >&2
 }
 
 need_interop_tools() {

@@ -1,3 +1,4 @@
+using Trefoil.Unit.TimeSeries.Store;
 using Xunit;
 
 namespace Trefoil.Unit.TimeSeries.Http;
@@ -36,23 +37,16 @@ public sealed class CatalogMemoryTests
     {
         await using var served = await StartAsync();
         var memory = served.Service.Store.Memory;
-        var busy = new TaskCompletionSource();
-        var held = served.Service.Pump.RunAsync(_ => Block(busy.Task));
+        using var held = await HeldPump.BeginAsync(served.Service.Pump);
 
         var writes = Enumerable.Range(0, 8).Select(turn => served.WriteAsync(Lines(pattern, 400 * turn, 400))).ToList();
         await Testing.Eventually.True("some wait", () => served.Service.Pump.WaitingBytes > 0, TimeSpan.FromSeconds(20));
-        busy.SetResult();
-        await Task.WhenAll([held, .. writes]);
+        held.Dispose();
+        await Task.WhenAll(writes);
 
         Assert.InRange(memory.Used, Limit / 4, Limit);
         await Testing.Eventually.True(
             "all reservations are returned", () => memory.Free == Limit - memory.Used, TimeSpan.FromSeconds(20));
-
-        static object Block(Task until)
-        {
-            until.Wait(TestContext.Current.CancellationToken);
-            return until;
-        }
     }
 
     private static string Lines(string pattern, int first, int count) =>

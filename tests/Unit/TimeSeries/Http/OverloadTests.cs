@@ -32,29 +32,20 @@ public sealed class OverloadTests
             failure => throw failure, OneNode.Links(TimeProvider.System));
         var route = new WriteRoute(
             service, OneNode.Coordinator(service, () => SeriesWorld.At(1)), new ApiMetrics(), new PortLimits());
-        var busy = new TaskCompletionSource();
-        var held = service.Pump.RunAsync(_ => Block(busy.Task));
-        try
-        {
-            var text = $"begun s=\"{new string('x', WriteAdmission.MinBytes / WriteAdmission.MinWrites)}\" 1";
-            var begun = Enumerable.Range(0, WriteAdmission.MinWrites).Select(_ => WriteAsync(Body(text))).ToList();
-            var waiting = WriteAsync(Body("waiting v=1 1"));
-            clock.Advance(WriteAdmission.OverloadWait);
+        using var held = await HeldPump.BeginAsync(service.Pump);
+        var text = $"begun s=\"{new string('x', WriteAdmission.MinBytes / WriteAdmission.MinWrites)}\" 1";
+        var begun = Enumerable.Range(0, WriteAdmission.MinWrites).Select(_ => WriteAsync(Body(text))).ToList();
+        var waiting = WriteAsync(Body("waiting v=1 1"));
+        clock.Advance(WriteAdmission.OverloadWait);
 
-            var late = Body("late v=1 1");
-            Assert.Equal(new Refusal(503, WriteAdmission.Overloaded), await WriteAsync(late));
-            Assert.Equal(0, late.Position);
-            clock.Advance(WriteAdmission.LongestWait);
-            Assert.Equal(new Refusal(503, WriteAdmission.Overloaded), await waiting);
+        var late = Body("late v=1 1");
+        Assert.Equal(new Refusal(503, WriteAdmission.Overloaded), await WriteAsync(late));
+        Assert.Equal(0, late.Position);
+        clock.Advance(WriteAdmission.LongestWait);
+        Assert.Equal(new Refusal(503, WriteAdmission.Overloaded), await waiting);
 
-            busy.SetResult();
-            Assert.All(await Task.WhenAll(begun), Assert.Null);
-        }
-        finally
-        {
-            busy.TrySetResult();
-            await held;
-        }
+        held.Dispose();
+        Assert.All(await Task.WhenAll(begun), Assert.Null);
 
         Assert.Null(await WriteAsync(Body("retried v=1 1")));
         using var reader = world.Store.Read();
@@ -73,23 +64,15 @@ public sealed class OverloadTests
         var service = cluster.Service(0);
         var route = new WriteRoute(service, cluster.Coordinator(0), new ApiMetrics(), new PortLimits());
         await cluster.WriteAsync(0, Consistency.All, "m v=1 1");
-        var busy = new TaskCompletionSource();
-        var held = service.Pump.RunAsync(_ => Block(busy.Task));
+        using var held = await HeldPump.BeginAsync(service.Pump);
         var padding = new string('x', WriteAdmission.MinBytes / WriteAdmission.MinWrites);
-        try
+        for (var i = 0; i < WriteAdmission.MinWrites; i++)
         {
-            for (var i = 0; i < WriteAdmission.MinWrites; i++)
-            {
-                Assert.Null(await WriteAsync($"m v=2 {i}\n#{padding}"));
-            }
+            Assert.Null(await WriteAsync($"m v=2 {i}\n#{padding}"));
+        }
 
-            Assert.Equal(new Refusal(503, WriteAdmission.Overloaded), await WriteAsync("m v=3 9"));
-        }
-        finally
-        {
-            busy.SetResult();
-            await held;
-        }
+        Assert.Equal(new Refusal(503, WriteAdmission.Overloaded), await WriteAsync("m v=3 9"));
+        held.Dispose();
 
         Assert.Null(await WriteAsync("m v=3 9"));
 
@@ -104,25 +87,16 @@ public sealed class OverloadTests
         await using var cluster = await PointCluster.StartAsync(nodes: 3, copies: 3);
         await cluster.WriteAsync(0, Consistency.All, "m v=1 1");
         using var world = new SeriesWorld();
-        var busy = new TaskCompletionSource();
-        var held = cluster.Service(0).Pump.RunAsync(_ => Block(busy.Task));
+        using var held = await HeldPump.BeginAsync(cluster.Service(0).Pump);
         var (batch, writes) = (world.Batch("m v=1 1"), new List<PendingWrite>());
-        try
+        for (var round = 0; round < 20; round++)
         {
-            for (var round = 0; round < 20; round++)
-            {
-                writes.AddRange(Enumerable.Range(0, 500).Select(_ => cluster.Coordinator(0).Write(
-                    SeriesWorld.Database, "", batch, null, TimeSpan.FromSeconds(20))));
-                Assert.All(await Task.WhenAll(writes.Select(write => write.Done)), IsStored);
-            }
+            writes.AddRange(Enumerable.Range(0, 500).Select(_ => cluster.Coordinator(0).Write(
+                SeriesWorld.Database, "", batch, null, TimeSpan.FromSeconds(20))));
+            Assert.All(await Task.WhenAll(writes.Select(write => write.Done)), IsStored);
+        }
 
-            Assert.InRange(writes.Count(write => !write.StoredHere.IsCompleted), 1000, 9000);
-        }
-        finally
-        {
-            busy.SetResult();
-            await held;
-        }
+        Assert.InRange(writes.Count(write => !write.StoredHere.IsCompleted), 1000, 9000);
 
         static void IsStored(WriteResult result) => Assert.IsType<WriteResult.Stored>(result);
     }
@@ -136,14 +110,12 @@ public sealed class OverloadTests
             failure => throw failure, OneNode.Links(TimeProvider.System));
         var write = PointMessages.Write(SeriesWorld.Database, "", 1, world.Batch("m v=1 1"));
         var writes = Enumerable.Repeat(write, new HintLimits().BatchBytes / write.CalculateSize()).ToList();
-        var busy = new TaskCompletionSource();
-        var held = service.Pump.RunAsync(_ => Block(busy.Task));
+        using var held = await HeldPump.BeginAsync(service.Pump);
 
         var delivered = new PointCalls(service, _ => { }).StoreAsync(
             new() { Placement = PlacementCodec.Describe(null), Writes = { writes } }, CancellationToken.None);
         var redirected = PointHintRoutes.StoreHereAsync(service.Pump, [.. writes.Select(each => each.ToByteArray())]);
-        busy.SetResult();
-        await held;
+        held.Dispose();
 
         Assert.Equal(writes.Count, (await delivered).Message!.Outcomes.Count(each => each.Status == PointStatus.Stored));
         Assert.True(await redirected);
@@ -158,22 +130,14 @@ public sealed class OverloadTests
             world.Store, new FakePointHost(), () => SeriesWorld.At(1), clock, new QueryLimits(),
             failure => throw failure, OneNode.Links(TimeProvider.System));
         using var route = new QueryRoute(service, maxAtOnce: 1, CancellationToken.None);
-        var busy = new TaskCompletionSource();
-        var held = service.Pump.RunAsync(_ => Block(busy.Task));
+        using var held = await HeldPump.BeginAsync(service.Pump);
         var running = AskAsync("CREATE DATABASE first");
-        try
-        {
-            var waiting = AskAsync("CREATE DATABASE second");
-            clock.Advance(QueryRoute.LongestWait);
-            Assert.Equal(
-                QueryRoute.Overloaded,
-                await waiting.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
-        }
-        finally
-        {
-            busy.SetResult();
-            await held;
-        }
+        var waiting = AskAsync("CREATE DATABASE second");
+        clock.Advance(QueryRoute.LongestWait);
+        Assert.Equal(
+            QueryRoute.Overloaded,
+            await waiting.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
+        held.Dispose();
 
         Assert.Null(await running);
         Assert.Null(await AskAsync("CREATE DATABASE third"));
@@ -189,10 +153,4 @@ public sealed class OverloadTests
     }
 
     private static MemoryStream Body(string text) => new(Encoding.ASCII.GetBytes(text));
-
-    private static Task Block(Task until)
-    {
-        until.Wait();
-        return until;
-    }
 }
