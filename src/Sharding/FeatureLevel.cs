@@ -87,6 +87,9 @@ internal static class FeatureLevel
     /// <summary>Repair asks for claims by the sum of their digests.</summary>
     public const int FetchedSums = 6;
 
+    /// <summary>A backup's keys and points are merged into a cluster that serves.</summary>
+    public const int Merges = 6;
+
     /// <summary>The highest level that this build supports.</summary>
     public const int Newest = 6;
 

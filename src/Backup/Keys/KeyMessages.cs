@@ -23,6 +23,7 @@ internal static class KeyMessages
         this IClusterLink link, NodeRecord node, string call, ByteWriter request, CancellationToken cancellation)
     {
         var path = call is KeyCallNames.Import or KeyCallNames.Stage or KeyCallNames.Apply or KeyCallNames.Checkpoint
+            or KeyCallNames.Merge
             ? "/v1/restore/"
             : "/v1/backup/";
         path += KeyCallNames.At(call, node.IsHosted ? node.Id : NodeId.None);
@@ -77,6 +78,12 @@ internal static class KeyMessages
     public static bool HasSlots(this Topology topology, NodeRecord primary) =>
         topology.SlotCountOf(primary.Id) > 0 || topology.Marks.Any(mark => mark.Holder == primary.Id)
         || topology.Migrations.Any(move => move.State == MigrationState.Running && move.Target == primary.ShardId);
+
+    public static BackupFailure Unowned(int slot) =>
+        new($"Slot {slot} has no owner. Assign all slots, as 'redis-cli --cluster fix' does, and restore again.")
+        {
+            IsTransient = true,
+        };
 
     public static void RequireAnswer(bool isWellFormed)
     {

@@ -93,8 +93,8 @@ internal sealed class RestorePlan(IRestoreSource source) : IDisposable
         }
     }
 
-    private ShardHistory ShardOf(NodeId id) =>
-        _shards.TryGetValue(id, out var shard) ? shard : _shards[id] = new ShardHistory(_shards.Count);
+    private ShardHistory ShardOf(NodeId id) => _shards.TryGetValue(id, out var shard) ? shard
+        : _shards[id] = new ShardHistory(_shards.Count) { EndsBeforeActs = source.EndsBeforeActs };
 
     private PlannedPart Take(Dictionary<string, SnapshotPart> stored, SlotRange tables)
     {

@@ -1,3 +1,4 @@
+using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Engine.Backup;
 using Trefoil.KeyValue.Engine.Effects;
 using Trefoil.Primitives;
@@ -44,6 +45,9 @@ internal sealed class ShardHistory(int number)
 
     public int Number => number;
 
+    /// <inheritdoc cref="IRestoreSource.EndsBeforeActs"/>
+    public bool EndsBeforeActs { get; init; }
+
     /// <summary>The last record that the backup of a standalone cluster has.</summary>
     public LogPosition BackupEnd => Slots.Select(slot => slot.Run?.Section).OfType<SlotSection>()
         .Select(section => new LogPosition(section.Epoch, section.Positions[^1])).Aggregate(_backupEnd, LogPosition.Later);
@@ -80,6 +84,8 @@ internal sealed class ShardHistory(int number)
         while (reader.Next())
         {
             _isPast |= reader.TimeMs > untilMs;
+            _isPast |= EndsBeforeActs && reader.TimeMs == untilMs && reader.Kind == ChangeEntry.Record
+                && KeyActs.Clears(reader.Bytes);
             switch (reader.Kind)
             {
                 case ChangeEntry.Record when !_isPast:

@@ -80,9 +80,7 @@ internal sealed class SlotSender(IClusterLink link, long horizonMs, Action<long>
     private async Task<int> SendAsync(Topology topology, int first)
     {
         var (slot, start, _, beginsSlot) = _records[first];
-        var owner = OwnerOf(topology, slot) ?? throw new BackupFailure(
-            $"Slot {slot} has no owner. Assign all slots, as 'redis-cli --cluster fix' does, and restore again.")
-        { IsTransient = true };
+        var owner = OwnerOf(topology, slot) ?? throw KeyMessages.Unowned(slot);
         var end = first + 1;
         while (end < _records.Count && OwnerOf(topology, _records[end].Slot)?.Id == owner.Id
             && StartOf(end + 1) - start <= MaxRequestBytes)

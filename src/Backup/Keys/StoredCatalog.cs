@@ -12,6 +12,8 @@ internal sealed class StoredCatalog
     private readonly List<(byte[] Key, byte[] Value)> _entries = [];
     private DatabaseLayout _layout;
 
+    public DatabaseLayout Layout => _layout;
+
     public static async Task<StoredCatalog> ReadAsync(
         IRestoreSource source, RestorePlan plan, CancellationToken cancellation)
     {

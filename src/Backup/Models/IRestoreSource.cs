@@ -9,6 +9,10 @@ internal interface IRestoreSource
     /// <summary>The Unix time to restore to, not before the backup's end; null for the backup alone.</summary>
     long? UntilMs { get; }
 
+    /// <summary>A flush or a change of the schema in the last millisecond is left out, so that the time of a mistake
+    /// gives all writes before it.</summary>
+    bool EndsBeforeActs => false;
+
     /// <summary>The digest leaves out what expires before this Unix time.</summary>
     long HorizonMs { get; }
 
@@ -22,6 +26,9 @@ internal interface IRestoreSource
     /// skips those that are later, and those that the backup already has. Empty for the backup alone.
     /// </summary>
     IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChangesAsync(CancellationToken cancellation);
+
+    /// <summary>For the progress display: about how many items will be read.</summary>
+    void Expect(long items);
 
     /// <summary>For the progress display: so many more items are in the cluster.</summary>
     void Restored(long items);

@@ -31,6 +31,9 @@ internal interface IPartWriter : IAsyncDisposable
     /// <summary>Copies a record that holds so many items. Waits for the rate limit and for uploads.</summary>
     ValueTask AddAsync(ReadOnlyMemory<byte> record, long items, CancellationToken cancellation);
 
+    /// <summary>Begins a new chunk, so that a merge can read what follows without what came before.</summary>
+    Task CutAsync(CancellationToken cancellation) => Task.CompletedTask;
+
     /// <summary>Ends the part. The note, a few KiB at most, goes into the manifest.</summary>
     Task CompleteAsync(ReadOnlyMemory<byte> note, CancellationToken cancellation);
 }

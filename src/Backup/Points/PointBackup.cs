@@ -1,3 +1,4 @@
+using System.Numerics;
 using Trefoil.Backup.Models;
 using Trefoil.TimeSeries.Export;
 using Trefoil.TimeSeries.Schema;
@@ -15,6 +16,12 @@ namespace Trefoil.Backup.Points;
 internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModelBackup, ILoggedModel
 {
     private const int FieldsPerCall = 1000;
+
+    /// <summary>A chunk with so many values ends with its measurement, so that a merge reads little else.</summary>
+    private const long LeastCutValues = 1 << 15;
+
+    /// <summary>A larger store has larger chunks, because each is an object and an entry of the manifest.</summary>
+    private const long MostCuts = 1 << 15;
 
     private readonly PointNodes _nodes = new(link, time);
     private List<SchemaRecord.KeepQuery> _restoredQueries = [];
@@ -49,23 +56,9 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
         var (beganNs, before) = (NowNs, (await _nodes.SchemaAsync(cancellation)).Queries.ToList());
         var scan = await PointScan.BeginAsync(_nodes, NowNs, cancellation);
         await scan.FetchSumsAsync(cancellation);
+        var leastValues = (long)BitOperations.RoundUpToPowerOf2((ulong)Math.Max(LeastCutValues, scan.Values / MostCuts));
         await scan.ReadAsync(
-            async (number, pages, ended) =>
-            {
-                await using var part = snapshot.Begin(scan.Layout.NameOf(number));
-                var (read, sum) = (new SeriesRecord(), default(DigestSum));
-                await foreach (var page in pages)
-                {
-                    foreach (var (record, points) in page.Records)
-                    {
-                        sum.Add(read.TryRead(record) ? read.Sum() : throw Unreadable("A node's answer"));
-                        part.Describe(read.Name.Database, read.Name.Measurement);
-                        await part.AddAsync(record, points, ended);
-                    }
-                }
-
-                await part.CompleteAsync(NoteOf(sum), ended);
-            },
+            (number, pages, ended) => ExportAsync(snapshot.Begin(scan.Layout.NameOf(number)), pages, leastValues, ended),
             (number, sum) => snapshot.TryReuse(scan.Layout.NameOf(number), NoteOf(sum)),
             cancellation);
 
@@ -92,51 +85,28 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
 
     public async Task<ModelDigest> RestoreAsync(IRestoreSource source, CancellationToken cancellation)
     {
-        var (layout, schema) = await StoredPoints.ReadSchemaAsync(source, cancellation);
-        var changes = new ChangeSorter(layout, source.Scratch);
-        await foreach (var record in source.ReadChangesAsync(cancellation))
-        {
-            var change = ChangeRecord.TryRead(record) ?? throw Unreadable("The archive");
-            if (change.AtMs <= source.UntilMs)
-            {
-                change.Schema.ToList().ForEach(schema.Add);
-                await (change.Points is { } points ? changes.AddAsync(points, cancellation) : default);
-            }
-        }
-
-        var (visible, digest) = (new VisiblePoints(schema), new PointDigest(schema, source.HorizonMs));
-        await RestoreSchemaAsync(schema, visible.Fields, cancellation);
+        var points = await PointsAtTime.OpenAsync(source, database: null, cancellation);
+        var digest = new PointDigest(points.Schema, source.HorizonMs);
+        await RestoreSchemaAsync(points.Schema, points.Visible.Fields, cancellation);
         await using var sender = new PointSender(_nodes, source.Restored, cancellation);
-        var stored = StoredPoints.ReadAsync(source, layout, cancellation);
-        await foreach (var (_, record) in PointMerge.Of([stored, .. changes.Streams()]))
+        await foreach (var (record, policy) in points.ReadAsync(cancellation))
         {
-            cancellation.ThrowIfCancellationRequested();
-            if (visible.Filter(record) is { } policy)
+            digest.Add(record, policy);
+            var cutoffNs = Expiry.CutoffOf(policy.DurationNs, NowNs);
+            if (record.Times.FirstNs < cutoffNs)
             {
-                digest.Add(record, policy);
-                var cutoffNs = Expiry.CutoffOf(policy.DurationNs, NowNs);
-                if (record.Times.FirstNs < cutoffNs)
-                {
-                    record.Values.RemoveAll(value => value.TimeNs < cutoffNs);
-                }
-
-                await sender.AddAsync(record);
+                record.Values.RemoveAll(value => value.TimeNs < cutoffNs);
             }
+
+            await sender.AddAsync(record);
         }
 
         await sender.FlushAsync();
-        _restoredQueries = [.. schema.Queries];
+        _restoredQueries = [.. points.Schema.Queries];
         return digest.Value;
     }
 
-    public async Task ActivateAsync(CancellationToken cancellation)
-    {
-        foreach (var query in _restoredQueries)
-        {
-            await _nodes.RestoreAsync(
-                "queries", BackupMessage.Write(writer => BackupMessage.WriteSchema(writer, [query])), cancellation);
-        }
-    }
+    public Task ActivateAsync(CancellationToken cancellation) => _nodes.CreateQueriesAsync(_restoredQueries, cancellation);
 
     public async Task<ModelDigest> DigestAsync(long horizonMs, CancellationToken cancellation)
     {
@@ -169,6 +139,33 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
                 }
             }
         }
+    }
+
+    private static async Task ExportAsync(
+        IPartWriter part, IAsyncEnumerable<ExportPage> pages, long leastValues, CancellationToken cancellation)
+    {
+        await using var ending = part;
+        var (read, sum, cutAt) = (new SeriesRecord(), default(DigestSum), 0L);
+        await foreach (var page in pages)
+        {
+            foreach (var (record, points) in page.Records)
+            {
+                var before = read.Name;
+                var name = read.TryRead(record) ? read.Name : throw Unreadable("A node's answer");
+                if (sum.Count - cutAt >= leastValues
+                    && (name.Database != before.Database || !name.Measurement.SequenceEqual(before.Measurement)))
+                {
+                    await part.CutAsync(cancellation);
+                    cutAt = sum.Count;
+                }
+
+                sum.Add(read.Sum());
+                part.Describe(name.Database, name.Measurement);
+                await part.AddAsync(record, points, cancellation);
+            }
+        }
+
+        await part.CompleteAsync(NoteOf(sum), cancellation);
     }
 
     /// <summary>A part's note is computed from its own records, so it is right even if points change while it is read.</summary>

@@ -2,6 +2,7 @@ using Trefoil.Backup.Models;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 using Trefoil.TimeSeries.Export;
+using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.Backup.Points;
 
@@ -91,6 +92,15 @@ internal sealed class PointNodes(IClusterLink link, TimeProvider time)
             return schema;
         },
         cancellation);
+
+    public async Task CreateQueriesAsync(IEnumerable<SchemaRecord.KeepQuery> queries, CancellationToken cancellation)
+    {
+        foreach (var query in queries)
+        {
+            await RestoreAsync(
+                "queries", BackupMessage.Write(writer => BackupMessage.WriteSchema(writer, [query])), cancellation);
+        }
+    }
 
     /// <summary>Gives a call of a restore to the next node in turn, and to others while it fails.</summary>
     public Task RestoreAsync(string call, ReadOnlyMemory<byte> body, CancellationToken cancellation) =>

@@ -21,6 +21,9 @@ internal sealed class PointScan(PointNodes nodes, PointLayout layout)
 
     public PointLayout Layout => layout;
 
+    /// <summary>In all shards, once their sums are fetched.</summary>
+    public long Values => _sums?.SelectMany(shard => shard.Periods).Sum(period => period.Sum.Count) ?? 0;
+
     public static async Task<PointScan> BeginAsync(PointNodes nodes, long nowNs, CancellationToken cancellation)
     {
         nodes.Forget();

@@ -23,6 +23,9 @@ internal sealed class PointSender(PointNodes nodes, Action<long> restored, Cance
     private long _points;
     private long _groupedPoints;
 
+    /// <summary>For a merge: the database that gets the points, and their version.</summary>
+    public (string Database, ulong Version)? Merge { get; init; }
+
     public async ValueTask AddAsync(SeriesRecord record)
     {
         if (_last is not null && (_last.Database != record.Name.Database || _last.Policy != record.Name.Policy))
@@ -118,11 +121,16 @@ internal sealed class PointSender(PointNodes nodes, Action<long> restored, Cance
     {
         var body = BackupMessage.Write(writer =>
         {
-            writer.Text(name.Database);
+            if (Merge is { } merge)
+            {
+                writer.UInt64(merge.Version);
+            }
+
+            writer.Text(Merge?.Database ?? name.Database);
             writer.Text(name.Policy);
             writer.Raw(points.Span);
         });
-        return nodes.RestoreAsync(call, body, _ended.Token);
+        return nodes.RestoreAsync(Merge is null ? call : $"merge-{call}", body, _ended.Token);
     }
 
     private async Task DrainAsync(int left)

@@ -12,10 +12,9 @@ internal sealed class VisiblePoints
 {
     private readonly Dictionary<(string Database, string Policy), Policy> _policies = [];
     private readonly ILookup<(string Database, string Policy, string Measurement), SchemaRecord.KeepField> _fields;
-    private readonly ILookup<string, Drop> _drops;
-    private Measurement? _measurement; // of the previous record, as are the next two
+    private readonly PointDrops _drops;
+    private Measurement? _measurement; // of the previous record, as is the next
     private Dictionary<string, FieldType> _types = [];
-    private List<Drop> _relevant = [];
 
     public VisiblePoints(MergedSchema schema)
     {
@@ -30,7 +29,7 @@ internal sealed class VisiblePoints
         _fields = schema.Records.OfType<SchemaRecord.KeepField>()
             .Where(field => _policies.ContainsKey((field.Database, field.Policy)))
             .ToLookup(field => (field.Database, field.Policy, field.Measurement));
-        _drops = schema.Drops.ToLookup(drop => drop.Database, Read);
+        _drops = new(schema.Drops);
     }
 
     /// <summary>The types of the fields in existing policies.</summary>
@@ -39,22 +38,20 @@ internal sealed class VisiblePoints
     /// <summary>Returns the record's retention policy, or null if none of its values remains.</summary>
     public RetentionPolicy? Filter(SeriesRecord record)
     {
-        var (name, (fromNs, toNs)) = (record.Name, record.Times);
+        var name = record.Name;
         if (!_policies.TryGetValue((name.Database, name.Policy), out var policy))
         {
             return null;
         }
 
         Follow(policy, Encoding.UTF8.GetString(SeriesKey.MeasurementOf(name.Key)));
-        if (_relevant.Count > 0 && fromNs <= toNs)
+        ulong? oldest = null;
+        foreach (var drop in _drops.Over(policy, record))
         {
-            var oldest = record.Group?.Rows.LowestVersion() ?? record.Values.Min(value => value.Version);
-            var series = new Series(_measurement!.Value, name.Key);
-            foreach (var drop in _relevant.Where(drop => drop.Version >= oldest && drop.FromNs <= toNs && drop.ToNs >= fromNs
-                && drop.Series.Where?.Holds(series) != false))
+            oldest ??= record.Group?.Rows.LowestVersion() ?? record.Values.Min(value => value.Version);
+            if (drop.Version >= oldest)
             {
-                record.Values.RemoveAll(
-                    value => value.Version <= drop.Version && value.TimeNs >= drop.FromNs && value.TimeNs <= drop.ToNs);
+                record.Values.RemoveAll(value => value.Version <= drop.Version && drop.Covers(value.TimeNs));
             }
         }
 
@@ -65,24 +62,6 @@ internal sealed class VisiblePoints
 
         RenameConflicting(record.Values);
         return record.Values.Count > 0 ? policy.Settings : null;
-    }
-
-    private static Drop Read(SchemaRecord record)
-    {
-        var all = new Drop(null, SeriesSelector.All, long.MinValue, long.MaxValue, record.At.Packed);
-        return record switch
-        {
-            SchemaRecord.DropPolicy drop => all with { Policy = drop.Policy },
-            SchemaRecord.DropMeasurement drop => all with { Series = SeriesSelector.Measurement(drop.Measurement) },
-            SchemaRecord.DeletePoints delete => all with
-            {
-                Series = SeriesSelector.TryParse(delete.Series)
-                    ?? throw new BackupFailure("A DELETE has a condition that this version cannot read. Use a newer trefoil."),
-                FromNs = delete.FromNs,
-                ToNs = delete.ToNs,
-            },
-            _ => all,
-        };
     }
 
     private void RenameConflicting(List<PointValue> values)
@@ -115,10 +94,6 @@ internal sealed class VisiblePoints
             var (database, name) = (policy.Database.Name, policy.Settings.Name);
             _measurement = new Measurement(policy, measurement);
             _types = _fields[(database, name, measurement)].ToDictionary(field => field.Field, field => field.Type);
-            _relevant = [.. _drops[database]
-                .Where(drop => (drop.Policy ?? name) == name && drop.Series.Has(policy, measurement))];
         }
     }
-
-    private sealed record Drop(string? Policy, SeriesSelector Series, long FromNs, long ToNs, ulong Version);
 }

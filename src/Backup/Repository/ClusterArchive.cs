@@ -103,6 +103,10 @@ internal sealed class ClusterArchive(BackupRepository repository, string cluster
         }
     }
 
+    /// <summary>One model's records in a segment.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> ChangesIn(Segment segment, string model) =>
+        Records.Split(segment.ChangesOf(model), repository.Where(Layout.Segment(cluster, segment.Header.Sequence)));
+
     private static long NumberOf(StoredObject segment) => Layout.SegmentOf(segment.Name ?? "")?.Number ?? 0;
 
     private async Task<(SegmentHeader? Header, string? Checksum)> HeaderAsync(

@@ -20,15 +20,26 @@ internal sealed record RestorePlan(
     public long? UntilMsOf(string model) =>
         IsLatest && UntilMs is not null && model == BackupCluster.Settings ? long.MaxValue : UntilMs;
 
-    public static async Task<RestorePlan> CheckAsync(
+    public static Task<RestorePlan> CheckAsync(
         BackupRepository repository, Manifest manifest, RestoreMark mark, Action<RunProgress>? progress,
-        CancellationToken cancellation)
+        CancellationToken cancellation) =>
+        CheckAsync(repository, manifest, mark, checksChunks: true, progress, cancellation);
+
+    /// <summary>Reads only the segments, for a run that needs few of the chunks.</summary>
+    public static Task<RestorePlan> CheckArchiveAsync(
+        BackupRepository repository, Manifest manifest, RestoreMark mark, Action<RunProgress>? progress,
+        CancellationToken cancellation) =>
+        CheckAsync(repository, manifest, mark, checksChunks: false, progress, cancellation);
+
+    private static async Task<RestorePlan> CheckAsync(
+        BackupRepository repository, Manifest manifest, RestoreMark mark, bool checksChunks,
+        Action<RunProgress>? progress, CancellationToken cancellation)
     {
         var verifier = new Verifier(
             repository, now => progress?.Invoke(new(RunPhase.Check, "", now.Objects, now.ExpectedObjects, now.Bytes)));
         var models = manifest.Models.Where(model => (mark.Model ?? model.Name) == model.Name).ToList();
         var changes = models.ToDictionary(model => model.Name, _ => new List<long>());
-        var chunks = models.SelectMany(model => model.Chunks()).Distinct().ToList();
+        var chunks = models.Where(_ => checksChunks).SelectMany(model => model.Chunks()).Distinct().ToList();
         var backup = manifest.Summary();
         var dataMs = mark.UntilMs is null ? backup.DataMs
             : await ScanAsync(repository, verifier, backup, mark, changes, cancellation);

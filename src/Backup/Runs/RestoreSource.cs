@@ -18,6 +18,8 @@ internal sealed class RestoreSource(BackupRepository repository, RestorePlan pla
 
     public long? UntilMs => plan.UntilMsOf(model.Name);
 
+    public bool EndsBeforeActs { get; init; }
+
     public required long HorizonMs { get; init; }
 
     public required string Scratch { get; init; }
@@ -54,6 +56,8 @@ internal sealed class RestoreSource(BackupRepository repository, RestorePlan pla
             }
         }
     }
+
+    public void Expect(long items) => meter.Expect(items);
 
     public void Restored(long items) => meter.Add(items, 0);
 

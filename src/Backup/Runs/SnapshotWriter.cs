@@ -119,8 +119,13 @@ internal sealed class SnapshotWriter(
             return ValueTask.CompletedTask;
         }
 
-        private async Task CutAsync(CancellationToken cancellation)
+        public async Task CutAsync(CancellationToken cancellation)
         {
+            if (_open.Length == 0)
+            {
+                return;
+            }
+
             _chunks.Add(await uploads.AddAsync(_open.WrittenMemory, cancellation));
             _contents.Add([.. _names.Select(each => new NameRange(
                 each.Key, Encoding.UTF8.GetString(each.Value.First), Encoding.UTF8.GetString(each.Value.Last)))]);

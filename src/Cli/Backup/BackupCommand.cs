@@ -26,8 +26,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         var verbs = new BackupCommand(time, terminal);
         return new("backup", "Back up a cluster, archive its changes, and restore it to a point in time.")
         {
-            verbs.Create(), verbs.Archive(), verbs.List(), verbs.Verify(), verbs.Check(), verbs.Prune(), verbs.Restore(),
-            verbs.Drill(), verbs.Rekey(),
+            verbs.Create(), verbs.Archive(), verbs.List(), verbs.Verify(), verbs.Check(), verbs.Prune(), verbs.Log(),
+            verbs.Restore(), verbs.Drill(), verbs.Rekey(),
         };
     }
 
@@ -139,6 +139,27 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         });
     }
 
+    private Command Log()
+    {
+        var (since, source) = (BackupOptions.Since(), BackupOptions.Cluster("The cluster whose archive is read"));
+        var command = new Command("log", "List the drops, deletions, flushes and erasures, with the commands that undo them.")
+        {
+            since, source, OutputOption.Create(),
+        };
+        var repository = new RepositoryOptions(command, From);
+        command.Does((parsed, cancellation) => repository.RunAsync(
+            parsed, terminal, time,
+            async session =>
+            {
+                var cluster = parsed.GetValue(source);
+                var run = new LogRun(session.Repository, cluster, parsed.GetValue(since) ?? 0, session.Progress.ShowReading);
+                string[] choice = cluster is null ? [] : [source.Name, cluster];
+                return new LogOutcome([.. repository.WordsOf(parsed), .. choice]).Of(await run.RunAsync(cancellation));
+            },
+            cancellation));
+        return command;
+    }
+
     private Command Restore()
     {
         var (id, until) = (BackupOptions.Id(WhichBackup), BackupOptions.Until());
@@ -149,10 +170,12 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
         {
             Description = "Give up an unfinished restore instead. The cluster then serves the part that was written.",
         };
-        var command = new Command("restore", "Restore into an empty cluster of any size. Run it again to resume.")
+        var command = new Command(
+            "restore", "Restore into an empty cluster, or merge a selection into one that serves. Run it again to resume.")
         {
             id, source, until, model, abandon,
         };
+        var merge = new MergeOptions(command, times: [until, id], excluded: [model, abandon]);
         var repository = new RepositoryOptions(command, From);
         repository.Location.Required = false;
         command.Validators.Add(result =>
@@ -178,7 +201,13 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
             async Task<BackupOutcome> RestoreAsync(BackupSession session, BackupCluster cluster)
             {
                 var options = RestoreOf(session, id, source, until) with { Model = parsed.GetValue(model) };
-                return RunOutcomes.Of(await RestoreRun.RunAsync(session.Repository, cluster, options, cancellation));
+                if (merge.SelectionOf(parsed) is not { } selection)
+                {
+                    return RunOutcomes.Of(await RestoreRun.RunAsync(session.Repository, cluster, options, cancellation));
+                }
+
+                var run = new MergeRun(session.Repository, cluster, options, selection, merge.IsDryRun(parsed));
+                return MergeOutcomes.Of(await run.RunAsync(cancellation), merge.IsDryRun(parsed));
             }
         });
         return command;

@@ -22,6 +22,9 @@ internal sealed class BackupProgress(ProgressDisplay display)
 
     public void Show(VerifyProgress progress) => Show("verifying", progress.Objects, progress.ExpectedObjects, progress.Bytes);
 
+    public void ShowReading(VerifyProgress progress) =>
+        Show("reading the archive", progress.Objects, progress.ExpectedObjects, progress.Bytes);
+
     private void Show(string name, long done, long expected, long bytes)
     {
         var state = (expected >= done && expected > 0 ? $"{done} of {expected}" : $"{done}")

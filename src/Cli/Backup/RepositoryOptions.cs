@@ -37,6 +37,14 @@ internal sealed class RepositoryOptions
 
     public RepositoryAccess AccessOf(ParseResult parsed) => new(parsed.GetValue(_keyFile), parsed.GetValue(_awsChain));
 
+    /// <summary>These options as they were given, for another command.</summary>
+    public IEnumerable<string> WordsOf(ParseResult parsed) =>
+    [
+        _location.Name, parsed.GetRequiredValue(_location),
+        .. parsed.GetValue(_keyFile) is { } file ? [_keyFile.Name, file] : Array.Empty<string>(),
+        .. parsed.GetValue(_awsChain) ? [_awsChain.Name] : Array.Empty<string>(),
+    ];
+
     /// <summary>Runs <paramref name="work"/> once the repository is known to fit the key, or the lack of one.</summary>
     public Task<CliFailure?> RunAsync(
         ParseResult parsed, Terminal terminal, TimeProvider time, Func<BackupSession, Task<BackupOutcome>> work,

@@ -149,7 +149,7 @@ internal static class RepositoryOutcomes
         json.Time("to", toMs);
     }
 
-    private static CliFailure? FailureOf(IReadOnlyList<string> problems) =>
+    public static CliFailure? FailureOf(IReadOnlyList<string> problems) =>
         problems.Count == 0 ? null
             : CliFailure.Failed(string.Join("\ntrefoil: ", problems.Select(BackupSession.SafeLines)));
 }

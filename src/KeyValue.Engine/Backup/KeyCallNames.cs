@@ -33,6 +33,10 @@ internal static class KeyCallNames
     /// <summary>Id of a staged file with the frames (0: none), frames → how many of them were stored.</summary>
     public const string Import = "keys/import";
 
+    /// <summary>As <see cref="Import"/>, with the frames of a <see cref="KeyMergeRequest"/> → a
+    /// <see cref="KeyOutcome"/> for each key, up to the first that is not this node's.</summary>
+    public const string Merge = "keys/merge";
+
     /// <summary>File id (0: new), offset, bytes → file id. For a record too long for one request.</summary>
     public const string Stage = "keys/stage";
 

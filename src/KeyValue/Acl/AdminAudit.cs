@@ -16,6 +16,7 @@ internal sealed class AdminAudit(AuditLog audit, Func<string, bool> isParameter)
         {
             "acl|setuser" => rest.Take(1).Where(name => name is not ['>' or '<' or '#' or '!', ..]),
             "acl|deluser" => rest,
+            "flushdb" => [$"{client.Database}"],
             "acl|log" => context.Count == 3 && context.Is(2, "RESET"u8) ? ["reset"] : null,
             "config|set" => rest.Where((name, i) => i % 2 == 0 && isParameter(name)),
             _ => [],

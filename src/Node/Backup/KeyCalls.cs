@@ -31,6 +31,7 @@ internal sealed class KeyCalls : IDisposable
         calls.Follows[Name(KeyCallNames.Apply)] = following.ApplyAsync;
         calls.Follows[Name(KeyCallNames.Checkpoint)] = following.CheckpointAsync;
         calls.Writes[Name(KeyCallNames.Import)] = restore.ImportAsync;
+        calls.Writes[Name(KeyCallNames.Merge)] = new KeyMerge(server, restore).MergeAsync;
         calls.Writes[Name(KeyCallNames.Stage)] = (request, _) => Task.FromResult(restore.Stage(request));
 
         string Name(string call)

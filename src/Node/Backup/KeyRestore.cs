@@ -104,6 +104,16 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         }
     }
 
+    /// <summary>Whether this node serves a locked table, and is not moving it.</summary>
+    public bool MayWrite(SlotTable table, KeyTerm term)
+    {
+        var view = server.Member.View;
+        RequireTable(table.Slot, view);
+        var isOwn = table.Slot == Tables.Catalog
+            || (view.Owns(table.Slot) && view.MarkOf(Tables.SlotOf(table.Slot)) is null);
+        return term.Lasts && !table.IsBarred && isOwn;
+    }
+
     /// <summary>Runs every check that does not need the store.</summary>
     private static Checked Check(ReadOnlyMemory<byte> record)
     {
@@ -182,10 +192,8 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
         var table = server.Store.Table(record.Slot);
         lock (table)
         {
-            var view = server.Member.View;
             var isCatalog = record.Slot == Tables.Catalog;
-            if (!term.Lasts || table.IsBarred
-                || (!isCatalog && (!view.Owns(record.Slot) || view.MarkOf(Tables.SlotOf(record.Slot)) is not null)))
+            if (!MayWrite(table, term))
             {
                 return false;
             }
@@ -196,7 +204,6 @@ internal sealed class KeyRestore(KeyValueServer server, KeyFiles files)
                 return true;
             }
 
-            RequireTable(record.Slot, view);
 
             RequireTypes(record, table);
             if (!table.Import(record.Bytes.Span))

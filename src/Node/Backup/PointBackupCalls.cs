@@ -45,6 +45,9 @@ internal sealed class PointBackupCalls(
         writes["points/write"] = Call(PointRestore.ReadWrite, (write, _) => restore.WriteAsync(write));
         writes["points/groups"] = Call(PointRestore.ReadGroups, (write, _) => restore.WriteAsync(write));
 
+        writes["points/merge-database"] = Merging(writes["points/database"]);
+        writes["points/merge-write"] = MergeCall(PointRestore.ReadWrite, restore);
+        writes["points/merge-groups"] = MergeCall(PointRestore.ReadGroups, restore);
         var (follows, following) = (node.Backup.Follows, new PointFollowing(node, api, service));
         reads["points/settle"] = Call(NoBody, (_, _) => following.SettleAsync());
         follows["points/apply-schema"] = (request, _, ended) =>
@@ -120,6 +123,20 @@ internal sealed class PointBackupCalls(
                 Leave();
             }
         };
+
+    /// <summary>A write of a merge begins with the version of its values, as u64.</summary>
+    private BackupCall MergeCall(BodyReader<PointRestore.Points> body, PointRestore restore) => Merging(Call(
+        (ref reader) => (Version: reader.UInt64(), Points: body(ref reader)),
+        (write, _) =>
+        {
+            PointFollowing.RequireNotAhead(service, HybridTime.Unpack(write.Version, NodeId.None).PhysicalMs);
+            return restore.WriteAsync(write.Points, Math.Max(1, write.Version));
+        }));
+
+    private BackupCall Merging(BackupCall call) => (request, ended) => node.Level >= FeatureLevel.Merges
+        ? call(request, ended)
+        : throw BackupRefusal.Malformed(
+            $"a merge needs feature level {FeatureLevel.Merges}: run 'trefoil cluster upgrade'");
 
     private void Leave()
     {

@@ -34,7 +34,7 @@ internal sealed class PointFollowing(NodeContext node, TimeSeriesApi api, TimeSe
 
     public async Task<ReadOnlyMemory<byte>> MergeSchemaAsync(List<SchemaRecord> records)
     {
-        records.ForEach(record => RequireNotAhead(record.At.PhysicalMs));
+        records.ForEach(record => RequireNotAhead(service, record.At.PhysicalMs));
         if (records.OfType<SchemaRecord.DeletePoints>().Any(delete => SeriesSelector.TryParse(delete.Series) is null))
         {
             throw BackupRefusal.Malformed("a DELETE has a condition that this version cannot read: upgrade the standby");
@@ -48,7 +48,8 @@ internal sealed class PointFollowing(NodeContext node, TimeSeriesApi api, TimeSe
     /// <summary>A copy also waits a little for the owners beyond the quorum, so that it does not outrun them.</summary>
     public async Task<ReadOnlyMemory<byte>> WriteAsync(List<Write> writes, bool isCopy)
     {
-        writes.ForEach(write => RequireNotAhead(HybridTime.Unpack(write.Stored.Version, NodeId.None).PhysicalMs));
+        writes.ForEach(
+            write => RequireNotAhead(service, HybridTime.Unpack(write.Stored.Version, NodeId.None).PhysicalMs));
         foreach (var (database, policy) in writes.Select(write => (write.Stored.Database, write.Stored.Policy)).Distinct())
         {
             if (!await service.Queries.Lookup.AwaitAsync(database, policy))
@@ -89,7 +90,7 @@ internal sealed class PointFollowing(NodeContext node, TimeSeriesApi api, TimeSe
     private static PointBatch? Load(ReadOnlySpan<byte> points) =>
         new PointBatch() is var batch && batch.TryLoad(points) ? batch : null;
 
-    private void RequireNotAhead(long ms)
+    public static void RequireNotAhead(TimeSeriesService service, long ms)
     {
         if (ms - (service.NowNs / 1_000_000) is > PointCalls.MaxAheadMs and var aheadMs)
         {

@@ -107,7 +107,8 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
         return BackupMessage.Write();
     }
 
-    public async Task<ReadOnlyMemory<byte>> WriteAsync(Points points)
+    /// <summary>Without a <paramref name="version"/>, the points get a new one.</summary>
+    public async Task<ReadOnlyMemory<byte>> WriteAsync(Points points, ulong? version = null)
     {
         var (database, policy, batch, groups) = points;
         await service.Queries.Lookup.AwaitAsync(database, policy);
@@ -117,7 +118,7 @@ internal sealed class PointRestore(TimeSeriesApi api, TimeSeriesService service,
         }
 
         batch.IsRestored = true;
-        var write = api.Coordinator.Restore(database, policy, batch, groups, WriteRoute.Deadline);
+        var write = api.Coordinator.Restore(database, policy, batch, groups, version, WriteRoute.Deadline);
         var result = await write.Done;
         await write.Released.WaitAsync(Straggling, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         RequireStored(result);

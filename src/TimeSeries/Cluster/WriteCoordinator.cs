@@ -60,10 +60,10 @@ internal sealed class WriteCoordinator
     }
 
     /// <summary>Writes restored points, or the <see cref="DenseGroups"/> that they stand for. The result of those
-    /// counts values, and gives no reason for a conflict of types.</summary>
+    /// counts values, and gives no reason for a conflict of types. A merge names their version.</summary>
     internal PendingWrite Restore(
-        string database, string policy, PointBatch batch, ReadOnlyMemory<byte> groups, TimeSpan within) =>
-        Write(new(database, policy, batch, null, within) { Groups = groups });
+        string database, string policy, PointBatch batch, ReadOnlyMemory<byte> groups, ulong? version, TimeSpan within) =>
+        Write(new(database, policy, batch, null, within) { Groups = groups, GivenVersion = version });
 
     /// <summary>Writes what a standby's source has stored, with its versions. The source has applied the limits, and
     /// its schema has the types. For groups, the arguments are as in <see cref="Restore"/> with their highest
@@ -74,7 +74,7 @@ internal sealed class WriteCoordinator
         return Prepare(new(stored.Database, stored.Policy, batch, Consistency.Quorum, within)
         {
             Groups = hasGroups ? stored.Points : default,
-            Version = stored.Version,
+            GivenVersion = stored.Version,
             IsFromSource = true,
             Conflicts = hasGroups ? [] : MarkedIn(stored.Points.Span),
         });
@@ -256,7 +256,7 @@ internal sealed class WriteCoordinator
     private PendingWrite Send(
         Request request, OwnerGroups groups, IReadOnlyList<BatchPart> parts, List<PointRefusal> refusals)
     {
-        var version = request.IsFromSource ? request.Version : Math.Max(_clock().Packed, request.LostTo + 1);
+        var version = request.GivenVersion ?? NewVersion(request);
         request = request with { Version = version, SentAt = _paths.Time.GetTimestamp() };
         var writes = Begin(request, groups, parts);
         var done = DecideAsync(request, writes, refusals);
@@ -264,6 +264,13 @@ internal sealed class WriteCoordinator
         {
             StoredHere = Task.WhenAll(writes.Select(write => write.StoredHere)),
         };
+    }
+
+    /// <summary>The version just after a drop is left to the points that a merge brings back.</summary>
+    private ulong NewVersion(Request request)
+    {
+        var version = Math.Max(_clock().Packed, request.LostTo + 1);
+        return version == request.Fence!.LastDrop + 1 ? Math.Max(_clock().Packed, version + 1) : version;
     }
 
     private PartWrite[] Begin(Request request, OwnerGroups groups, IReadOnlyList<BatchPart> parts)
@@ -485,8 +492,11 @@ internal sealed class WriteCoordinator
 
         public bool IsRestored { get; } = Batch.IsRestored;
 
-        /// <summary>It comes from a standby's source, with its <see cref="Version"/>.</summary>
+        /// <summary>It comes from a standby's source, with its <see cref="GivenVersion"/>.</summary>
         public bool IsFromSource { get; init; }
+
+        /// <summary>Null if the clock gives the version.</summary>
+        public ulong? GivenVersion { get; init; }
 
         /// <summary>It has passed a barrier for the schema, so this node knows the types of its fields.</summary>
         public bool HasConfirmedTypes { get; init; }

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Trefoil.Http;
 using Trefoil.Security;
 using Trefoil.TimeSeries.InfluxQl;
+using Trefoil.TimeSeries.Store;
 
 namespace Trefoil.TimeSeries.Http;
 
@@ -32,7 +33,7 @@ internal static class StatementRights
         {
             if (!RepeatedRequests.Reads(statement))
             {
-                identity.AuditAdmin(NameOf(statement));
+                identity.AuditAdmin(NameOf(statement) + TargetOf(statement, database));
             }
         }
 
@@ -79,6 +80,16 @@ internal static class StatementRights
         (named.Length > 0 ? named : otherwise) is var database && user.MayOnDatabase(right, database)
             ? null
             : $"{right.ToString().ToUpperInvariant()} on {database}";
+
+    /// <summary>What the audit log adds to the name of a statement that removes points.</summary>
+    private static string TargetOf(Statement statement, string database) => statement switch
+    {
+        Statement.DropMeasurement => $" ON {database}",
+        Statement.Delete delete => $" ON {database} {SeriesSelector.TextOf(delete.Sources, delete.Condition)}".TrimEnd(),
+        Statement.WritePolicy { IsNew: false, Policy.DurationNs: { } ns } =>
+            $" DURATION {(ns == 0 ? "INF" : Durations.Text(ns))}",
+        _ => "",
+    };
 
     /// <summary>The first words of a statement and the name of what it changes, without data or passwords.</summary>
     public static string NameOf(Statement statement) => statement switch

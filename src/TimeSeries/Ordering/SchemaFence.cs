@@ -14,6 +14,9 @@ internal sealed class SchemaFence(TimeSeriesStore store, Policy target, string p
     private readonly ulong _statedAt = target.StatedAt;
     private readonly bool _hadPosition = store.SchemaIndex > 0;
 
+    /// <summary>The packed time of the database's latest drop.</summary>
+    public ulong LastDrop => target.Database.LastDrop;
+
     /// <summary>Call it once the store has the highest index that the write's owners have reported.</summary>
     /// <param name="version">The write's version.</param>
     /// <param name="fencesOldDefaults">See <see cref="SchemaView.FencesOldDefaults"/>.</param>

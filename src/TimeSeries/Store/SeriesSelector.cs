@@ -14,8 +14,7 @@ internal sealed class SeriesSelector
     private SeriesSelector(Source.Measurement[] sources, Expression? condition)
     {
         (_sources, Where) = (sources, TagConditions.Of(condition));
-        var from = sources.Length == 0 ? "" : $"FROM {string.Join(", ", sources.Select(TextOf))}";
-        Text = condition is null ? from : $"{from} WHERE {condition}".TrimStart();
+        Text = TextOf(sources, condition);
     }
 
     /// <summary>What follows DELETE in InfluxQL; empty for all series. Another node reads the same from it.</summary>
@@ -34,6 +33,14 @@ internal sealed class SeriesSelector
     /// <param name="sources">FROM; empty for all measurements.</param>
     /// <param name="condition">WHERE, of tags only (<see cref="TagConditions.Rest"/>); null without it.</param>
     public static SeriesSelector Of(IReadOnlyList<Source> sources, Expression? condition) => new([.. sources.OfType<Source.Measurement>()], condition);
+
+    /// <summary>The clauses FROM and WHERE.</summary>
+    public static string TextOf(IReadOnlyList<Source> sources, Expression? condition)
+    {
+        var names = sources.OfType<Source.Measurement>().Select(TextOf);
+        var from = sources.Count == 0 ? "" : $"FROM {string.Join(", ", names)}";
+        return condition is null ? from : $"{from} WHERE {condition}".TrimStart();
+    }
 
     /// <summary>Reads a <see cref="Text"/>; null if it is none.</summary>
     public static SeriesSelector? TryParse(string text)

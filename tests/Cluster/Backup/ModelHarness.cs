@@ -26,6 +26,8 @@ internal sealed class ModelHarness : ISnapshotWriter, IRestoreSource, IDisposabl
 
     public long? UntilMs { get; set; }
 
+    public bool EndsBeforeActs { get; set; }
+
     public long HorizonMs { get; set; } = NowMs + 600_000;
 
     public string Scratch { get; } = Directory.CreateTempSubdirectory("trefoil-restore-").FullName;

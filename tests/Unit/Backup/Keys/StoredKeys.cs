@@ -23,6 +23,8 @@ internal sealed class StoredKeys : ISnapshotWriter, IRestoreSource, IDisposable
 
     public long? UntilMs { get; set; }
 
+    public bool EndsBeforeActs { get; set; }
+
     public long HorizonMs { get; set; }
 
     /// <summary>Runs before each part is copied, with its name.</summary>
