@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Trefoil.Backup.Models;
 using Trefoil.TimeSeries.Export;
@@ -29,14 +30,21 @@ internal sealed class LivePointMerge(IClusterLink link, TimeProvider time, Point
         var schema = SchemaReturn.Of(selection, points.Schema, live, _report);
         var forgotten = await ForgottenDropsAsync(live, restoredMs, cancellation);
         var drops = new PointDrops(live.Drops.Union(points.Schema.Drops).Union(forgotten));
-        RequireMeasurement(points);
+        source.Expect(source.Parts.Sum(part => part.Items));
+        await using var records = SelectedAsync(points, source.Restored, cancellation).GetAsyncEnumerator(cancellation);
+        var hasPoints = await records.MoveNextAsync();
+        if (!hasPoints && selection.Measurement is { } name)
+        {
+            throw new BackupFailure(
+                $"There was no measurement {Quoting.Name(name)} at that time. Check its name, and --until.");
+        }
+
         if (schema.IsChanged && !isDryRun)
         {
             await _nodes.RestoreAsync("merge-database", BackupMessage.Write(schema.Database.Write), cancellation);
         }
 
-        source.Expect(source.Parts.Sum(part => part.Items));
-        await WriteAsync(points, new(schema.Database, live), drops, source.Restored, cancellation);
+        await (hasPoints ? WriteAsync(records, new(schema.Database, live), drops, cancellation) : Task.CompletedTask);
         if (isDryRun)
         {
             return _report;
@@ -50,14 +58,17 @@ internal sealed class LivePointMerge(IClusterLink link, TimeProvider time, Point
     private static long PointsIn(SeriesRecord record) =>
         record.Group?.Rows.Count ?? record.Values.DistinctBy(value => value.TimeNs).Count();
 
-    private void RequireMeasurement(PointsAtTime points)
+    private async IAsyncEnumerable<Selected> SelectedAsync(
+        PointsAtTime points, Action<long> progress, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var fields = points.Visible.Fields.Where(field => field.Database == selection.Database).ToList();
-        var hasTypes = fields.Count > 0; // The archive of a node without shards has none.
-        if (selection.Measurement is { } name && hasTypes && !fields.Exists(field => field.Measurement == name))
+        await foreach (var (record, policy) in points.ReadAsync(cancellation))
         {
-            throw new BackupFailure(
-                $"There was no measurement {Quoting.Name(name)} at that time. Check its name, and --until.");
+            progress(PointsIn(record));
+            var measurement = Encoding.UTF8.GetString(record.Name.Measurement);
+            if (record.Name.Database == selection.Database && (selection.Measurement ?? measurement) == measurement)
+            {
+                yield return new(record, policy, measurement);
+            }
         }
     }
 
@@ -79,25 +90,23 @@ internal sealed class LivePointMerge(IClusterLink link, TimeProvider time, Point
         return [.. later.Drops];
     }
 
+    /// <summary>Writes the current record and all after it.</summary>
     private async Task WriteAsync(
-        PointsAtTime points, Target target, PointDrops drops, Action<long> progress, CancellationToken cancellation)
+        IAsyncEnumerator<Selected> records, Target target, PointDrops drops, CancellationToken cancellation)
     {
         try
         {
-            await foreach (var (record, then) in points.ReadAsync(cancellation))
+            do
             {
-                progress(PointsIn(record));
-                var measurement = Encoding.UTF8.GetString(record.Name.Measurement);
-                if (record.Name.Database == selection.Database && (selection.Measurement ?? measurement) == measurement)
-                {
-                    _report.Measurements.TryAdd((then.Name, measurement), new());
-                    var (policy, counts) = (target.Policies[then.Name], _report.Measurements[(then.Name, measurement)]);
-                    RemoveExpired(record, then, policy.Settings, counts);
-                    RemoveMistyped(record, measurement, target, counts);
-                    counts.Merged += PointsIn(record);
-                    await (isDryRun ? Task.CompletedTask : SendAsync(record, drops.Over(policy, record), cancellation));
-                }
+                var (record, then, measurement) = records.Current;
+                _report.Measurements.TryAdd((then.Name, measurement), new());
+                var (policy, counts) = (target.Policies[then.Name], _report.Measurements[(then.Name, measurement)]);
+                RemoveExpired(record, then, policy.Settings, counts);
+                RemoveMistyped(record, measurement, target, counts);
+                counts.Merged += PointsIn(record);
+                await (isDryRun ? Task.CompletedTask : SendAsync(record, drops.Over(policy, record), cancellation));
             }
+            while (await records.MoveNextAsync());
 
             foreach (var sender in _senders.Values)
             {
@@ -181,6 +190,9 @@ internal sealed class LivePointMerge(IClusterLink link, TimeProvider time, Point
                 + "Run the same command again to undo that too.");
         }
     }
+
+    /// <summary>A record of the selection, and its retention policy at the restore point.</summary>
+    private readonly record struct Selected(SeriesRecord Record, RetentionPolicy Policy, string Measurement);
 
     /// <summary>The database that gets the points, as the cluster has it or will.</summary>
     private sealed class Target(DatabaseSettings database, MergedSchema live)

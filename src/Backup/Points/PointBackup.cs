@@ -18,7 +18,7 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
     private const int FieldsPerCall = 1000;
 
     /// <summary>A chunk with so many values ends with its measurement, so that a merge reads little else.</summary>
-    private const long LeastCutValues = 1 << 15;
+    private const long LeastCutValues = 1 << 14;
 
     /// <summary>A larger store has larger chunks, because each is an object and an entry of the manifest.</summary>
     private const long MostCuts = 1 << 15;

@@ -95,7 +95,7 @@ internal static class PlantedBugs
             Scenario = "reads",
         },
         new("refused-change-applied", "a node applies a change of the schema that it has refused",
-            "the coordinator, in scenario `schema`", "`ReadOracle`: no acknowledged point is hidden", 20, 2)
+            "the coordinator, in scenario `schema`", "`ReadOracle`: no acknowledged point is hidden", 20, 17)
         {
             Plant = _ => new SchemaBugs.AppliesRefused(),
             Scenario = "schema",
@@ -107,7 +107,7 @@ internal static class PlantedBugs
             Scenario = "schema",
         },
         new("schema-unconfirmed", "a read is planned with a schema that lacks an answered change",
-            "the coordinator, in scenario `schema`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 12)
+            "the coordinator, in scenario `schema`", "`SchemaOracle`: a coordinator has every acknowledged policy", 20, 2)
         {
             Plant = _ => new SchemaBugs.PlansUnconfirmed(),
             Scenario = "schema",

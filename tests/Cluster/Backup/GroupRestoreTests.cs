@@ -15,6 +15,7 @@ public sealed class GroupRestoreTests
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task Five_processes_take_groups_while_one_is_killed_and_it_gets_its_share_afterwards()
     {
         using var backup = new ModelHarness();

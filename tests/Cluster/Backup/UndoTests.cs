@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Trefoil.Backup.Repository;
 using Trefoil.Cluster.Harness;
 using Xunit;
 
@@ -37,8 +38,8 @@ public sealed class UndoTests
         var id = (await repository.JsonAsync("create", site)).GetProperty("id").GetString()!;
         await site.QueryAsync("DROP MEASUREMENT m42");
 
-        // Reading a chunk that has gone fails, so the merge shows one by one which it needs.
-        var manifest = Trefoil.Backup.Repository.Manifest.Decode(
+        // The merge would fail if it read any of the chunks that are deleted here.
+        var manifest = Manifest.Decode(
             await File.ReadAllBytesAsync($"{repository.Location}/backups/{id}.json", TestContext.Current.CancellationToken), id);
         var chunks = manifest.Models.SelectMany(model => model.Parts).Where(part => part.Contents is not null)
             .SelectMany(part => part.Chunks.Zip(part.Contents!, part.Sizes!)).ToList();
@@ -76,13 +77,14 @@ public sealed class UndoTests
         Assert.Equal(["FLUSHALL of database 0", "DROP MEASUREMENT m ON d"], acts.Select(act => act.Text).Distinct());
         Assert.Contains(site.Running, node => node.Log.Contains("DROP MEASUREMENT m ON d", StringComparison.Ordinal));
 
+        await using var blocked = site.ClientOf("", "");
         using var done = new CancellationTokenSource();
         await WriteNewAsync(site, 0);
         var writing = WriteUntilAsync(site, done.Token);
-        var waiting = site.CallThroughAsync(site.Running.Last(), "BLPOP", "queue", "60");
+        var waiting = blocked.SendAsync("BLPOP", "queue", "60");
         var keys = await RunAsync(site, acts[0].Undo[0]);
         Assert.Contains("conflicting \"key 0\"", keys, StringComparison.Ordinal);
-        Assert.Equal("job", flags is [] ? (await waiting).Items![1].Text : "job");
+        Assert.Equal("job", (await waiting).Items![1].Text);
         var failover = size >= 3 ? site.KillPrimaryAsync() : Task.CompletedTask;
         await RunAsync(site, acts[^1].Undo[0]);
         await RunAsync(site, acts[0].Undo[0]);
@@ -103,7 +105,7 @@ public sealed class UndoTests
             act.GetProperty("undo").EnumerateArray().Select(line => line.GetString()!).ToArray())),
     ];
 
-    /// <summary>Runs a line of the log in a shell, with the address of the node that is killed last.</summary>
+    /// <summary>Runs a line of the log in a shell, through a node that is not killed.</summary>
     private static async Task<string> RunAsync(Site site, string command)
     {
         var primaries = await site.PrimariesAsync();

@@ -11,6 +11,7 @@ public sealed class LargeBodyTests
     private const string Heap = "export DOTNET_GCHeapHardLimit=0x18000000"; // 384 MiB, as in a container of 512 MiB
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task The_buffers_of_earlier_writes_do_not_fill_the_heap()
     {
         using var node = new LimitedProcess();

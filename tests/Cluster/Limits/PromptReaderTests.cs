@@ -33,6 +33,7 @@ public sealed class PromptReaderTests
     }
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task The_buffers_of_earlier_replies_do_not_fill_the_heap()
     {
         const int values = 30;

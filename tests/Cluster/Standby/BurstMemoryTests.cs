@@ -13,6 +13,7 @@ public sealed class BurstMemoryTests
     private const int AllowedMiB = 64;
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task The_archiver_and_the_follower_return_the_memory_that_a_burst_took()
     {
         var (east, west) = await Region.StartPairAsync(1, 1, "--timeseries", "false");

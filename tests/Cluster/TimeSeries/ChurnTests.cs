@@ -17,6 +17,7 @@ public sealed class ChurnTests
     private readonly long _now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() * 1_000_000_000;
 
     [Fact]
+    [Trait(Soak.Trait, Soak.Only)]
     public async Task Five_nodes_answer_about_cold_series_as_influxd_does_through_a_kill_and_then_expire_them()
     {
         using var judge = await InfluxServer.StartAsync();

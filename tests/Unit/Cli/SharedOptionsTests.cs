@@ -14,7 +14,7 @@ public sealed class SharedOptionsTests
     [
         "start", "serve", "gateway", "demo", "local", "cert", "sim", "completion", "cluster recover", "assert keygen",
         "ts config", "health", // It reads the local server's configuration and sends no credentials.
-        "backup list", "backup verify", "backup check", "backup prune", "backup drill", "backup rekey",
+        "backup list", "backup log", "backup verify", "backup check", "backup prune", "backup drill", "backup rekey",
     ];
 
     private static readonly string[] Shared =
