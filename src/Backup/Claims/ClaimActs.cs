@@ -23,7 +23,8 @@ internal sealed class ClaimActs : IActReader
             {
                 if (next == times.Count || times[next] - times[next - 1] >= PauseMs)
                 {
-                    yield return new(times[first], $"erasure of {next - first} claim{(next - first > 1 ? "s" : "")}", []);
+                    var count = next - first;
+                    yield return new(times[first], $"erasure of {count} claim{(count > 1 ? "s" : "")}", []);
                     first = next;
                 }
             }

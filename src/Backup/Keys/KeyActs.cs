@@ -7,7 +7,7 @@ using Trefoil.Primitives;
 namespace Trefoil.Backup.Keys;
 
 /// <summary>Finds the flushes in the archived logs of keys.</summary>
-/// <remarks>A shard also clears a slot before it imports it and after it has lost it, but does not own it then.</remarks>
+/// <remarks>A shard also clears a slot that it imports or has lost, but does not own it then.</remarks>
 internal sealed class KeyActs : IActReader
 {
     private readonly Dictionary<NodeId, SlotRole[]> _roles = [];

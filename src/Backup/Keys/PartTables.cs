@@ -18,7 +18,7 @@ internal sealed class PartTables(IRestoreSource source, RestorePlan plan)
     private readonly Lazy<Keyspace> _keys = new(() => new Keyspace());
     private readonly Lazy<Keyspace> _imported = new(() => new Keyspace());
 
-    /// <summary>If it is set, it gets the records of the slots that have not changed, and those are not built.</summary>
+    /// <summary>If it is set, it gets the records of the unchanged slots, and those are not built.</summary>
     public RecordTaker? TakeUnchanged { get; init; }
 
     /// <summary>A table is valid until the next is read.</summary>

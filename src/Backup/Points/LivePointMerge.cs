@@ -44,13 +44,14 @@ internal sealed class LivePointMerge(IClusterLink link, TimeProvider time, Point
             await _nodes.RestoreAsync("merge-database", BackupMessage.Write(schema.Database.Write), cancellation);
         }
 
-        await (hasPoints ? WriteAsync(records, new(schema.Database, live), drops, cancellation) : Task.CompletedTask);
+        var target = new Target(schema.Database, live);
+        await (hasPoints ? WriteAsync(records, target, drops, cancellation) : Task.CompletedTask);
         if (isDryRun)
         {
             return _report;
         }
 
-        await RequireNoNewDropAsync(live, cancellation);
+        await RequireNoNewDropAsync(live, target, cancellation);
         await _nodes.CreateQueriesAsync(schema.Queries, cancellation);
         return _report;
     }
@@ -134,8 +135,8 @@ internal sealed class LivePointMerge(IClusterLink link, TimeProvider time, Point
         if (record.Values.Exists(value => value.TimeNs < cutoffNs && value.TimeNs >= formerCutoffNs))
         {
             _report.Problems.Add(
-                $"The retention policy {Quoting.Name(now.Name)} keeps points for less time than it did, and would remove "
-                + $"some at once. Run {PointActs.AlterStatement(selection.Target, then)}, and merge again.");
+                $"The retention policy {Quoting.Name(now.Name)} keeps points for less time than it did, and would "
+                + $"remove some at once. Run {PointActs.AlterStatement(selection.Target, then)}, and merge again.");
         }
 
         record.Values.RemoveAll(value => value.TimeNs < cutoffNs);
@@ -176,19 +177,19 @@ internal sealed class LivePointMerge(IClusterLink link, TimeProvider time, Point
     }
 
     /// <summary>Such a drop has taken merged points too, as it does with any that came before it.</summary>
-    private async Task RequireNoNewDropAsync(MergedSchema before, CancellationToken cancellation)
+    private async Task RequireNoNewDropAsync(MergedSchema before, Target target, CancellationToken cancellation)
     {
         var added = (await _nodes.SchemaAsync(cancellation)).Drops.Except(before.Drops)
             .Where(drop => drop.Database == selection.Target).Select(PointDrops.Read);
-        var merged = _report.Measurements.Keys.ToList();
-        if (added.Any(drop => merged.Exists(each => (drop.Policy ?? each.Policy) == each.Policy
-            && (drop.Series.Sources is [] || drop.Series.Sources.OfType<Source.Measurement>()
-                .Any(source => source.Has(each.Measurement))))))
+        if (added.Any(drop => _report.Measurements.Keys.Any(each => Concerns(drop, each.Policy, each.Measurement))))
         {
             throw new BackupFailure(
                 "Points of the selection were dropped or deleted during the merge, and stay so. "
                 + "Run the same command again to undo that too.");
         }
+
+        bool Concerns(PointDrop drop, string policy, string measurement) =>
+            drop.IsIn(policy) && drop.Series.Has(target.Policies[policy], measurement);
     }
 
     /// <summary>A record of the selection, and its retention policy at the restore point.</summary>

@@ -8,7 +8,7 @@ using Trefoil.TimeSeries.Schema;
 
 namespace Trefoil.Backup.Points;
 
-/// <summary>Finds the drops, deletions and shortened retention policies in the archived changes of time series.</summary>
+/// <summary>Finds the drops, deletions and shortened retention policies in the archive of time series.</summary>
 internal sealed class PointActs : IActReader
 {
     /// <summary>Each owner archives a record, and the earliest time counts.</summary>

@@ -56,9 +56,9 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
         var (beganNs, before) = (NowNs, (await _nodes.SchemaAsync(cancellation)).Queries.ToList());
         var scan = await PointScan.BeginAsync(_nodes, NowNs, cancellation);
         await scan.FetchSumsAsync(cancellation);
-        var leastValues = (long)BitOperations.RoundUpToPowerOf2((ulong)Math.Max(LeastCutValues, scan.Values / MostCuts));
+        var cutValues = (long)BitOperations.RoundUpToPowerOf2((ulong)Math.Max(LeastCutValues, scan.Values / MostCuts));
         await scan.ReadAsync(
-            (number, pages, ended) => ExportAsync(snapshot.Begin(scan.Layout.NameOf(number)), pages, leastValues, ended),
+            (number, pages, ended) => ExportAsync(snapshot.Begin(scan.Layout.NameOf(number)), pages, cutValues, ended),
             (number, sum) => snapshot.TryReuse(scan.Layout.NameOf(number), NoteOf(sum)),
             cancellation);
 
@@ -106,7 +106,8 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
         return digest.Value;
     }
 
-    public Task ActivateAsync(CancellationToken cancellation) => _nodes.CreateQueriesAsync(_restoredQueries, cancellation);
+    public Task ActivateAsync(CancellationToken cancellation) =>
+        _nodes.CreateQueriesAsync(_restoredQueries, cancellation);
 
     public async Task<ModelDigest> DigestAsync(long horizonMs, CancellationToken cancellation)
     {
@@ -142,7 +143,7 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
     }
 
     private static async Task ExportAsync(
-        IPartWriter part, IAsyncEnumerable<ExportPage> pages, long leastValues, CancellationToken cancellation)
+        IPartWriter part, IAsyncEnumerable<ExportPage> pages, long cutValues, CancellationToken cancellation)
     {
         await using var ending = part;
         var (read, sum, cutAt) = (new SeriesRecord(), default(DigestSum), 0L);
@@ -152,7 +153,7 @@ internal sealed class PointBackup(IClusterLink link, TimeProvider time) : IModel
             {
                 var before = read.Name;
                 var name = read.TryRead(record) ? read.Name : throw Unreadable("A node's answer");
-                if (sum.Count - cutAt >= leastValues
+                if (sum.Count - cutAt >= cutValues
                     && (name.Database != before.Database || !name.Measurement.SequenceEqual(before.Measurement)))
                 {
                     await part.CutAsync(cancellation);

@@ -8,6 +8,8 @@ namespace Trefoil.Backup.Points;
 /// <summary>Takes the values from one time to another, both included, whose versions are not above its own.</summary>
 internal sealed record PointDrop(string? Policy, SeriesSelector Series, long FromNs, long ToNs, ulong Version)
 {
+    public bool IsIn(string policy) => (Policy ?? policy) == policy;
+
     public bool Covers(long timeNs) => timeNs >= FromNs && timeNs <= ToNs;
 }
 
@@ -25,8 +27,8 @@ internal sealed class PointDrops(IEnumerable<SchemaRecord> drops)
         if (_measurement?.Policy != policy || _measurement?.Name != name)
         {
             _measurement = new Measurement(policy, name);
-            _relevant = [.. _byDatabase[policy.Database.Name].Where(
-                drop => (drop.Policy ?? policy.Settings.Name) == policy.Settings.Name && drop.Series.Has(policy, name))];
+            _relevant = [.. _byDatabase[policy.Database.Name]
+                .Where(drop => drop.IsIn(policy.Settings.Name) && drop.Series.Has(policy, name))];
         }
 
         if (_relevant.Count == 0 || fromNs > toNs)
@@ -48,8 +50,8 @@ internal sealed class PointDrops(IEnumerable<SchemaRecord> drops)
             SchemaRecord.DropMeasurement drop => all with { Series = SeriesSelector.Measurement(drop.Measurement) },
             SchemaRecord.DeletePoints delete => all with
             {
-                Series = SeriesSelector.TryParse(delete.Series)
-                    ?? throw new BackupFailure("A DELETE has a condition that this version cannot read. Use a newer trefoil."),
+                Series = SeriesSelector.TryParse(delete.Series) ?? throw new BackupFailure(
+                    "A DELETE has a condition that this version cannot read. Use a newer trefoil."),
                 FromNs = delete.FromNs,
                 ToNs = delete.ToNs,
             },

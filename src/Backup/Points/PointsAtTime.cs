@@ -12,7 +12,7 @@ internal sealed class PointsAtTime(IRestoreSource source, PointLayout layout, Me
 
     public VisiblePoints Visible { get; } = new(schema);
 
-    /// <summary>Reads the archive. With a <paramref name="database"/>, it leaves out the writes to all others.</summary>
+    /// <summary>Reads the archive. With a <paramref name="database"/>, it leaves out the writes to others.</summary>
     public static async Task<PointsAtTime> OpenAsync(
         IRestoreSource source, string? database, CancellationToken cancellation)
     {

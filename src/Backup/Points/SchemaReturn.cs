@@ -28,7 +28,7 @@ internal sealed record SchemaReturn(DatabaseSettings Database, bool IsChanged, L
         report.Created.AddRange(queries.Select(query => $"continuous query {Quoting.Name(query.Name)}"));
         if (preferred != then.Default && then.Default.Length > 0)
         {
-            report.Notes.Add($"The default retention policy was {Quoting.Name(then.Default)}, and is not changed back.");
+            report.Notes.Add($"The default retention policy is not changed back to {Quoting.Name(then.Default)}.");
         }
 
         return new(

@@ -19,7 +19,8 @@ internal sealed record LogResult(
     long FromMs, long ToMs, IReadOnlyList<LoggedAct> Acts, IReadOnlyList<string> Gaps, IReadOnlyList<string> Problems);
 
 /// <summary>Lists the destructive acts in a cluster's archive.</summary>
-internal sealed class LogRun(BackupRepository repository, string? cluster, long sinceMs, Action<VerifyProgress>? progress)
+internal sealed class LogRun(
+    BackupRepository repository, string? cluster, long sinceMs, Action<VerifyProgress>? progress)
 {
     public async Task<LogResult> RunAsync(CancellationToken cancellation)
     {
@@ -48,7 +49,8 @@ internal sealed class LogRun(BackupRepository repository, string? cluster, long 
         return new(fromMs, history.Head.ThroughMs(), [.. acts], [.. gaps], problems);
     }
 
-    private static string? ObstacleOf(string model, DestructiveAct act, List<BackupSummary> backups, ArchiveHistory history)
+    private static string? ObstacleOf(
+        string model, DestructiveAct act, List<BackupSummary> backups, ArchiveHistory history)
     {
         if (act.Undo.Count == 0)
         {
@@ -68,7 +70,8 @@ internal sealed class LogRun(BackupRepository repository, string? cluster, long 
         var manifest = await repository.ReadManifestAsync(backup.Id, cancellation);
         var plan = new RestorePlan(manifest, UntilMs: null, new Dictionary<string, List<long>>(), Segments: 0);
         using var scratch = new ScratchDirectory(null);
-        foreach (var (reader, stored) in readers.Join(manifest.Models, each => each.Model, each => each.Name, ValueTuple.Create))
+        var models = readers.Join(manifest.Models, reader => reader.Model, stored => stored.Name, ValueTuple.Create);
+        foreach (var (reader, stored) in models)
         {
             var meter = new ProgressMeter(RunPhase.Check, stored.Name, null);
             await reader.BeginAsync(

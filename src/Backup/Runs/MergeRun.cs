@@ -35,7 +35,8 @@ internal sealed class MergeRun(
         var plan = await RestorePlan.CheckArchiveAsync(repository, manifest, mark, options.Progress, cancellation);
         using var scratch = new ScratchDirectory(options.Scratch);
         var meter = new ProgressMeter(RunPhase.Restore, selection.Model, options.Progress);
-        var source = new RestoreSource(repository, plan, stored with { Parts = [.. stored.Parts.Select(Narrowed)] }, meter)
+        var narrowed = stored with { Parts = [.. stored.Parts.Select(Narrowed)] };
+        var source = new RestoreSource(repository, plan, narrowed, meter)
         {
             HorizonMs = cluster.Clock.EarliestMs,
             Scratch = scratch.Empty(),
@@ -89,8 +90,8 @@ internal sealed class MergeRun(
         var items = part.Items * chunks.Count / part.Chunks.Count;
         return part with { Chunks = chunks, Items = items, Sizes = null, Contents = null };
 
-        bool MayHave(NameRange range) => range.Database == database
-            && (measurement is null || (Compare(range.First, measurement) <= 0 && Compare(measurement, range.Last) <= 0));
+        bool MayHave(NameRange range) => range.Database == database && (measurement is null
+            || (Compare(range.First, measurement) <= 0 && Compare(measurement, range.Last) <= 0));
     }
 
     private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadToEndAsync(

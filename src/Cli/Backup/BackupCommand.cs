@@ -142,7 +142,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
     private Command Log()
     {
         var (since, source) = (BackupOptions.Since(), BackupOptions.Cluster("The cluster whose archive is read"));
-        var command = new Command("log", "List the drops, deletions, flushes and erasures, with the commands that undo them.")
+        var command = new Command(
+            "log", "List the drops, deletions, flushes and erasures, with the commands that undo them.")
         {
             since, source, OutputOption.Create(),
         };
@@ -151,8 +152,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
             parsed, terminal, time,
             async session =>
             {
-                var cluster = parsed.GetValue(source);
-                var run = new LogRun(session.Repository, cluster, parsed.GetValue(since) ?? 0, session.Progress.ShowReading);
+                var (cluster, sinceMs) = (parsed.GetValue(source), parsed.GetValue(since) ?? 0);
+                var run = new LogRun(session.Repository, cluster, sinceMs, session.Progress.ShowReading);
                 string[] choice = cluster is null ? [] : [source.Name, cluster];
                 return new LogOutcome([.. repository.WordsOf(parsed), .. choice]).Of(await run.RunAsync(cancellation));
             },
@@ -171,7 +172,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
             Description = "Give up an unfinished restore instead. The cluster then serves the part that was written.",
         };
         var command = new Command(
-            "restore", "Restore into an empty cluster, or merge a selection into one that serves. Run it again to resume.")
+            "restore",
+            "Restore into an empty cluster, or merge a selection into one that serves. Run it again to resume.")
         {
             id, source, until, model, abandon,
         };
@@ -203,7 +205,8 @@ internal sealed class BackupCommand(TimeProvider time, Terminal terminal)
                 var options = RestoreOf(session, id, source, until) with { Model = parsed.GetValue(model) };
                 if (merge.SelectionOf(parsed) is not { } selection)
                 {
-                    return RunOutcomes.Of(await RestoreRun.RunAsync(session.Repository, cluster, options, cancellation));
+                    return RunOutcomes.Of(
+                        await RestoreRun.RunAsync(session.Repository, cluster, options, cancellation));
                 }
 
                 var run = new MergeRun(session.Repository, cluster, options, selection, merge.IsDryRun(parsed));

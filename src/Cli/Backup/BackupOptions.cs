@@ -37,7 +37,8 @@ internal static partial class BackupOptions
 
     public static Option<long?> Since() => Parsed(
         "--since", "TIME", "an RFC 3339 time with a zone, such as 2026-01-31T12:00:00Z",
-        text => text == "latest" ? null : ParseTime(text), "Begin at this RFC 3339 time. Default: at the oldest backup.");
+        text => text == "latest" ? null : ParseTime(text),
+        "Begin at this RFC 3339 time. Default: at the oldest backup.");
 
     public static Option<long?> Rate() => Parsed<long>(
         "--rate-limit", "BYTES", "a number of bytes per second, such as 50MB",

@@ -35,7 +35,7 @@ internal sealed class LogOutcome(string[] repository)
     /// <summary>One word of a POSIX shell. What a terminal would not show as it is goes in escapes.</summary>
     internal static string Quoted(string word)
     {
-        if (word.Length > 0 && word.All(c => char.IsAsciiLetterOrDigit(c) || "_-./:=@+,".Contains(c, StringComparison.Ordinal)))
+        if (word.Length > 0 && word.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or '/' or ':'))
         {
             return word;
         }
@@ -53,8 +53,8 @@ internal sealed class LogOutcome(string[] repository)
     private IEnumerable<string> Commands(LoggedAct logged)
     {
         var (act, until) = (logged.Act, UnixTime.Text(logged.Act.AtMs));
-        var merges = act.Undo.Select(selection => Line(
-            ["trefoil", "backup", "restore", .. repository, "--merge", "--until", until, .. MergeOptions.WordsOf(selection)]));
+        string[] merge = ["trefoil", "backup", "restore", .. repository, "--merge", "--until", until];
+        var merges = act.Undo.Select(selection => Line([.. merge, .. MergeOptions.WordsOf(selection)]));
         return logged.Obstacle is not null ? []
             : act.FirstStatement is { } statement ? merges.Prepend(Line(["trefoil", "ts", "query", statement]))
             : merges;

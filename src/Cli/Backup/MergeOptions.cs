@@ -24,7 +24,7 @@ internal sealed class MergeOptions
     private readonly Option<int?> _keys = ParsedOption.Of<int?>(
         "--keys-db", "N", "With --merge: this numbered database of keys.",
         $"a whole number from 0 to {Tables.Databases - 1}",
-        text => byte.TryParse(text, CultureInfo.InvariantCulture, out var number) && number < Tables.Databases ? number : null);
+        text => byte.TryParse(text, CultureInfo.InvariantCulture, out var n) && n < Tables.Databases ? n : null);
 
     private readonly Option<string> _match = new("--match")
     {

@@ -23,7 +23,7 @@ internal enum KeyOutcome : byte
     Expired = 4,
 }
 
-/// <summary>A whole key. <paramref name="Value"/> is its type and body, as <see cref="ValueCodec"/> writes them.</summary>
+/// <summary>A whole key. <paramref name="Value"/> is its type and body, see <see cref="ValueCodec"/>.</summary>
 internal sealed record MergedKey(ReadOnlyMemory<byte> Key, long ExpireAtMs, ReadOnlyMemory<byte> Value)
 {
     public static MergedKey Of(KeyEntry entry)

@@ -11,7 +11,7 @@ using Trefoil.Sharding;
 
 namespace Trefoil.Node.Backup;
 
-/// <summary>Serves <see cref="KeyCallNames.Merge"/>: stores keys as <c>RESTORE</c> does, beside clients' writes.</summary>
+/// <summary>Serves <see cref="KeyCallNames.Merge"/>, which stores keys as <c>RESTORE</c> does.</summary>
 internal sealed class KeyMerge(KeyValueServer server, KeyRestore restore)
 {
     /// <summary>A value takes up to about so many times its encoded size in the store.</summary>
@@ -27,8 +27,8 @@ internal sealed class KeyMerge(KeyValueServer server, KeyRestore restore)
         }
 
         var (term, answer) = (new KeyTerm(server), KeyCalls.Answer());
-        var outcomes = request!.Keys.Select(key => TryMerge(request, key, term)).TakeWhile(outcome => outcome is not null)
-            .ToList();
+        var outcomes = request!.Keys.Select(key => TryMerge(request, key, term))
+            .TakeWhile(outcome => outcome is not null).ToList();
         if (outcomes.Count == 0)
         {
             throw BackupRefusal.NotOwner("the slot of a key is not this node's, or is being moved");

@@ -62,7 +62,8 @@ internal sealed class WriteCoordinator
     /// <summary>Writes restored points, or the <see cref="DenseGroups"/> that they stand for. The result of those
     /// counts values, and gives no reason for a conflict of types. A merge names their version.</summary>
     internal PendingWrite Restore(
-        string database, string policy, PointBatch batch, ReadOnlyMemory<byte> groups, ulong? version, TimeSpan within) =>
+        string database, string policy, PointBatch batch, ReadOnlyMemory<byte> groups, ulong? version,
+        TimeSpan within) =>
         Write(new(database, policy, batch, null, within) { Groups = groups, GivenVersion = version });
 
     /// <summary>Writes what a standby's source has stored, with its versions. The source has applied the limits, and

@@ -85,7 +85,8 @@ internal static class StatementRights
     private static string TargetOf(Statement statement, string database) => statement switch
     {
         Statement.DropMeasurement => $" ON {database}",
-        Statement.Delete delete => $" ON {database} {SeriesSelector.TextOf(delete.Sources, delete.Condition)}".TrimEnd(),
+        Statement.Delete delete =>
+            $" ON {database} {SeriesSelector.TextOf(delete.Sources, delete.Condition)}".TrimEnd(),
         Statement.WritePolicy { IsNew: false, Policy.DurationNs: { } ns } =>
             $" DURATION {(ns == 0 ? "INF" : Durations.Text(ns))}",
         _ => "",

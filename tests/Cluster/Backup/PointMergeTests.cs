@@ -9,8 +9,10 @@ namespace Trefoil.Cluster.Backup;
 /// <summary>Points return into nodes in this process, which serve meanwhile.</summary>
 public sealed class PointMergeTests
 {
+    private const string ByTime = "{ ByTime = { duration_nanos = 250 } }";
     private const string Points = "SELECT * FROM m; SELECT * FROM n";
-    private const string Everything = $"SHOW RETENTION POLICIES ON db; SHOW CONTINUOUS QUERIES; {Points}; SELECT * FROM year.m";
+    private const string Everything =
+        $"SHOW RETENTION POLICIES ON db; SHOW CONTINUOUS QUERIES; {Points}; SELECT * FROM year.m";
 
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
@@ -19,11 +21,11 @@ public sealed class PointMergeTests
     [InlineData(true)]
     public async Task Each_drop_is_logged_and_undone_and_a_later_restore_has_the_result(bool isStatic)
     {
-        await using var hosts = await (isStatic ? PointHosts.ThreeAsync("{ ByTime = { duration_nanos = 250 } }") : PointHosts.AloneAsync());
+        await using var hosts = await (isStatic ? PointHosts.ThreeAsync(ByTime) : PointHosts.AloneAsync());
         using var backup = new ModelHarness();
         await hosts.RunAsync(
-            "CREATE DATABASE db; CREATE RETENTION POLICY year ON db DURATION 52w REPLICATION 1; CREATE CONTINUOUS QUERY q "
-            + "ON db BEGIN SELECT count(v) INTO o FROM none GROUP BY time(1w) END");
+            "CREATE DATABASE db; CREATE RETENTION POLICY year ON db DURATION 52w REPLICATION 1; "
+            + "CREATE CONTINUOUS QUERY q ON db BEGIN SELECT count(v) INTO o FROM none GROUP BY time(1w) END");
         await hosts.WriteAsync(Lines("m", 0, 600) + "\nn s=\"text\",b=true 5");
         await hosts.WriteAsync($"m v=1i {(ModelHarness.NowMs - 86_400_000) * 1_000_000}", "db=db&rp=year");
         await BackUpAsync(hosts, backup);
@@ -32,7 +34,8 @@ public sealed class PointMergeTests
         (string Statement, string Logged)[] mistakes =
         [
             ("DELETE FROM m WHERE t = '1' AND time >= 100 AND time < 300",
-                "DELETE ON db FROM m WHERE t = '1', from 1970-01-01T00:00:00.0000001Z, through 1970-01-01T00:00:00.000000299Z"),
+                "DELETE ON db FROM m WHERE t = '1', "
+                + "from 1970-01-01T00:00:00.0000001Z, through 1970-01-01T00:00:00.000000299Z"),
             ("DROP SERIES FROM m, n", "DELETE ON db FROM m, n"),
             ("DROP MEASUREMENT m", "DROP MEASUREMENT m ON db"),
             ("DROP RETENTION POLICY autogen ON db", "DROP RETENTION POLICY autogen ON db"),
@@ -80,33 +83,35 @@ public sealed class PointMergeTests
         await hosts.RunAsync("DROP MEASUREMENT other");
         await MergeAsync(hosts, backup, deletion);
 
-        Assert.Contains("[[1,1,5],[2,5,null],[3,1,null]]", await hosts.AskAsync("SELECT v, w FROM m"), StringComparison.Ordinal);
-        Assert.DoesNotContain("other", await hosts.AskAsync("SHOW MEASUREMENTS"), StringComparison.Ordinal);
+        Assert.Contains("[[1,1,5],[2,5,null],[3,1,null]]", await hosts.AskAsync("SELECT v, w FROM m"));
+        Assert.DoesNotContain("other", await hosts.AskAsync("SHOW MEASUREMENTS"));
 
         var drop = await MakeAsync(hosts, backup, "DROP MEASUREMENT n");
         await hosts.WriteAsync("n v=\"text\" 2");
         var mistyped = await MergeAsync(hosts, backup, drop);
-        var beside = await MergeAsync(hosts, backup, drop with { Undo = [new PointSelection("db", "n") { Into = "copy" }] });
+        var beside = await MergeAsync(
+            hosts, backup, drop with { Undo = [new PointSelection("db", "n") { Into = "copy" }] });
 
-        Assert.Contains("The field v of n now has another type", Assert.Single(mistyped.Problems), StringComparison.Ordinal);
-        Assert.Contains("[[1,null,5],[2,\"text\",null]]", await hosts.AskAsync("SELECT v, w FROM n"), StringComparison.Ordinal);
+        Assert.Contains("The field v of n now has another type", Assert.Single(mistyped.Problems));
+        Assert.Contains("[[1,null,5],[2,\"text\",null]]", await hosts.AskAsync("SELECT v, w FROM n"));
         Assert.Equal(["database copy", "retention policy autogen"], beside.Created);
-        Assert.Contains("[[1,5,5]]", await hosts.AskAsync("SELECT v, w FROM copy..n"), StringComparison.Ordinal);
+        Assert.Contains("[[1,5,5]]", await hosts.AskAsync("SELECT v, w FROM copy..n"));
 
-        var shortened = await MakeAsync(hosts, backup, "ALTER RETENTION POLICY autogen ON db DURATION 1h SHARD DURATION 1h");
+        var shortened = await MakeAsync(
+            hosts, backup, "ALTER RETENTION POLICY autogen ON db DURATION 1h SHARD DURATION 1h");
         var expired = await MergeAsync(hosts, backup, shortened);
         await hosts.RunAsync(shortened.FirstStatement!);
 
         Assert.Equal(1, expired.Measurements[("autogen", "old")].Expired);
-        Assert.Contains(shortened.FirstStatement!, Assert.Single(expired.Problems), StringComparison.Ordinal);
+        Assert.Contains(shortened.FirstStatement!, Assert.Single(expired.Problems));
         Assert.Empty((await MergeAsync(hosts, backup, shortened)).Problems);
-        Assert.Contains($"[[{oldNs},5]]", await hosts.AskAsync("SELECT v FROM old"), StringComparison.Ordinal);
+        Assert.Contains($"[[{oldNs},5]]", await hosts.AskAsync("SELECT v FROM old"));
 
         foreach (var misspelt in (PointSelection[])[new("bd"), new("db", "mm")])
         {
             var failure = await Assert.ThrowsAsync<BackupFailure>(
                 () => MergeAsync(hosts, backup, drop with { Undo = [misspelt] }));
-            Assert.Contains("Check its name", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("Check its name", failure.Message);
         }
     }
 
@@ -125,7 +130,7 @@ public sealed class PointMergeTests
     private static async Task ArchiveAsync(PointHosts hosts, ModelHarness backup)
     {
         var nowMs = await PointHosts.MarkAsync();
-        await Eventually.See("the archive", "the present", ReadAsync, throughMs => throughMs > nowMs, PointHosts.Within);
+        await Eventually.See("the archive", "the present", ReadAsync, atMs => atMs > nowMs, PointHosts.Within);
 
         async Task<long> ReadAsync()
         {

@@ -11,7 +11,8 @@ public sealed class UndoTests
     private const int Items = 2000;
 
     [Fact]
-    public Task The_logged_commands_undo_a_flush_and_a_drop_under_writes_and_through_a_failover() => UndoAsync(3);
+    public Task The_logged_commands_undo_a_flush_and_a_drop_under_writes_and_through_a_failover() =>
+        UndoAsync(3, flags: []);
 
     [Theory]
     [InlineData(1)]
@@ -19,6 +20,15 @@ public sealed class UndoTests
     [InlineData(5, "--shards", "5")]
     [Trait(Soak.Trait, Soak.Only)]
     public Task They_do_so_in_other_clusters(int size, params string[] flags) => UndoAsync(size, flags);
+
+    [Fact]
+    [Interop]
+    [Trait(Soak.Trait, Soak.Only)]
+    public async Task They_do_so_from_an_encrypted_repository_in_S3()
+    {
+        await using var s3 = await S3Server.StartAsync();
+        await UndoAsync(3, flags: [], s3);
+    }
 
     [Fact]
     [Trait(Soak.Trait, "yes")]
@@ -39,8 +49,7 @@ public sealed class UndoTests
         await site.QueryAsync("DROP MEASUREMENT m42");
 
         // The merge would fail if it read any of the chunks that are deleted here.
-        var manifest = Manifest.Decode(
-            await File.ReadAllBytesAsync($"{repository.Location}/backups/{id}.json", TestContext.Current.CancellationToken), id);
+        var manifest = Manifest.Decode(File.ReadAllBytes($"{repository.Location}/backups/{id}.json"), id);
         var chunks = manifest.Models.SelectMany(model => model.Parts).Where(part => part.Contents is not null)
             .SelectMany(part => part.Chunks.Zip(part.Contents!, part.Sizes!)).ToList();
         var isNeeded = chunks.ToLookup(chunk => chunk.Second.Any(
@@ -50,44 +59,51 @@ public sealed class UndoTests
             File.Delete($"{repository.Location}/chunks/{hash[..2]}/{hash}");
         }
 
-        var merged = await repository.JsonAsync("restore", site, "--merge", "--backup", id, "--db", "d", "--measurement", "m42");
+        var merged = await repository.JsonAsync(
+            "restore", site, "--merge", "--backup", id, "--db", "d", "--measurement", "m42");
 
         var (read, all) = (isNeeded[true].Sum(chunk => chunk.Third), chunks.Sum(chunk => chunk.Third));
         TestContext.Current.TestOutputHelper!.WriteLine($"{read} of {all} bytes in {chunks.Count} chunks: {merged}");
         Assert.InRange(read, 1, all / 20);
-        Assert.Contains($",{perMeasurement}]]", (await site.QueryAsync("SELECT count(v) FROM m42")).Body, StringComparison.Ordinal);
+        Assert.Contains($",{perMeasurement}]]", (await site.QueryAsync("SELECT count(v) FROM m42")).Body);
     }
 
-    private static async Task UndoAsync(int size, params string[] flags)
+    /// <summary>A repository in S3 is encrypted too.</summary>
+    private static async Task UndoAsync(int size, string[] flags, S3Server? s3 = null)
     {
-        using var repository = new TestRepository();
+        using var repository = new TestRepository(s3);
+        File.WriteAllText($"{repository.Folder}/a key", new string('7', 64));
+        string[] key = s3 is null ? [] : ["--key-file", $"{repository.Folder}/a key"];
         await using var site = await Site.StartAsync(size, null, flags);
         await site.QueryAsync("CREATE DATABASE d");
         await WriteOldAsync(site, 0);
-        using var archiver = repository.Start("archive", site);
+        using var archiver = repository.Start("archive", site, key);
         await Eventually.See(
-            "the check", "success", () => repository.RunAsync("check", null), check => check.ExitCode == 0, Site.Deadline);
+            "the check", "0", () => repository.RunAsync("check", null, key), run => run.ExitCode == 0, Site.Deadline);
         await WriteOldAsync(site, Items / 2);
         Assert.Equal("", await site.FlushAsync());
         await site.QueryAsync("DROP MEASUREMENT m");
         var flushes = flags is ["--shards", _] ? size : 1;
         var acts = await Eventually.See(
-            "the log", "both mistakes", async () => Acts(await repository.JsonAsync("log", null)),
+            "the log", "both mistakes", async () => Acts(await repository.JsonAsync("log", null, key)),
             found => found.Count(act => act.Undo.Length == 1) == flushes + 1, Site.Deadline);
         Assert.Equal(["FLUSHALL of database 0", "DROP MEASUREMENT m ON d"], acts.Select(act => act.Text).Distinct());
-        Assert.Contains(site.Running, node => node.Log.Contains("DROP MEASUREMENT m ON d", StringComparison.Ordinal));
+        await site.QueryAsync("DELETE FROM other WHERE t = 'x' AND time < 5");
+        string[] audited = ["DROP MEASUREMENT m ON d", "DELETE ON d FROM other WHERE t = 'x' AND time < 5"];
+        await Eventually.True(
+            "the audit log", () => audited.All(act => site.Running.Any(node => node.Log.Contains(act))), Site.Deadline);
 
         await using var blocked = site.ClientOf("", "");
         using var done = new CancellationTokenSource();
         await WriteNewAsync(site, 0);
         var writing = WriteUntilAsync(site, done.Token);
         var waiting = blocked.SendAsync("BLPOP", "queue", "60");
-        var keys = await RunAsync(site, acts[0].Undo[0]);
+        var keys = await RunAsync(site, s3, acts[0].Undo[0]);
         Assert.Contains("conflicting \"key 0\"", keys, StringComparison.Ordinal);
         Assert.Equal("job", (await waiting).Items![1].Text);
         var failover = size >= 3 ? site.KillPrimaryAsync() : Task.CompletedTask;
-        await RunAsync(site, acts[^1].Undo[0]);
-        await RunAsync(site, acts[0].Undo[0]);
+        await RunAsync(site, s3, acts[^1].Undo[0]);
+        await RunAsync(site, s3, acts[0].Undo[0]);
         await failover;
         await done.CancelAsync();
         var written = await writing;
@@ -106,12 +122,12 @@ public sealed class UndoTests
     ];
 
     /// <summary>Runs a line of the log in a shell, through a node that is not killed.</summary>
-    private static async Task<string> RunAsync(Site site, string command)
+    private static async Task<string> RunAsync(Site site, S3Server? s3, string command)
     {
         var primaries = await site.PrimariesAsync();
         var node = site.Running.LastOrDefault(node => node != primaries.FirstOrDefault()) ?? site.Running.First();
-        return (await Tool.RunLongAsync("bash", "-c", $"{Tool.Trefoil}{command["trefoil".Length..]} --node {node.Address}"))
-            .Ok().Output;
+        var line = $"{Tool.Trefoil}{command["trefoil".Length..]} --node {node.Address}";
+        return (await Tool.RunLongAsync("env", [.. s3?.Variables ?? [], "bash", "-c", line])).Ok().Output;
     }
 
     private static async Task<string> KeyAsync(Site site, params string[] command) =>
@@ -122,7 +138,8 @@ public sealed class UndoTests
         var numbers = Enumerable.Range(first, Items / 2).ToList();
         await Task.WhenAll(numbers.Select(i => KeyAsync(site, "SET", $"key {i}", "old")));
         await (first == 0 ? KeyAsync(site, "RPUSH", "queue", "job") : Task.CompletedTask);
-        await site.InsistAsync("/write?db=d&precision=s", string.Join('\n', numbers.Select(i => $"m,t={i % 10} v=9 {i}")));
+        var points = numbers.Select(i => $"m,t={i % 10} v=9 {i}");
+        await site.InsistAsync("/write?db=d&precision=s", string.Join('\n', points));
     }
 
     /// <summary>The new value of a point is the lower one, which would lose a tie.</summary>

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using Trefoil.Cluster.Harness;
 using Trefoil.Cluster.Lifecycle;
 using Xunit;
 

@@ -8,7 +8,7 @@ internal sealed class HeldPump : IDisposable
     private readonly TaskCompletionSource _entered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _released = new();
 
-    /// <summary>Completes once the thread is busy. An earlier post could share its commit, and leave the queue.</summary>
+    /// <summary>Completes once the thread is busy. An earlier post could share its commit, and not wait.</summary>
     public static async Task<HeldPump> BeginAsync(TimeSeriesPump pump)
     {
         var held = new HeldPump();
