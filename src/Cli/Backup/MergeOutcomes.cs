@@ -15,6 +15,12 @@ internal static class MergeOutcomes
 {
     public static BackupOutcome Of(MergeResult result, bool isDryRun)
     {
+        if (result.Keys is { Selected: 0 })
+        {
+            return BackupOutcome.Of(
+                CliFailure.Failed("The selection had no keys at that time. Check --keys-db, --match and --until."));
+        }
+
         var model = result.Keys is { } keys ? Of(keys, isDryRun) : Of(result.Points!, isDryRun);
         var source = $"backup {Screen.Safe(result.Backup.Id)}"
             + (result.UntilMs is { } until ? $" and the archive until {UnixTime.Text(until)}" : "");
@@ -36,8 +42,9 @@ internal static class MergeOutcomes
 
     private static BackupOutcome Of(KeyMergeReport keys, bool isDryRun)
     {
-        KeyOutcome[] named = [.. isDryRun ? [KeyOutcome.Restored] : Array.Empty<KeyOutcome>(),
-            KeyOutcome.Overwritten, KeyOutcome.Conflicting];
+        KeyOutcome[] named = isDryRun
+            ? [KeyOutcome.Restored, KeyOutcome.Overwritten, KeyOutcome.Conflicting]
+            : [KeyOutcome.Overwritten, KeyOutcome.Conflicting];
         var outcomes = Enum.GetValues<KeyOutcome>();
         var text = string.Concat(named.Select(outcome => Names(keys, outcome)))
             + TextTable.Format(
@@ -45,8 +52,7 @@ internal static class MergeOutcomes
                 [[.. outcomes.Select(outcome => Say.Number(keys.CountOf(outcome)))]])
             + (keys.CountOf(KeyOutcome.Conflicting) > 0
                 ? "conflicting keys keep the cluster's values; --overwrite replaces them\n" : "");
-        return new(text, Fields, keys.Selected > 0 ? null
-            : CliFailure.Failed("The selection had no keys at that time. Check --keys-db, --match and --until."));
+        return new(text, Fields);
 
         void Fields(Utf8JsonWriter json)
         {

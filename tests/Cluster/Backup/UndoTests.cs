@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Trefoil.Backup.Repository;
 using Trefoil.Cluster.Harness;
+using Trefoil.Cluster.Managed;
 using Xunit;
 
 namespace Trefoil.Cluster.Backup;
@@ -17,7 +18,7 @@ public sealed class UndoTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [InlineData(5, "--shards", "5")]
+    [InlineData(5, "--shards", "auto")]
     [Trait(Soak.Trait, Soak.Only)]
     public Task They_do_so_in_other_clusters(int size, params string[] flags) => UndoAsync(size, flags);
 
@@ -83,28 +84,33 @@ public sealed class UndoTests
         await WriteOldAsync(site, Items / 2);
         Assert.Equal("", await site.FlushAsync());
         await site.QueryAsync("DROP MEASUREMENT m");
-        var flushes = flags is ["--shards", _] ? size : 1;
         var acts = await Eventually.See(
             "the log", "both mistakes", async () => Acts(await repository.JsonAsync("log", null, key)),
-            found => found.Count(act => act.Undo.Length == 1) == flushes + 1, Site.Deadline);
-        Assert.Equal(["FLUSHALL of database 0", "DROP MEASUREMENT m ON d"], acts.Select(act => act.Text).Distinct());
+            found => found.Where(act => act.Undo is [_]).DistinctBy(act => act.Text).Count() == 2, Site.Deadline);
+        var undoFlush = acts.First(act => act.Text == "FLUSHALL of database 0").Undo[0];
+        var undoDrop = acts.Single(act => act.Text == "DROP MEASUREMENT m ON d").Undo[0];
         await site.QueryAsync("DELETE FROM other WHERE t = 'x' AND time < 5");
         string[] audited = ["DROP MEASUREMENT m ON d", "DELETE ON d FROM other WHERE t = 'x' AND time < 5"];
         await Eventually.True(
             "the audit log", () => audited.All(act => site.Running.Any(node => node.Log.Contains(act))), Site.Deadline);
 
+        var primary = (await site.PrimariesAsync())[0];
+        var survivor = site.Running.LastOrDefault(node => node != primary, primary);
         await using var blocked = site.ClientOf("", "");
         using var done = new CancellationTokenSource();
         await WriteNewAsync(site, 0);
         var writing = WriteUntilAsync(site, done.Token);
         var waiting = blocked.SendAsync("BLPOP", "queue", "60");
-        var keys = await RunAsync(site, s3, acts[0].Undo[0]);
+        var keys = await RunAsync(undoFlush, survivor, s3);
         Assert.Contains("conflicting \"key 0\"", keys, StringComparison.Ordinal);
         Assert.Equal("job", (await waiting).Items![1].Text);
-        var failover = size >= 3 ? site.KillPrimaryAsync() : Task.CompletedTask;
-        await RunAsync(site, s3, acts[^1].Undo[0]);
-        await RunAsync(site, s3, acts[0].Undo[0]);
-        await failover;
+        if (size >= 3)
+        {
+            primary.Dispose();
+        }
+
+        await RunAsync(undoDrop, survivor, s3);
+        await RunAsync(undoFlush, survivor, s3);
         await done.CancelAsync();
         var written = await writing;
 
@@ -121,11 +127,9 @@ public sealed class UndoTests
             act.GetProperty("undo").EnumerateArray().Select(line => line.GetString()!).ToArray())),
     ];
 
-    /// <summary>Runs a line of the log in a shell, through a node that is not killed.</summary>
-    private static async Task<string> RunAsync(Site site, S3Server? s3, string command)
+    /// <summary>Runs a line of the log in a shell.</summary>
+    private static async Task<string> RunAsync(string command, SeededNode node, S3Server? s3)
     {
-        var primaries = await site.PrimariesAsync();
-        var node = site.Running.LastOrDefault(node => node != primaries.FirstOrDefault()) ?? site.Running.First();
         var line = $"{Tool.Trefoil}{command["trefoil".Length..]} --node {node.Address}";
         return (await Tool.RunLongAsync("env", [.. s3?.Variables ?? [], "bash", "-c", line])).Ok().Output;
     }

@@ -218,6 +218,16 @@ public sealed class AclTests : IDisposable
     }
 
     [Fact]
+    public void A_flush_is_audited_with_its_database()
+    {
+        Standalone.StandaloneCluster.Set(_admin.Cluster, Trefoil.Sharding.PlacementSettings.StandaloneKey, "true");
+
+        _admin.Send("TREFOIL.LOCAL\r\nSELECT 3\r\nFLUSHDB ASYNC\r\n");
+
+        Assert.Equal("flushdb 3", _audit[^1].Action);
+    }
+
+    [Fact]
     public void Reading_the_command_log_is_not_audited()
     {
         _admin.Send("COMMANDLOG GET 1 slow\r\nCOMMANDLOG LEN slow\r\nCOMMANDLOG RESET slow\r\n");
