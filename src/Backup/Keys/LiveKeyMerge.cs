@@ -1,5 +1,6 @@
 using Trefoil.Backup.Models;
 using Trefoil.KeyValue.Engine.Backup;
+using Trefoil.KeyValue.Engine.Store;
 using Trefoil.Primitives;
 using Trefoil.Sharding;
 
@@ -37,7 +38,7 @@ internal sealed class LiveKeyMerge(IClusterLink link, KeySelection selection, bo
                 seen++;
                 if (selection.Matches?.Invoke(entry.Key) != false)
                 {
-                    batch.Add(MergedKey.Of(entry));
+                    batch.Add(new(entry.Key.ToArray(), entry.ExpireAtMs, ValueCodec.Encode(entry)));
                     bytes += batch[^1].Key.Length + batch[^1].Value.Length;
                 }
 

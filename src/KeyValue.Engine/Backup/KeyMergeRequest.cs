@@ -1,8 +1,5 @@
 using Trefoil.KeyValue.Engine.Effects;
-using Trefoil.KeyValue.Engine.Store;
-using Trefoil.KeyValue.Engine.Values;
 using Trefoil.Primitives;
-using Trefoil.Wire.Rdb;
 
 namespace Trefoil.KeyValue.Engine.Backup;
 
@@ -23,17 +20,8 @@ internal enum KeyOutcome : byte
     Expired = 4,
 }
 
-/// <summary>A whole key. <paramref name="Value"/> is its type and body, see <see cref="ValueCodec"/>.</summary>
-internal sealed record MergedKey(ReadOnlyMemory<byte> Key, long ExpireAtMs, ReadOnlyMemory<byte> Value)
-{
-    public static MergedKey Of(KeyEntry entry)
-    {
-        using var value = new RdbWriter();
-        value.Byte(ValueCodec.TypeOf(entry));
-        ValueCodec.WriteBody(value, entry);
-        return new(entry.Key.ToArray(), entry.ExpireAtMs, value.Written.ToArray());
-    }
-}
+/// <summary>A whole key. <paramref name="Value"/> is its type and body in the RDB format.</summary>
+internal sealed record MergedKey(ReadOnlyMemory<byte> Key, long ExpireAtMs, ReadOnlyMemory<byte> Value);
 
 /// <summary>The request of <see cref="KeyCallNames.Merge"/>.</summary>
 /// <remarks>The first frame has the database and the two flags as bytes. Each key has two more: its expiry time as u64

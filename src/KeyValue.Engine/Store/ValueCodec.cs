@@ -62,6 +62,15 @@ internal static class ValueCodec
     public static void WriteFieldExpiry(RdbWriter writer, long expireAtMs) =>
         writer.UInt64(expireAtMs == Entry.NoExpiry ? ulong.MaxValue : (ulong)expireAtMs);
 
+    /// <summary>The type and the body, for <see cref="Read"/>.</summary>
+    public static byte[] Encode(KeyEntry entry)
+    {
+        using var value = new RdbWriter();
+        value.Byte(TypeOf(entry));
+        WriteBody(value, entry);
+        return value.Written.ToArray();
+    }
+
     /// <summary>Writes a DUMP payload: type, body, version and checksum.</summary>
     public static void WritePayload(RdbWriter writer, KeyEntry entry)
     {

@@ -48,7 +48,7 @@ internal sealed class KeyMerge(KeyValueServer server, KeyRestore restore)
             return false;
         }
 
-        var value = MergedKey.Of(live).Value.Span;
+        var value = ValueCodec.Encode(live).AsSpan();
         var mayBeReordered = live.Type is EntryType.Hash or EntryType.Set && value.Length == key.Value.Length;
         return value.SequenceEqual(key.Value.Span)
             || (mayBeReordered && $"{KeyDigest.OfValue(live)}" == $"{KeyDigest.OfValue(new KeyEntry(stored))}");

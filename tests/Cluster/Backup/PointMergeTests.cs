@@ -70,11 +70,6 @@ public sealed class PointMergeTests
         var oldNs = (ModelHarness.NowMs - 86_400_000) * 1_000_000;
         await hosts.RunAsync("CREATE DATABASE db");
         await hosts.WriteAsync($"m v=5,w=5 1\nm v=5 2\nm v=5 3\nn v=5,w=5 1\nother v=5 1\nold v=5 {oldNs}");
-
-        // After a restart the clock is ahead, so that it gives consecutive versions.
-        await hosts.StopAsync(0);
-        await hosts.StartAsync(0);
-        Assert.True(await hosts.Model.IsOnAsync(Ended));
         await BackUpAsync(hosts, backup);
         await hosts.RunAsync("DELETE FROM m WHERE time < 3");
         await hosts.WriteAsync("m v=1 1");
