@@ -291,7 +291,8 @@ public sealed class RouteWalkTests(GuardedCluster cluster) : IClassFixture<Guard
         Assert.Contains("remote_read", await ExpectAsync(400, "GET", "/api/v1/query?query=up", tenant));
 
         // Sent again, since other tests may have used up the audit log's rate limit.
-        const string Line = "audit: allowed user=tenant address=127.0.0.1 action=\"POST /api/v2/delete DELETE\"";
+        const string Line = "audit: allowed user=tenant address=127.0.0.1 action=\"POST /api/v2/delete "
+            + "DELETE ON own FROM p./^/ WHERE time >= 0 AND time < 2000000000\"";
         await Eventually.See(
             "the audit log", Line, () => cluster.SendAsync(Node.Influx + "/api/v2/delete?bucket=own", tenant, Range),
             _ => Node.Log.Contains(Line, StringComparison.Ordinal), SeededNodes.Deadline);

@@ -74,7 +74,12 @@ public sealed class OperatingTests
         var metrics = (await NodeCalls.GetAsync($"{node.Api}/metrics")).Body;
         Assert.Equal(limit, Metric(metrics, "trefoil_keys_max_memory_bytes"));
         Assert.InRange(Metric(metrics, "trefoil_keys_memory_bytes"), limit * 0.8, limit + (3 * 200_000));
-        Assert.Equal(Keys.Length, Metric(metrics, "trefoil_keys") + Metric(metrics, "trefoil_keys_evicted_total"));
+
+        // A key that is evicted during a scrape is in both numbers.
+        await Eventually.See(
+            "the metrics", "each key once", () => NodeCalls.GetAsync($"{node.Api}/metrics"),
+            all => Metric(all.Body, "trefoil_keys") + Metric(all.Body, "trefoil_keys_evicted_total") == Keys.Length,
+            Deadline);
         Assert.Equal("OK", await RespCall.LocalAsync(ports[0], "CONFIG", "SET", "requirepass", "secret"));
         Assert.All(
             await Task.WhenAll(ports.Select(port => RespCall.LocalAsync(port, "DBSIZE"))),
